@@ -43,7 +43,7 @@ export type ActionContext = {
    * need the variables.
    */
   readonly environment?: () => Environment;
-  /** The CIB query that the launcher has started, if any. */
+  /** The CIB query that the agent's start script (meta/launcher.ts) has started, if any. */
   readonly prefetched?: PrefetchedCib | undefined;
   /**
    * True in the background job of a rejoin. The job's steps have no time limit, and after each step the job waits at most `maxWaitMs` ms
@@ -156,12 +156,12 @@ function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User):
 }
 
 /**
- * Returns true if a missing or incomplete data directory is not an error: a rejoin is under way, or the next start is allowed to rejoin
- * this node.
+ * Returns true if a missing or incomplete data directory is not an error. Data may be missing during a rejoin, or if the next start is
+ * allowed to rejoin this node.
  */
 function isMissingDataAllowed({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
   if (hasRejoinJob(resource)) return true;
-  // A data directory on a newly mounted volume may still belong to root.
+  // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to root.
   return asPathOwner(`${pgdata}/PG_VERSION`, user, () => {
     return exists(buildDataPaths(pgdata).complete) || (rejoin.length > 0 && classifyMissingData(pgdata) !== undefined);
   });

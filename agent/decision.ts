@@ -1,4 +1,5 @@
-// A rule returns a decision: steps to execute, followed by another look or by an exit code.
+// A rule returns a decision: the steps to execute, and how the action continues. After the steps, the action either exits or looks again:
+// it takes a new snapshot of the server and the cluster.
 import type { ExitCodeName } from '../meta/exit-codes.ts';
 import { calculateTimeoutMarginMs, type AgentCall } from './invocation.ts';
 import type { Reason } from './reasons.ts';

@@ -122,9 +122,7 @@ function findServerStateObjections(snapshot: Snapshot): readonly string[] {
   ]);
 }
 
-/**
- * The maximum number of looks that the simulation of a promotion runs. A real promotion reaches the step `promote server` in fewer looks.
- */
+/** The maximum number of looks (snapshots) in a simulated promotion. A real promotion reaches the step `promote server` in fewer looks. */
 const maxSimulatedLooks = 5;
 
 /**

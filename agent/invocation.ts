@@ -105,8 +105,9 @@ export function calculateTimeoutMarginMs({ timeoutMs }: Pick<AgentCall, 'timeout
 }
 
 /**
- * Returns the call with a time-out that is shorter by the whole seconds of `startupMs`. Pacemaker counts from the start of the process, and
- * an overloaded node needs seconds to load the executable. Half of the time-out always remains, because an old shell may `exec` the agent.
+ * Subtracts the age of this process (`startupMs`, rounded down to seconds) from the call's time-out. Pacemaker's time-out runs from the
+ * start of the process, and an overloaded node needs seconds to load the executable. At most half of the time-out is subtracted: if a
+ * long-running shell starts the agent by `exec`, the age is that of the shell.
  */
 export function deductStartup<Call extends Pick<AgentCall, 'timeoutMs'>>(call: Call, startupMs: number): Call {
   const seconds = Math.floor(Math.min(startupMs, call.timeoutMs / 2) / 1000);

@@ -1,5 +1,5 @@
-// The loop of an action: look, decide, act, and look again until the decision is an exit code. A rule contains no loop: to wait or retry,
-// it returns `look again`.
+// The loop of an action: take a snapshot (look), decide, and execute the steps. The loop repeats until a decision has an exit code. A rule
+// contains no loop: to wait or retry, it returns `look again`.
 import type { ExitCodeName } from '../meta/exit-codes.ts';
 import type { AgentCall } from './invocation.ts';
 import { decide, type Action } from './decide.ts';

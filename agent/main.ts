@@ -43,7 +43,7 @@ export async function main(args: readonly string[]): Promise<number> {
 const writeLogLine: WriteLogLine = (severity, text) =>
   process.stderr.write(cleanLines(formatStderrLine(`${severity.toUpperCase()}: `, text)));
 
-/** Selects by the command-line arguments: the background job of a rejoin, an OCF action, or the usage message. */
+/** Runs the background job of a rejoin or an OCF action, depending on the arguments. Fails with the usage message for other arguments. */
 async function handleCall([argument, ...more]: readonly string[], started: number): Promise<ActionResult> {
   if (argument === 'rejoin' && more.length === 1) return runBackgroundRejoin(more.join(), started);
   return argument === undefined || more.length > 0
@@ -156,8 +156,8 @@ async function performValidatedAction(
 }
 
 /**
- * Returns true for a recurring monitor that queries the CIB. Such a monitor starts its first look while the parameters are still being
- * validated. That is safe, because a look changes nothing. docs/decisions/0011.
+ * Returns true for a recurring monitor that queries the CIB. Such a monitor starts to take its first snapshot while the parameters are
+ * still being validated. That is safe, because taking a snapshot changes nothing. docs/decisions/0011.
  */
 function canStartLookEarly(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
   return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;

@@ -38,7 +38,10 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
   };
 }
 
-/** Starts the first look at once, while the caller still validates the parameters. */
+/**
+ * Starts to take a snapshot at once, and returns an interface whose first `look` returns that snapshot. The caller can validate the
+ * parameters meanwhile.
+ */
 export function startFirstLook(nodeInterface: NodeInterface): NodeInterface {
   let first: Promise<Snapshot> | undefined = nodeInterface.look();
   first.catch(() => undefined); // the caller of look() gets the error

@@ -21,6 +21,7 @@ export type RejoinJob =
   /** The job has failed or was killed. `atMs`: the time when the job failed or, if it was killed, when it started, in ms since 1970. */
   | { readonly state: 'failed'; readonly because: Reason; readonly atMs: number };
 
+/** The state of the diverged WAL that the agent saves before a rewind or clone, and the result of that rewind. */
 export type PreservedWal = {
   /** True if the WAL is preserved up to the end of the diverged WAL. */
   readonly complete: boolean;
@@ -72,8 +73,8 @@ export type ConfiguredSettings =
   | { readonly unreadable: string };
 
 /**
- * What a standby publishes: its timeline history, and a checksum of the WAL just before its end of WAL. The checksum is undefined if pg_wal
- * lacks that WAL.
+ * The timeline history that a standby publishes for a comparison of WAL, with a checksum of the last part of its WAL. The checksum is
+ * undefined if pg_wal lacks that WAL.
  */
 export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum: string | undefined };
 
@@ -83,7 +84,7 @@ export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum
  */
 export type HistoryComparison = PublishedHistory & { readonly sums: Readonly<Record<string, string | undefined>> };
 
-/** The result of one look: all facts that a rule gets about the server, its files and the cluster. */
+/** All facts that a rule gets about the server, its files and the cluster. */
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
   readonly postmaster: { readonly pid: number; readonly status: PostmasterStatus | undefined } | undefined;
@@ -101,7 +102,7 @@ export type Snapshot = {
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
-  /** True if the agent wrote PGSQL.lock because this node has run as a rogue primary. */
+  /** True if the agent wrote PGSQL.lock because this node has run as a primary without a recorded promotion (a rogue). */
   readonly rogueLock?: boolean;
   /** True if tmpdir has recovery.conf, which the agent writes whenever it starts a standby. */
   readonly ranAsStandby?: boolean;
@@ -123,7 +124,7 @@ export type Snapshot = {
   readonly failedCopy?: FailedBackup | undefined;
   /** The background job of a rejoin; undefined: none. */
   readonly job?: RejoinJob | undefined;
-  /** True if a background job can run, because systemd runs on this node. */
+  /** True if this action can start a background job: systemd runs on this node, and the action is not itself that job. */
   readonly background?: boolean;
   /** The free and total space of the file system of pg_wal. Undefined: not queried. */
   readonly walDisk?: { readonly freeBytes: number; readonly bytes: number } | undefined;
@@ -149,9 +150,14 @@ export type Snapshot = {
 };
 
 /**
- * The state of the server. stopped: no postmaster runs · starting: recovering, accepts no connections yet · stopping: shutting down ·
- * standby, primary: it answers · full: all connections are in use · hung: accepts a connection but does not answer · unreadable: answers
- * with another error.
+ * The state of the server.
+ * - `stopped`: no postmaster runs.
+ * - `starting`: the server is recovering, and accepts no connections yet.
+ * - `stopping`: the server is shutting down.
+ * - `standby`, `primary`: the server answers in that role. If the action does not query the server, standby.signal shows the role.
+ * - `full`: all connections are in use.
+ * - `hung`: the server accepts a connection, but does not answer.
+ * - `unreadable`: the server answers with another error.
  */
 export type ServerState = 'stopped' | 'starting' | 'stopping' | 'standby' | 'primary' | 'full' | 'hung' | 'unreadable';
 

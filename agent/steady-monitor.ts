@@ -1,4 +1,5 @@
-// Lets the watcher answer a recurring monitor that needs no step. The watcher uses the agent's own look and rules. docs/decisions/0030.
+// Lets the watcher, a service on each node, answer a recurring monitor without starting the agent, if that monitor would change nothing.
+// The watcher takes the same snapshot as the agent, and applies the same rules. docs/decisions/0030.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
@@ -35,16 +36,16 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
 }
 
 /**
- * Returns true for a recurring monitor in a replication mode with the default monitor_sql. The agent may have to repeat the watcher's look,
- * and a custom monitor_sql might write data.
+ * Returns true for a recurring monitor in a replication mode with the default monitor_sql. A custom monitor_sql might write data, and would
+ * run twice if the agent had to repeat the watcher's queries.
  */
 function isLookRepeatable(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;
 }
 
 /**
- * Returns the decision after one look; undefined if the look needs a program other than cibadmin. The watcher's sandbox could make such a
- * program fail although the server is healthy.
+ * Returns the decision for one snapshot; undefined if that snapshot needs a program other than cibadmin. The watcher's sandbox could make
+ * such a program fail although the server is healthy.
  */
 async function decideByOneLook(context: ActionContext): Promise<Decision | undefined> {
   const refused: string[] = [];

@@ -69,7 +69,9 @@ export type Step =
   | { readonly do: 'renew slot'; readonly name: string }
   /** Runs crash recovery in single-user mode, and shuts the server down cleanly. */
   | { readonly do: 'recover server' }
-  /** Saves WAL in the folder `folder` of TMPDIR/kept. LSNs have the form that PostgreSQL prints. */
+  /**
+   * Saves the WAL that a rewind or clone would discard, in the folder `folder` of TMPDIR/kept. LSNs have the form that PostgreSQL prints.
+   */
   | {
       readonly do: 'preserve diverged WAL';
       readonly folder: string;

@@ -141,8 +141,8 @@ function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
 }
 
 /**
- * Runs a restore proof (a trial restore). If no marker has been archived after a backup yet, throws, or returns 0 if the timer has started
- * the run (`isScheduled`).
+ * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The proof is impossible until a marker has
+ * been archived after a backup. Until then the function throws, or returns 0 if the timer has started the run (`isScheduled`).
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);

@@ -1,4 +1,5 @@
-// cfha backup prove: restores the newest backup with its WAL into a temporary server, finds the newest marker there, and reads every table.
+// Implements `cfha backup prove`, the restore proof: restores the newest backup with its WAL into a temporary server, and reads every
+// table. The restored data must contain the newest marker, a row that the primary writes each hour (markers.ts).
 import { join } from 'node:path';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';

@@ -27,7 +27,7 @@ export type RecoveryPlan = {
   readonly backup: Backup;
   readonly target: RestoreTarget;
   readonly data: string;
-  /** A marker that the restored data must have. */
+  /** A row that the restored data must contain, to show that no archived WAL is missing (markers.ts). */
   readonly marker: Marker | undefined;
 };
 

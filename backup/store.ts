@@ -41,7 +41,10 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
 }
 
-/** Throws on a site whose archives have another timeline with the number of the server's timeline: a late mirror may still have a rogue's. */
+/**
+ * On a site with a mirror of the other site's archive, throws if the archived history file of `timeline` differs from the one in pg_wal.
+ * Two promotions can choose the same timeline number. An outdated mirror may still have the file of a server that was promoted by mistake.
+ */
 function requireServerHistory({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
   if (archive?.mirror === undefined) return;
   const name = buildHistoryFileName(timeline);

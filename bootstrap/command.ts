@@ -36,7 +36,7 @@ export type BootstrapProcess = Pick<PrinterOutput, 'out' | 'err'> & {
 
 /**
  * Reads the region file and builds the region. With --plan or --check, only compares the region with the file. Returns the exit code.
- * `cfha sites bootstrap` passes its own `build`.
+ * `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
  */
 export async function bootstrapCommand(
   {

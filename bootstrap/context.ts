@@ -52,7 +52,10 @@ export type RegionContext = {
   /** The SCRAM verifier of each role’s password, by the name of the role. */
   readonly verifiers: Readonly<Record<string, string>>;
   readonly executable: CfhaExecutable;
-  /** The scripts that Pacemaker calls as the resource agent, one for each of its names. The scripts start cfha. */
+  /**
+   * The scripts that Pacemaker calls as the resource agent, one for ocf:custom:cfpgsql and one for the alias ocf:cfha:pgsql. The scripts
+   * start cfha.
+   */
   readonly agentFiles: readonly WantedFile[];
   /** The password files for replication and for the fence devices. These files are outside the data directory. */
   readonly secretFiles: readonly WantedFile[];

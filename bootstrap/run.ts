@@ -161,7 +161,10 @@ export type RunSteps<F extends Facts> = {
   /** The hosts that the run changes, and therefore locks. */
   readonly hostNames: readonly string[];
   readonly collectFindings: (facts: F) => Promise<Message[]>;
-  /** Returns a reason to change nothing, from the facts that were collected under the lock. */
+  /**
+   * Returns a finding that stops the run before the first goal; undefined if there is none. `facts` are collected after the hosts are
+   * locked.
+   */
   readonly findObstacle: (facts: F) => Message | undefined;
   readonly listGoals: (context: RegionContext) => Goal<F>[];
   readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode;

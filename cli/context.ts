@@ -3,9 +3,15 @@ import type { Environment } from '../agent/invocation.ts';
 import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
 export type CommandContext = {
-  /** Returns the terminal for output and questions. After the first call, Ctrl-C stops the command only after the current step. */
+  /**
+   * Returns the terminal for output and questions. The call installs the signal handlers that let a command finish its current step after
+   * Ctrl-C (see `openTerminal`).
+   */
   readonly terminal: () => ReturnType<typeof openTerminal>;
-  /** Output for a command that Ctrl-C must end at once. Such a command must not call `terminal`. */
+  /**
+   * Output that installs no signal handlers, for a command that handles signals itself or keeps their default effect. Such a command must
+   * not call `terminal`.
+   */
   readonly output: Output;
   readonly environment: Environment;
   /** Sets the exit code; the process exits after the command has returned. */

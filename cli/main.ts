@@ -30,8 +30,8 @@ export async function main(): Promise<number> {
 }
 
 /**
- * Returns the command's arguments. cfha can be started under the name of a script of CloudForms' reference architecture. `sites` and the
- * name of the matching job are then put before the arguments.
+ * Returns the command's arguments. Links to cfha replace the scripts of CloudForms' reference architecture. If cfha was started through
+ * such a link, the result starts with `sites` and the subcommand that replaces the script.
  */
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));

@@ -18,8 +18,8 @@ export async function openRegionNodes(file: string | undefined, output: Output):
   if (file === undefined) {
     const { localExec } = await import('../lib/host/processes/local.ts');
     const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
-    // The agent's log messages are looked up by Pacemaker's name for the node. If Pacemaker does not answer, the host name is used; both
-    // names are usually the same.
+    // Callers need Pacemaker's name for this node, to find the agent's messages in the logs. If Pacemaker does not answer, the host name is
+    // used; both names are usually the same.
     const name = (await readLocalName(localExec)) || hostname();
     return {
       region: '',

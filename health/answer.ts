@@ -13,6 +13,7 @@ export type HealthCheckResult = {
   readonly failure: HealthFailure | undefined;
   /** True if a recent test write has succeeded. */
   readonly written: boolean;
+  /** Whether the gate, the packet filter of a site, admits clients. Always true on a host that belongs to no pair of sites. */
   readonly gateOpen: boolean;
   /** The region's status as written by cfha-status.service; undefined if that unit is not installed on this host. */
   readonly record?: StatusRecord | undefined;
@@ -117,8 +118,8 @@ function findPrimaryRejection(
 
 /**
  * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
- * Pacemaker promotes no node, and stops no rogue primary. Outside maintenance mode the status record is ignored, because it might have been
- * written before the latest promotion.
+ * Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside maintenance mode the status record is ignored,
+ * because it might have been written before the latest promotion.
  */
 function findRogueRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);

@@ -186,8 +186,8 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
 }
 
 /**
- * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed; 2: the user is not root, or cfha runs from its
- * source files instead of the built executable.
+ * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed. Exit code 2: the user is not root, or cfha
+ * runs from its source files instead of the built executable.
  */
 export async function serveInstallCommand(options: InstallOptions, output: Output): Promise<number> {
   const executable = findOwnExecutable();
@@ -245,7 +245,7 @@ function installStatusUnit(executable: string): boolean {
 
 /**
  * Creates the system user cfha_health without home, shell and password. If the user cannot be created, `chooseHealthUser` reports the
- * reason.
+ * missing user and falls back to postgres.
  */
 async function createHealthUser(): Promise<void> {
   if ((await findUser(healthRole, createSpawnExec())) !== undefined) return;

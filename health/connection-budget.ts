@@ -10,6 +10,7 @@ export type ConnectionBudget = {
   readonly admit: (socket: Socket) => void;
   /** Marks a connection as busy, so that it is not closed to make room for a new connection. */
   readonly begin: (socket: Socket) => void;
+  /** Marks a connection as idle again. */
   readonly end: (socket: Socket) => void;
 };
 
@@ -20,6 +21,7 @@ export type ConnectionLimits = {
   readonly allow?: BlockList | undefined;
 };
 
+/** `answers`: true while the endpoint is answering a request on this connection. */
 type OpenConnection = { readonly socket: Socket; readonly address: string; answers: boolean };
 
 export function createConnectionBudget({ ofAll, ofAddress, allow }: ConnectionLimits): ConnectionBudget {

@@ -1,6 +1,7 @@
 // Shares one run of a function between simultaneous callers, with a time limit for each caller. While one run of the function hangs, no
 // second run starts.
 
+/** The result of a run; after a timeout, the milliseconds since the run started. */
 export type TimedResult<T> = { readonly value: T } | { readonly sinceMs: number };
 
 /**

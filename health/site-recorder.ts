@@ -36,7 +36,7 @@ export function writeSiteRecorderUnit(executable: string): string {
   return siteRecorderUnitName;
 }
 
-/** Returns the record of this site; undefined on a host without the unit. */
+/** Returns the status that cfha-site-status.service has saved; undefined on a host without that unit. */
 export function readOwnSiteRecord(): SiteRecord | undefined {
   if (isMissing(siteRecorderUnitFile)) return undefined;
   const problem = `${siteRecorderUnitName} has written no status since the boot`;

@@ -121,8 +121,8 @@ async function runAndReportTask(job: Job, task: Task, governor: Governor): Promi
 }
 
 /**
- * How often the service checks whether this node is the primary, in ms. After a promotion, the service starts to drop invalid indexes
- * within this time.
+ * How often the service checks whether this node is the primary, in ms. A failover can interrupt a rebuild, and leave an invalid index. The
+ * new primary starts to drop that index within this time.
  */
 const roleCheckIntervalMs = 10_000;
 const hourMs = 3_600_000;

@@ -1,4 +1,5 @@
-// The records that maintenance stores about indexes, in the database `postgres`. The records are replicated, so a new primary has them too.
+// Records the index rebuilds in the table cfha_jobs.indexes of the database `postgres`: unfinished rebuilds, and each index's bytes per row
+// after its rebuild. The records are replicated, so a new primary has them too.
 import * as z from 'zod';
 import { formatCreateTableSql, listDatabases, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
@@ -40,8 +41,8 @@ export async function readRebuiltIndexSizes(data: string): Promise<(index: Relat
 }
 
 /**
- * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server that has
- * the invalid index also has the record.
+ * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server with the
+ * invalid index of an interrupted rebuild also has the record.
  */
 export async function recordRebuildStart(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =

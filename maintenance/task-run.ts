@@ -1,4 +1,5 @@
-// Runs one maintenance task, while the governor checks the region's load from another session.
+// Runs one maintenance task, while another session measures the region's load. The governor (rules/governor.ts) stops the task if that load
+// is too high.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';

@@ -25,7 +25,7 @@ export const advertisedActions = [
 ] as const satisfies readonly AdvertisedAction[];
 
 /**
- * The timeout that CloudForms' reference architecture sets for every operation. No longer timeout is required, although the agent
+ * The timeout that CloudForms' reference architecture sets for every operation. cfha accepts this timeout as sufficient, although the agent
  * advertises up to 120 s.
  */
 const referenceTimeoutSeconds = 60;

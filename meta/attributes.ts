@@ -3,7 +3,9 @@
 
 /**
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
- * configuration. A synchronous standby writes no `forever` attribute before its promotion: see "Going alone" in docs/safety.md.
+ * configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record itself as out of date. Such
+ * a write raises the CIB's version, so after a partition the standby's old copy could replace the primary's ("Going alone" in
+ * docs/safety.md).
  */
 export type AttributeLifetime = 'reboot' | 'forever';
 

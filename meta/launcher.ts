@@ -1,4 +1,5 @@
-// The script that Pacemaker calls as the resource agent. docs/decisions/0011 has measurements of the agent's start-up time.
+// Builds the launcher: the bash script that Pacemaker calls as the resource agent, and that starts the agent's executable.
+// docs/decisions/0011 has measurements of the agent's start-up time.
 import { exitCodes } from './exit-codes.ts';
 import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } from './watcher.ts';
 import { agentAlias, formatAgentName, ownAgent } from './agent-names.ts';
@@ -28,14 +29,16 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
 esac`;
 
 /**
- * The launcher asks the watcher only if the monitor's timeout is at least this long. The agent reserves a margin at the end of that timeout
- * (`calculateTimeoutMarginMs`). With this minimum, the margin is at least twice as long as the wait for the watcher's reply.
+ * The launcher asks the watcher (watcher.ts) for a monitor's result only if the monitor's timeout is at least this long. The agent reserves
+ * a margin at the end of that timeout (`calculateTimeoutMarginMs`). With this minimum, the margin is at least twice as long as the wait for
+ * the watcher's reply.
  */
 const minTimeoutForWatcherMs = 20_000 * watcherReplyTimeoutSeconds;
 
 /**
- * Returns the script that is installed as the agent's alias. The script becomes the launcher, so that the agent's processes have the same
- * name and path under both names. The two variables select the name in the metadata, also if the caller is not Pacemaker.
+ * Returns the script that is installed under the agent's second name, ocf:cfha:pgsql. The script runs the launcher by `exec`, so the
+ * agent's processes have the same name and path under both names. The script sets the OCF provider and type itself, so that the metadata
+ * show the second name even if the caller is not Pacemaker.
  */
 export function buildAliasScript(launcher: string): string {
   return `#!/bin/bash
@@ -46,9 +49,9 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
 
 /**
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
- * recurring monitor the script first asks the watcher for the result, if the watcher runs. Then the script starts the query of this node's
- * CIB (cibadmin(8)). That query runs while the executable starts, and takes half as long as that start. A link to the executable also works
- * as the agent, but is slower than this script.
+ * recurring monitor the script first asks the watcher for the result, if the watcher runs. Without a result from the watcher, the script
+ * starts the query of this node's CIB (cibadmin(8)). That query runs while the executable starts, and takes half as long as that start. A
+ * link to the executable also works as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');

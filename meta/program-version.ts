@@ -27,7 +27,10 @@ export type Build = {
   readonly stateFormat: number;
 };
 
-/** Parses the output of `cfha --version`; returns undefined for any other text. The first builds print neither a time nor a format. */
+/**
+ * Parses the output of `cfha --version`; returns undefined for any other text. Early builds print no commit time and no state format; they
+ * count as format 1.
+ */
 export function parseVersionLine(line: string): Build | undefined {
   const find = (pattern: RegExp) => pattern.exec(line)?.[1] ?? '';
   const version = find(/^cfha (\d+\.\d+\.\d+[\w.+-]*) \(commit /);

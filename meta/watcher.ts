@@ -1,4 +1,4 @@
-// The names by which the watcher appears in systemd and in Pacemaker.
+// The names and paths of the watcher: the service on each node that detects failures early, and answers the monitors of a healthy server.
 
 /** The name of the watcher's systemd unit, and the tag of the watcher's fencing requests. */
 export const watcherName = 'cfha-watcher';
@@ -9,12 +9,16 @@ export const asyncmonFailureExplanation = `the postmaster has died (journalctl -
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;
 
-/** The files through which the launcher asks the watcher for the result of a monitor operation (docs/decisions/0030). */
+/**
+ * The files through which the agent's start script (launcher.ts) asks the watcher for the result of a monitor operation
+ * (docs/decisions/0030).
+ */
 export type MonitorChannel = {
   /** A pipe with one line for each monitor: a request ID (ticket) that starts with the launcher's pid. */
   readonly requests: string;
   /**
-   * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`, which means that the agent must run.
+   * A pipe with one line for each request: the ticket, and either an exit code or the word `agent`. That word means that the agent must
+   * run.
    */
   readonly replies: string;
   /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and from which executable. */

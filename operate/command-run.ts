@@ -36,6 +36,7 @@ export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, ui
   return 'the cluster does not answer on this node. To see why: systemctl status pacemaker. Or run cfha on another node';
 }
 
+/** Returns the state of the region from the CIB. Throws `OperationalError` if the cluster does not answer. */
 export async function readRegion(exec: Exec, resource: string | undefined): Promise<View> {
   return parseRegionView(await queryCib(exec), resource, timeOfDayMs());
 }
@@ -189,7 +190,7 @@ async function performSteps(
 
 type AwaitedState = { readonly for: string; readonly at: number };
 
-/** Returns the description of what the command waits for, and the time at which that description last changed. */
+/** Returns the text of the current `wait` step, and the time at which that text last changed. A changed text counts as progress. */
 function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';
   return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };

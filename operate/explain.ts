@@ -50,7 +50,7 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     );
     return 1;
   }
-  // A start has all checks of the other actions.
+  // The configuration is validated for the action `start`, because that validation includes the checks of all other actions.
   const refusal = options.validate
     ? findValidationFailure('start', problems, { call, user, callerUid: getOwnIdentity().uid })
     : undefined;

@@ -138,7 +138,9 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
     );
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 
-  /** Deletes the node attribute with the accepted loss, which applies to one promotion only. */
+  /**
+   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The loss applies to one promotion only.
+   */
   function deleteAcceptedLoss(now: View, { done }: CommandProgress, last: CommandStep): CommandStep {
     const argv = acceptedLossArgv(now, name, undefined);
     return accepted && !done.includes('forget')

@@ -59,8 +59,8 @@ function planPause(view: View, { until, why }: Pause): CommandPlan {
 }
 
 /**
- * During a network split, each partition has its own copy of the CIB. Returns a warning about offline nodes, which do not receive the new
- * end time of the pause.
+ * Returns a warning about offline nodes, which do not receive the new end time of the pause. During a network split, each partition has its
+ * own copy of the CIB, so the other partition keeps the old end time.
  */
 function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readonly string[] {
   const names = nodes

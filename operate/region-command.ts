@@ -9,6 +9,10 @@ export type CommandPlan =
   | { readonly nothing: string }
   | { readonly refused: string; readonly todo: string };
 
+/**
+ * The next action of a command: run a program, wait for a state, or end. `says`: the text for the administrator. `mark`: the name under
+ * which the finished step is listed in `CommandProgress.done`.
+ */
 export type CommandStep =
   | { readonly do: 'run'; readonly says: string; readonly argv: Argv; readonly mark: string }
   | { readonly do: 'wait'; readonly for: string; readonly seconds: number }
@@ -30,14 +34,15 @@ export type CommandProgress = {
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
-  /** True after Ctrl-C: temporary constraints are removed, and no new step starts. */
+  /** True after Ctrl-C. The command should then remove its temporary constraints and end. */
   readonly stopping: boolean;
 };
 
+/** A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it returns an `end` step. */
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
-  /** Returns true if the poolers must be paused during the next step. */
+  /** Returns true if the connection poolers must be paused during the next step. */
   readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
 };
 

@@ -31,6 +31,7 @@ import {
 } from '../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 
+/** The ID of the temporary location constraint that stops PostgreSQL on the node. */
 const constraintId = 'cfha-rejoin';
 /** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds. */
 const stallSeconds = 180;
@@ -123,6 +124,7 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
   return (runs ? restartServer : clearFailures)(view, progress, work) ?? waitForStreaming(view, progress, work.name);
 }
 
+/** Returns the step that writes the administrator's consent, such as `rewind,clone`, into the node attribute that the agent reads. */
 export function buildConsentStep(
   view: View,
   { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>,
@@ -197,7 +199,7 @@ export function clearFailures(
   return { do: 'run', mark: 'cleanup', says: `clear the failures on ${name}`, argv };
 }
 
-/** Waits until the node streams from the primary, then deletes the administrator's consent. */
+/** Returns the next of the final steps: wait until the node streams from the primary, then delete the administrator's consent. */
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (isStreaming(view, node) && !isRejoining(view, node))
@@ -231,8 +233,8 @@ function isStalled({ quietMs }: CommandProgress): boolean {
 }
 
 function describeWaitForStreaming(view: View, name: string, { nowMs }: CommandProgress): string {
-  // Each change of the returned text counts as progress, and the text depends on the time. The time is rounded down to 5 s, so that the
-  // text changes about as often as the rejoin's node attribute.
+  // Each change of the returned text is printed, and counts as progress. The transfer rate in the text depends on the current time. That
+  // time is rounded down to 5 s, so that the text does not change at every poll.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
   return found === undefined ? `${name} streams` : `${name} streams: ${formatRejoinProgress(found)}`;

@@ -133,8 +133,8 @@ function findNewPrimary(view: View, before: View, name: string): NodeView | unde
 }
 
 /**
- * The time limit for the agent to accept a restart request. The next monitor reads the request, if monitors run and the agent's version
- * supports restarts.
+ * The time limit for the agent to accept a restart request. Normally the next monitor accepts the request. The limit expires if no monitor
+ * runs, or if the agent's version does not support restarts.
  */
 const requestPickupTimeoutMs = 60_000;
 

@@ -25,8 +25,8 @@ import type { Warning } from '../meta/status-problems.ts';
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
 /**
- * Returns the exit code. 0: healthy; 1: the cluster does not answer; 3: writable, but there is a warning, or a failover would fail or lose
- * data; 4: not writable.
+ * Returns the exit code. Code 0 means healthy, and 4 means not writable. Code 1 means that the cluster does not answer. Code 3 means
+ * writable, but there is a warning, or a failover would fail or lose data.
  */
 export async function statusCommand(
   { resource, json }: StatusOptions,

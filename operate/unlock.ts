@@ -93,7 +93,10 @@ function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }:
     : last;
 }
 
-/** Returns true if the agent rewinds or clones a diverged node without consent. A node that streams may then have lost rows. */
+/**
+ * Returns true if the agent rewinds or clones a diverged node without an administrator's consent. In that case a successful unlock does not
+ * prove that the node has lost no rows.
+ */
 function rejoinsAutomatically(view: View): boolean {
   return readAgentParameters(view).rejoin.length > 0;
 }

@@ -6,7 +6,7 @@ export type PackageKind = 'deb' | 'rpm';
 /** `path`: where the file is installed. `from`: its source, absolute or relative to the repository. */
 export type PackagedFile = Readonly<{ path: string; from: string; mode: number }>;
 
-/** The folders from which the files come, besides the repository. */
+/** The folders with the files that the build generates. All other packaged files come from the repository. */
 export type SourceFolders = Readonly<{
   /** The folder with the executable and the agent's scripts. */
   build: string;

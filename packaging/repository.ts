@@ -6,7 +6,7 @@ import { formatVersion, type Release } from './package-contents.ts';
 
 export const repositoryFolder = join(import.meta.dirname, '..');
 
-/** The subject of a release's commit, before the version. Unlike a git tag, the subject is in every clone. */
+/** A commit is a release if its subject is this text followed by the version. Git tags are not used, because a clone may lack them. */
 export const releaseSubject = 'release: set version';
 
 function runGit(...args: string[]): string {

@@ -132,8 +132,8 @@ function collectBundleMetadata(outputs: readonly [string, Metafile['outputs'][st
 }
 
 function stripExecutable({ path, strip }: TargetNode, to: string): void {
-  // Node.js leaves arbitrary bytes in the section .comment when it embeds cfha's code in the executable, and rpmlint cannot read those
-  // bytes.
+  // The ELF section .comment is removed. Node.js would leave arbitrary bytes there when it embeds cfha's code, and rpmlint cannot read
+  // those bytes.
   execFileSync(strip, ['--remove-section=.comment', '-o', to, path], { stdio: 'inherit' });
   if (architecture !== 'x64') return;
   const bytes = readFileSync(to);
@@ -176,7 +176,7 @@ try {
       useSnapshot: true,
       assets: { 'cfha.cjs': join(workFolder, 'cfha.cjs') },
       disableExperimentalSEAWarning: true,
-      // The agent runs too briefly to profit from V8's compilers, and starts faster without their threads.
+      // The agent runs too briefly to profit from V8's baseline compiler, and starts faster with fewer V8 threads.
       execArgv: ['--v8-pool-size=1', '--no-sparkplug', '--disable-sigusr1', '--no-rehash-snapshot'],
       // Ignores NODE_OPTIONS: the caller's environment must not change a program that runs as root.
       execArgvExtension: 'none',

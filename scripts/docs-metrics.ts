@@ -73,7 +73,10 @@ export function formatPrometheusRules(): string {
 
 type Panel = { readonly title: string; readonly metrics: readonly MetricName[]; readonly unit: string };
 
-/** One panel for each of the four summary lines of `cfha status`. Each panel shows one value per region. */
+/**
+ * One panel for each of the four summary lines of `cfha status`. Each panel shows one value per region. `of`: how the values of the
+ * region's servers are combined. `red`: the value that means a problem.
+ */
 const statusPanels: readonly (Panel & { readonly of: 'min' | 'max'; readonly red: 0 | 1 })[] = [
   { title: 'Writable', metrics: ['cfha_region_writable'], unit: 'bool_yes_no', of: 'max', red: 0 },
   { title: 'Failover works', metrics: ['cfha_failover_ready'], unit: 'bool_yes_no', of: 'min', red: 0 },

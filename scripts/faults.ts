@@ -5,8 +5,10 @@ export type FaultCoverage =
   { readonly drill: string } | { readonly check: string } | { readonly test: string; readonly says: string };
 
 export type Fault = {
+  /** The number by which docs/faults.md and other entries refer to the fault. */
   readonly n: number;
   readonly fault: string;
+  /** The drills, checks and tests that cover the fault. A drill is a failure that `cfha verify` causes on purpose. */
   readonly answers: readonly FaultCoverage[];
   /** Why the fault is not covered, or only in part. */
   readonly without?: string;

@@ -5,8 +5,8 @@ import { executeFlag, loadSegmentType, parseElf, dynamicTags, type ElfFile } fro
 
 const libatomicDependency = { library: 'libatomic.so.1', symbol: '__atomic_compare_exchange' };
 
-// bool __atomic_compare_exchange(size_t size, void *at, void *expected, void *desired, int, int), for size 8:
-// every caller in Node 26 (V8's tables of code pointers) uses that size. Another size ends the process with SIGILL.
+// The machine code of `bool __atomic_compare_exchange(size_t size, void *at, void *expected, void *desired, int, int)`, for size 8 only.
+// Every caller in Node 26 (V8's tables of code pointers) uses that size. Another size ends the process with SIGILL.
 const replacementCode = Buffer.from(
   [
     '4883ff08', // cmp  $8, %rdi

@@ -1,5 +1,5 @@
-// Generates docs/site-situations.md: runs the site rules on simulated sites, and draws the transitions between situations. A situation is
-// the state of both sites, as one site sees it.
+// Generates docs/site-situations.md: runs the failover rules of a pair (sites/rules/) on simulated sites, and draws the transitions between
+// situations. A situation is the state of both sites, as one site sees it.
 import type { Facts, Step } from '../sites/rules/facts.ts';
 import { findSituation, type Situation } from '../sites/rules/classification.ts';
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
@@ -10,8 +10,8 @@ import type { FormatTable } from './docs-faults.ts';
 /** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
 /**
- * The initial state of a simulated site, and the events that happen to that site. After each event the site runs its look-decide-act loop
- * `looksPerEvent` times.
+ * The initial state of a simulated site, and the events that happen to that site. After each event the site runs `looksPerEvent` rounds. In
+ * each round the site reads its state, decides, and performs the resulting steps.
  */
 type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
 
@@ -63,6 +63,7 @@ const promotionEvent = createEvent('Pacemaker promotes this node', {
   server: 'primary',
   region: { node: 'db4', role: 'leading', isPromoted: true },
 });
+/** A voter's report of a lease that the second site has acquired, but never renewed. */
 const unusedEpoch = { epoch: 2, holder: 'second', renewed: false } as const;
 const scenariosOfRegions: readonly Scenario[] = [
   [{ ...aPromotedNode, ...aStandbyNode('first', 'waiting'), other: aPrimary.other }, promotionEvent],

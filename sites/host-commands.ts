@@ -31,7 +31,10 @@ export async function jobCommand(
   );
 }
 
-/** The failback by a backup replaces the data of both sites outside Pacemaker, so it needs two single servers. */
+/**
+ * Returns why a job must not run on this host; undefined if the job is allowed. The two failback jobs are refused if either site is a
+ * region, because they would bypass Pacemaker.
+ */
 function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): string | undefined {
   const isFailback = job === 'standby-release' || job === 'primary-initialize';
   if (isFailback ? hasRegion(spec) : site !== undefined && isRegion(spec[site]))

@@ -33,15 +33,18 @@ export function createReferenceLogs(): void {
     createFile(`${logFolder}/${findScriptName(job)}.log`, '', { uid: 0, gid: 0, mode: 0o644 });
 }
 
-/** A log for the looks of the watch. `write` takes lines that belong together. */
+/**
+ * A log for `cfha sites watch`. The watch calls `beginLook` before each look, which is one check of both sites. `write` takes a group of
+ * lines, and writes or suppresses the group as a whole.
+ */
 export type LookLog = { readonly beginLook: () => void; readonly write: (lines: readonly LogLine[]) => void };
 
 /** A little less than a minute, so that a watch that looks every 60 s logs each look. */
 const repeatAfterMs = 55_000;
 
 /**
- * Returns a log that writes new lines at once, and repeats the lines of the previous look once a minute. The reference architecture's cron
- * job writes every minute, so monitoring may treat a silent log as a failure.
+ * Returns a log that writes new lines at once. Lines that are the same as in the previous look are written only once a minute. The
+ * reference architecture's cron job writes every minute, so monitoring may treat a silent log as a failure.
  */
 export function createLookLog(sink: LogSink, now = monotonicMs): LookLog {
   let previous = new Map<string, number>();

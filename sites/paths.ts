@@ -1,8 +1,10 @@
 // Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair and `keeper` means the voter.
 export const stateFolder = '/var/lib/cfha';
+/** The file with this site's `SiteState`: its epochs and its count of failed checks. */
 export const stateFile = `${stateFolder}/global.json`;
 /** The only configuration of a witness that `cfha sites witness install` has set up. */
 export const witnessFile = '/etc/cfha/witness.json';
+/** The file in which this host's voter records the last epoch that it has granted, and the site that holds it. */
 export const voterFile = `${stateFolder}/global-keeper.json`;
 /**
  * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are inconsistent, and a
@@ -22,8 +24,8 @@ export const logFolder = '/var/log';
 export const remoteCommand = ['cfha', 'global'] as const;
 
 /**
- * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. An option would not do, because
- * older versions of cfha refuse unknown options.
+ * With this environment variable, `cfha sites status` reports only its own site, and asks no other host. A command-line option cannot be
+ * used, because older versions of cfha refuse unknown options.
  */
 export const ownStatusVariable = 'CFHA_OWN_STATUS';
 

@@ -83,8 +83,8 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
 }
 
 /**
- * Returns the steps that make the node `first` the primary, and copy its data by base backups into the empty data directories of the other
- * nodes.
+ * Returns the steps that make the node `first` the primary. The last steps fill the empty data directories of the other nodes with base
+ * backups of `first`.
  */
 export function listStartAndCloneSteps(
   region: ConnectedRegion,

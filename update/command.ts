@@ -40,7 +40,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
   }
 }
 
-/** Returns the region file. Prints why and returns undefined if the file is invalid, or the procedure would reboot the host that runs it. */
+/** Returns the parsed region file. Prints an error and returns undefined if the file is invalid, or if --reboot would reboot this host. */
 function readUsableSpec({ file, reboot }: ProcedureOptions, terminal: Terminal): ConnectedRegion['spec'] | undefined {
   const spec = readFileWithoutPasswords(file, terminal)?.spec;
   const own = reboot === true ? spec?.nodes.find(({ address }) => isOwnAddress(address)) : undefined;
@@ -51,6 +51,7 @@ function readUsableSpec({ file, reboot }: ProcedureOptions, terminal: Terminal):
   return undefined;
 }
 
+/** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
 async function performDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan): Promise<0> {
   if (procedure.kind !== 'major upgrade' || procedure.done.length > 0)
     throw new OperationalError(

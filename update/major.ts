@@ -24,8 +24,8 @@ const moveArchiveShellFunction = `move() {
 export const upgradeScripts = {
   expectDiskSpace: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
 [ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB including a safety margin, but only $((free / 1024)) MB are free" >&2; exit 1; }`,
-  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have renamed pg_control,
-  // but has changed no linked file. So the script renames pg_control back.
+  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have renamed pg_control
+  // to pg_control.old, but has changed no linked file. So the script can safely rename the file back for the next attempt.
   prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
 [ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
   setArchiveAside: `${moveArchiveShellFunction}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
@@ -86,7 +86,10 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
 const findWalEnd = ({ checkpoint, minRecoveryEnd }: ControlData) =>
   minRecoveryEnd > checkpoint ? minRecoveryEnd : checkpoint;
 
-/** Returns true if the standby has replayed all WAL of the primary. Only a clean shutdown writes the end of WAL into pg_control. */
+/**
+ * Returns true if the standby has replayed all WAL of the primary. Returns false unless both servers were shut down cleanly, because only
+ * then does pg_control show the end of WAL.
+ */
 export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
   const isComparable = [standby, primary].every(
     ({ state, systemId, timeline }) =>

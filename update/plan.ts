@@ -122,8 +122,8 @@ async function chooseUpdateKind(
 
 /** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
 async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
-  // The upgraded server starts at timeline 1, and would fetch the former version's timeline history files from the archive. cfha and
-  // pgBackRest prevent that, because they compare the system identifier.
+  // The upgraded server starts at timeline 1, and would fetch the former version's timeline history files from the archive.
+  // `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier. So any other restore_command is refused.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
@@ -150,6 +150,7 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
 const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure) =>
   (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
 
+/** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
   region: ConnectedRegion,
   procedure: Procedure,
@@ -177,6 +178,7 @@ async function planForward(
   };
 }
 
+/** Selects the names of all logical replication slots and subscriptions. */
 const feedsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
  union all select 'subscription ' || subname from pg_subscription) names (name)`;
 
@@ -218,6 +220,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
   };
 }
 
+/** Returns the plan for --accept, which deletes the data from before the upgrade or restore. */
 async function planAccept(region: ConnectedRegion, procedure: Procedure): Promise<ProcedurePlan> {
   refuseIf(
     procedure.kind === 'rolling update' ||

@@ -1,5 +1,6 @@
-// A procedure is a list of steps, each of which can be repeated. The first node of the region file records the finished steps. So if cfha
-// is killed, the same command continues the procedure, even from another host. See docs/decisions/0028.
+// A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The first node of the region file
+// records the finished steps. So if cfha is killed, the same command continues the procedure, even from another host. See
+// docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../lib/config-file/values.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -24,8 +25,8 @@ const procedureSchema = z.object({
   primary: z.string(),
   successor: z.string(),
   /**
-   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes this value, including the promotion when
-   * the region is started.
+   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes these attributes, even the promotion at a
+   * start of the region. So a comparison reveals a failover or a restart during the procedure.
    */
   promotions: z.string(),
   from: installationSchema,
@@ -68,6 +69,7 @@ export function listRemainingSteps({ done, undone }: Procedure, steps: readonly 
   return steps.filter(({ says }) => !(undone ?? done).includes(says));
 }
 
+/** Runs the remaining steps, and records each finished step on the first node. */
 export async function takeSteps(region: ConnectedRegion, procedure: Procedure, steps: readonly Step[]): Promise<void> {
   const finished = [...(procedure.undone ?? procedure.done)];
   const record = () =>

@@ -1,4 +1,4 @@
-// Runs the commands of a procedure on the nodes of a region, from an administrator's host.
+// Runs the commands of an update or a restore on the nodes of a region, from an administrator's host.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Hosts } from '../bootstrap/hosts/connections.ts';
 import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
@@ -46,7 +46,7 @@ export const scriptArgv = (script: string, ...words: readonly string[]): Argv =>
 /** A data directory, and the bindir of its PostgreSQL version. */
 export type Installation = { readonly data: string; readonly bindir: string };
 
-/** Lines 4 and 5 of postmaster.pid are the port and the directory of the socket. */
+/** Runs a command with PGPORT and PGHOST of the server in the data directory $1. The values are lines 4 and 5 of postmaster.pid. */
 export const clientScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid"); export PGPORT PGHOST; shift; exec "$@"';
 

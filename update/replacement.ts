@@ -48,7 +48,7 @@ export async function runDirectoryScripts(
     await runAsPostgres(region, node, scriptArgv(directoryScripts[select(node)], from.data, to.data, stamp));
 }
 
-/** Copies the successor's present configuration files into the new data directory. */
+/** On the future primary, copies the present configuration files into the new data directory. */
 export async function copyConfigurationFiles(
   region: ConnectedRegion,
   { successor, from }: Procedure,
@@ -66,6 +66,7 @@ export async function copyConfigurationFiles(
 /** The name of the last step before the procedure changes the region's data. Until this step has finished, the data are unchanged. */
 const lastCheckStepName = 'prove that no failover has happened meanwhile';
 
+/** Returns the `timeline` attributes of all nodes as one text. Every promotion changes this text. */
 export const joinPromotionRecords = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
@@ -103,8 +104,8 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
 }
 
 /**
- * Throws if --back cannot use the former primary's data. There are two causes. Another node might have later data. Or the WAL archive now
- * has the restored timeline, which would prevent a server with the former data from starting.
+ * Throws if --back cannot use the former primary's data. Before the directories are renamed, the obstacle is another node that might have
+ * later data. After a restore, the obstacle is the restored timeline in the WAL archive, which can prevent a start with the former data.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
@@ -113,7 +114,8 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
     // A server with the former data must not switch to the restored timeline during recovery. Only `cfha wal restore` hides that timeline
-    // from the server, and only if pg_control shows WAL after the timeline's start.
+    // from the server, and only if pg_control shows WAL after the timeline's start. So --back needs cfha's own archive, and a clean
+    // shutdown, which writes the end of WAL into pg_control.
     const { state, timeline } = await readNodeControlData(region, primary, {
       ...from,
       data: locateFormerData(procedure),

@@ -69,7 +69,7 @@ function listNodeSteps(
       expectStreaming(await readView(region), node);
       await runCfha(region, node, ['standby', node]);
     }),
-    // The packages may include Pacemaker and Corosync.
+    // The cluster is stopped on the node too, because the update may replace Pacemaker and Corosync.
     createStep(`stop the cluster on ${node}`, () => runOn(region, node, ['pcs', 'cluster', 'stop'])),
     ...(command === undefined
       ? []

@@ -52,8 +52,8 @@ export function planPruning(directory: string, server: ServerWalState, limits: R
 }
 
 /**
- * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. With the
- * earlier time, a wrong clock cannot make pruning remove a file too soon.
+ * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. So one clock
+ * that runs ahead cannot make pruning remove a file too soon.
  */
 function readEarlierClockMs(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);

@@ -78,8 +78,8 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
   const part = join(directory, `.${name}.${writer}${unfinishedSuffix}`);
   try {
     copyBytes(disk, { from: path, to: part, flags: 'wx', sync: true });
-    // The target file may exist by now: another process has archived it meanwhile, or the NFS client has repeated a link request whose
-    // answer was lost.
+    // The target file may exist by now. Either another process has archived it meanwhile, or the NFS client has repeated a link request
+    // whose answer was lost.
     if (!linkUnlessTargetExists(disk, part, target) && !isArchivedAlready(request, header, disk))
       throw new ExpectedError(`another process removed the file from ${directory} during the copy`);
   } finally {
@@ -122,8 +122,8 @@ function isArchivedAlready(
     throw new ExpectedError(
       `${target} exists and has only the first ${theirs} of its ${ours} bytes: an interrupted copy by another program. Remove that file`,
     );
-  // Two promotions within one segment give their partial segments the same name. Recovery never reads such a file, and the first segment
-  // of the new timeline has the same WAL. A refusal would block the archiving of all later files.
+  // Two promotions within one segment give their partial segments the same name. The differing file counts as archived. Recovery never
+  // reads such a file, and the first segment of the new timeline has the same WAL. A refusal would block the archiving of all later files.
   if (name.endsWith('.partial')) return true;
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;

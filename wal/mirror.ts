@@ -1,5 +1,5 @@
-// Implements restore_command for a site of a pair, which has two archives: its own, and a mirror of the other site's archive. Either may be
-// missing, late, or hold WAL that a failover has abandoned. docs/decisions/0035.
+// Implements restore_command for a site of a pair, which has two archives: its own, and a mirror of the other site's archive. Either
+// archive may be missing or out of date, or may hold WAL that a failover has abandoned. docs/decisions/0035.
 import { join } from 'node:path';
 import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
@@ -11,14 +11,14 @@ import { restoreFile, selectErrorExitCode, type RestoreRequest } from './restore
 
 export type MirrorRequest = Omit<RestoreRequest, 'requester' | 'systemId'> & {
   readonly mirror: string;
-  /** The data directory of the server that requests the file; undefined if the caller is no server. */
+  /** The data directory of the server that requests the file; undefined if the caller is not a PostgreSQL server. */
   readonly data: string | undefined;
 };
 
 /** Copies a file from the first archive that has a usable copy. If neither has one, returns the errors of both. */
 export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSystem): WalOutcome {
-  // A standby gets the primary's history files over its replication connection. An archived one may come from a rogue, and would prevent
-  // the standby's next start.
+  // A standby restores no history file, because it gets the primary's history files over its replication connection. An archived file may
+  // come from a server that was promoted by mistake, and would prevent the standby's next start.
   if (request.standby && parseWalName(request.name)?.kind === 'history') return { code: 1 };
   const failures: WalOutcome[] = [];
   for (const directory of new Set([request.directory, request.mirror])) {
@@ -34,10 +34,11 @@ export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSyste
 function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOutcome {
   const { name, directory, standby, data } = request;
   try {
-    // For a standby, a missing archive is no error: a mirror may appear late, and the first site may have none.
+    // For a standby, a missing archive is not an error: the mirror may become available later, and the first site may have no mirror.
     if (standby && !disk.existsSync(join(directory, name))) return { code: 1 };
     if (isAbandonedSegment(request, disk)) return { code: 1 };
-    // A standby needs no mark, which is missing in an archive of cfha 1.0.0 or of the reference.
+    // A standby checks the file against its own system identifier, not against cfha-archive.json. Archives of cfha 1.0.0 and of CloudForms'
+    // reference architecture lack that file.
     const systemId = standby && data !== undefined ? readSystemIdentifier(disk, data) : undefined;
     return restoreFile({ ...request, systemId }, disk);
   } catch (error) {
@@ -46,8 +47,9 @@ function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOu
 }
 
 /**
- * Returns true for a segment outside the history of the requesting server. If PostgreSQL misses a segment of a new timeline, it requests
- * the same segment of the previous timeline, and would replay the abandoned commits in it. Throws for WAL of another database cluster.
+ * Returns true for a segment outside the history of the requesting server. If PostgreSQL cannot find a segment of a new timeline, it
+ * requests the same segment of the previous timeline. PostgreSQL would then replay the abandoned commits in that segment. Throws for WAL of
+ * another database cluster.
  */
 function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: FileSystem): boolean {
   const [wal, file] = [parseWalName(name), join(directory, name)];

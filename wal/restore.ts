@@ -18,7 +18,10 @@ export type RestoreRequest = {
   readonly standby: boolean;
   /** The standby that requests the file; undefined for a point-in-time recovery, whose timeline an administrator chooses. */
   readonly requester?: RequestingServer | undefined;
-  /** The system identifier that the file must have. By default the archive's mark names it, and an archive without a mark is unreadable. */
+  /**
+   * The system identifier that the file must have. The default comes from the archive's cfha-archive.json; the restore then fails if that
+   * file is missing.
+   */
   readonly systemId?: string | undefined;
 };
 

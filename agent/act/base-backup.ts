@@ -21,8 +21,8 @@ import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
 /**
- * Takes a base backup, verifies it, copies this node's own files into the backup, and adds standby.signal. Only then is the directory of
- * the backup renamed, to mark the backup as complete.
+ * Takes a base backup, verifies it, and adds standby.signal and the files that belong to this node alone (node-files.ts). Only then is the
+ * directory of the backup renamed, to mark the backup as complete.
  */
 export async function takeBaseBackup(
   { bytes, from, byConsent }: NamedStep<'take base backup'>,
@@ -62,7 +62,8 @@ function buildDataReplacement({ call, user, exec }: ActionContext): DataReplacem
 
 /**
  * Records a failed base backup, so that the agent stops repeating it until an administrator has repaired the cause. The failure is not
- * recorded if the program was killed, the deadline has passed, or the primary is unreachable.
+ * recorded if the program was killed, the deadline has passed, or the primary is unreachable. In these cases another attempt may succeed
+ * without a repair.
  */
 async function recordBackupFailure(
   { result }: FailedProgram,

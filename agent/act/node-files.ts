@@ -17,8 +17,8 @@ function runAsServiceUser(context: ActionContext, argv: Argv): Promise<Result> {
 }
 
 /**
- * Saves this node's own files as a tar file in `folder`. The files must be saved before a rewind starts, because a rewind can leave the
- * data inconsistent.
+ * Saves this node's own files as a tar file in `folder`. Call this function before a rewind, because pg_rewind replaces these files by the
+ * primary's.
  */
 export async function saveNodeFiles(folder: string, context: ActionContext): Promise<void> {
   const argv = saveNodeFilesArgv(context.call.parameters.pgdata, `${folder}/${tarFileName}`);
@@ -39,8 +39,8 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 }
 
 /**
- * Saves this node's own files before a base backup, and returns the path of the tar file; undefined if the data directory is missing, empty
- * or incomplete. After an interrupted rewind the function returns the tar file from before the rewind.
+ * Saves this node's own files before a base backup, and returns the path of the tar file. Returns undefined if the data directory is
+ * missing, empty or incomplete. After an interrupted rewind the function returns the tar file from before the rewind.
  */
 export async function saveNodeFilesForClone(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;

@@ -9,6 +9,7 @@ import type { ActionContext } from '../context.ts';
 /** The shortest time between two writes of the progress attribute. Each write makes Pacemaker calculate a new transition. */
 const minProgressIntervalMs = 5000;
 
+/** `follow` takes the next piece of the program's output. `settled` resolves when all writes of the attribute have ended. */
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**

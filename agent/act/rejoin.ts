@@ -94,7 +94,7 @@ async function runCrashRecovery(context: ActionContext): Promise<void> {
   const { pgdata, config } = context.call.parameters;
   const control = await readControlData(context);
   if (control.state === 'shut down') return;
-  // PostgreSQL refuses standby mode in single-user mode.
+  // The crash recovery runs in single-user mode, in which PostgreSQL refuses to start with standby.signal.
   asServiceUser(context.user, () => {
     deleteFile(`${pgdata}/standby.signal`);
   });
@@ -212,8 +212,8 @@ async function readPreservedWalMetadata(name: string, context: ActionContext): P
 }
 
 /**
- * Restores pg_control and the preserved WAL, then runs pg_rewind. An interrupted rewind has overwritten some of the WAL that pg_rewind
- * reads, and a power failure may have lost files that were not flushed.
+ * Restores pg_control and the preserved WAL, then runs pg_rewind. Restoring these files makes the step repeatable. An interrupted rewind
+ * has overwritten some of the WAL that pg_rewind reads, and a power failure may have lost files that were not flushed.
  */
 async function rewindData(name: string, context: ActionContext): Promise<void> {
   const folder = buildPreservedWalPath(name, context);

@@ -127,7 +127,8 @@ async function runInServerEnvironment(
 export async function stopServer(step: NamedStep<'stop server'>, context: ActionContext): Promise<StepOutcome> {
   const postmaster = findOwnPostmaster(context, readOwnPidFile(context));
   if (postmaster === undefined) return {};
-  // The immediate shutdown starts 2 s before SIGKILL. After SIGKILL, 4 s remain to wait for the end of the server.
+  // The shutdown escalates from fast to immediate to SIGKILL. SIGKILL comes 4 s before the deadline, and the immediate shutdown at least 2
+  // s before SIGKILL, if the time allows.
   const killMs = Math.max(500, timeLeftMs(context) - 4000);
   const fastMs = Math.min(step.fastSeconds * 1000, Math.max(0, killMs - 2000));
   const ended = new Set<string>();
@@ -175,7 +176,7 @@ async function buildShutdownBlockerTimers(
   const receivers = await findExternalReceivers(postmaster, buildSuperuserTarget(context), context.call);
   const first = Math.min(receiverWaitMs, fastMs / 3);
   return [
-    // A blocked WAL sender ends only at the second signal.
+    // The signal is repeated, because a blocked WAL sender ends only at the second signal.
     ...[0, 500, 1000, 2000].map((ms) => ({
       ms: first + ms,
       call: () => endExternalReceivers(receivers).forEach((who) => ended.add(who)),

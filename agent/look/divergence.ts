@@ -71,8 +71,8 @@ export async function gatherDivergenceEvidence(context: PrimaryConnectionContext
 }
 
 /**
- * Returns true if this node and the primary have the same system identifier. If WAL is damaged or missing, only the identifiers can be
- * compared.
+ * Returns true if this node and the primary have the same system identifier. This comparison still works if the local WAL is damaged or
+ * missing.
  */
 async function hasSameSystemIdentifier(context: PrimaryConnectionContext): Promise<boolean> {
   try {

@@ -34,9 +34,9 @@ export async function buildRestoreCommandEnvironment(context: ActionContext): Pr
 type CheckedHistoryFile = { readonly path: string; readonly timeline: number; readonly why: string | undefined };
 
 /**
- * Renames the timeline history files in pg_wal that are incompatible with this node's data and are newer than every compatible file.
- * PostgreSQL does not start with such a file, and never removes the file if restore_command has fetched it. Returns the names of the
- * renamed files with the reasons, as text; undefined if none was renamed.
+ * Appends `.foreign` to the names of the newest timeline history files in pg_wal, if recovery cannot lead from this node's data to their
+ * timelines. PostgreSQL does not start with such a file, and never removes the file if restore_command has fetched it. Returns the names of
+ * the renamed files with the reasons, as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');

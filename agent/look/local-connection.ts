@@ -29,7 +29,7 @@ export function buildAgentConnectionTarget(
     ...selectDatabases(p),
     as: context.user,
     owner: user === p.pgdba,
-    // At most half of the remaining time, so that a second query is possible.
+    // One query gets at most half of the remaining time, so that a second query is possible.
     timeoutMs: Math.max(500, Math.min(10_000, timeLeftMs(context) / 2)),
   };
 }
@@ -83,8 +83,8 @@ function selectHost({ pghost, socketdir }: HostParameters): string | undefined {
 }
 
 /**
- * Returns the host names by which libpq finds this server in a password file: `localhost` for the default socket, the directory and
- * `localhost` for any other socket, and the host name for TCP.
+ * Returns the host names by which libpq finds this server in a password file. The default socket matches `localhost`, any other socket
+ * matches its directory and `localhost`, and TCP matches the host name.
  */
 function listPassfileHosts(where: HostParameters): readonly string[] {
   const host = selectHost(where);

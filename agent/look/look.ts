@@ -159,8 +159,8 @@ async function runMonitorSql(sql: string, at: ConnectionTarget): Promise<string 
 }
 
 /**
- * Raises the timeline in the server's status to the newest timeline in pg_wal. Only pg_wal shows that timeline, because a standby without a
- * primary does not report the timeline of its last received WAL.
+ * For a standby without a WAL receiver, raises the timeline in the server's status to the newest timeline in pg_wal. Such a standby does
+ * not report the timeline of its last received WAL.
  */
 function addNewestTimeline(answer: ServerStatus, context: ActionContext): ServerStatus {
   if (!answer.inRecovery || answer.walReceiver) return answer;

@@ -1,4 +1,4 @@
-// Reads the CIB copies of the other members, to prove that a written attribute has reached every copy.
+// Reads the CIB copies of the other online nodes (members), to prove that a written attribute has reached every copy.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
@@ -27,18 +27,21 @@ export async function queryPeerDataStatus(
   return Object.fromEntries(await Promise.all(answers));
 }
 
-/** Returns the CIB with which an action continues after it has read the CIB again. `known`: the action's cached CIB. */
+/** Merges a newly read CIB (`now`) with the action's cached CIB (`known`), which includes the attributes that this action has written. */
 export function refreshCluster(
   known: Cluster | undefined,
   now: Cluster,
   { action, call }: { readonly action: string; readonly call: AgentCall },
 ): Cluster {
-  // A probe without quorum needs the attributes that the other nodes have written, and has written no attributes itself.
+  // A probe that waits for quorum uses the new CIB unchanged. That probe has written no attributes, and needs those of the other nodes.
   if (known === undefined || isProbeWithoutQuorum(known, call)) return now;
   return action === 'promote' ? updateMembership(known, now) : keepTransientAttributes(call.node, known, now);
 }
 
-/** Returns the current CIB with the cached transient attributes of one node. Such attributes reach the CIB only a moment after a write. */
+/**
+ * Returns the current CIB with the cached transient attributes of one node. The current CIB may lack this action's own writes, because
+ * transient attributes reach the CIB with a short delay.
+ */
 function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cluster {
   const [cached, current] = [known.nodes[name], now.nodes[name]];
   if (cached === undefined || current === undefined) return now;

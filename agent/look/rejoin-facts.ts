@@ -22,15 +22,18 @@ import { needsStandbyDivergenceCheck } from '../rules/rejoin/follow-failure.ts';
 import { needsDivergenceEvidence, mayNeedBaseBackup } from '../rules/rejoin/rejoin.ts';
 import type { PreservedWal, Snapshot, BackupSource } from '../snapshot.ts';
 
-/** Returns the path of a folder with preserved WAL. The folder belongs to the service user. */
+/**
+ * Returns the path of the folder in which the agent preserves diverged WAL before a rewind or clone. The folder belongs to the service
+ * user.
+ */
 export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext, 'call'>): string {
   if (!isPreservedWalName(name)) throw new Error(`${name} is not a valid folder name for preserved WAL`);
   return join(call.parameters.tmpdir, 'kept', name);
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. Without a job, the check for a job
- * costs only one file lookup.
+ * Returns the state of the background job, and before a start also the state of the data directory. If no job is recorded, the function
+ * does not query systemd.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -43,7 +46,7 @@ export async function readRejoinFacts(context: ActionContext, alive: boolean): P
     background: context.job !== true && hasSystemd(),
     failedCopy: readFailedBackup(call.resource),
     rewinding: readStartedRewind(call),
-    // A data directory on a newly mounted volume may still belong to root.
+    // The files are read as the path's owner, because a data directory on a newly mounted volume may still belong to root.
     ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => readDataFacts(pgdata, alive)),
   };
 }

@@ -2,6 +2,7 @@
 import { isReplicated, type AgentCall } from '../invocation.ts';
 import type { Action } from '../decide.ts';
 
+/** `session`: the action queries the PostgreSQL server. `cluster`: the action reads the CIB. */
 export type RequiredQueries = { readonly session: boolean; readonly cluster: boolean };
 
 const serverAndClusterQueries: RequiredQueries = { session: true, cluster: true };

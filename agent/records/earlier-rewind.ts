@@ -1,6 +1,6 @@
-// Moves the record of a rewind from the path where earlier versions of the agent stored it, so that the agent can be updated during a
-// rewind. The old path is in tmpdir, which belongs to the service user. So the agent reads the earlier record once and ignores later
-// changes in tmpdir.
+// Moves the record of a rewind from the path where earlier versions of the agent stored it. The agent can thus be updated during a rewind.
+// The old path is in tmpdir, which belongs to the service user. Root must not keep trusting a file that this user can change, so the agent
+// reads the old record only once.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';

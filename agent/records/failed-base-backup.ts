@@ -1,4 +1,4 @@
-// Counts how often a base backup has failed with the same error. The record is a file of root in /run/cfpgsql, and does not survive a
+// Counts how often a base backup has failed with the same error. The record is a root-owned file in /run/cfpgsql, and does not survive a
 // reboot.
 import { makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';

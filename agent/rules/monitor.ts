@@ -117,8 +117,8 @@ function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | unde
   const isAdopted = isElected({ snapshot, call });
   if (!call.probe || isAdopted || !needsRecordProof(call) || !isDefaultMonitorSql(call)) return undefined;
   const steps = [
-    // While the following records are written, an election could have too few voters. The attribute `promoting` makes such an election wait
-    // for this node.
+    // The following steps record the standbys as out of date, one by one. An election in between could count too few synchronous standbys.
+    // The attribute `promoting` makes such an election wait for this node.
     ...setOwnAttribute(snapshot, call, { key: 'promoting', value: 'yes', must: true }),
     ...disqualifyPeers({ snapshot, call }),
     ...electThisNode({ snapshot, call }),
@@ -137,8 +137,8 @@ function isDefaultMonitorSql(call: AgentCall): boolean {
 const includeRepModeConfStep: Step = { do: 'include in configuration', file: 'rep_mode.conf' };
 
 /**
- * Looks again if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a standby is catching up.
- * Otherwise ends the monitor.
+ * Takes another snapshot if the standby names in rep_mode.conf have changed, if the server has not loaded them, or if a standby is catching
+ * up. Otherwise ends the monitor.
  */
 function lookAgainOrFinish(
   { steps, again, because }: StandbyRecording,

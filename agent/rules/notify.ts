@@ -68,7 +68,10 @@ function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision
   ]);
 }
 
-/** With election=published, the nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors. */
+/**
+ * The rule after a demotion: publishes this standby's end of WAL, and joins the election if one is needed. With election=published, the
+ * nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors.
+ */
 function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision {
   const election = needsElection({ snapshot, call }) ? joinElection({ snapshot, call }) : exit('success');
   return { ...election, steps: [...publishBaseline(snapshot, call), ...election.steps] };
@@ -80,7 +83,7 @@ function needsElection({ snapshot, call }: RuleArguments): boolean {
   return takesPart && lacksPrimary && !hasCandidateNode({ snapshot, call });
 }
 
-/** A demoted primary takes part too, once its server has started as a standby. */
+/** Runs this node's part of the election. A demoted primary takes part too, once its server has started as a standby. */
 function joinElection({ snapshot, call }: RuleArguments): Decision {
   const answer = getServerStatus(snapshot);
   if (answer?.inRecovery === true) return holdElection(answer, snapshot, call);

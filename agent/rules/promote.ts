@@ -117,15 +117,15 @@ function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArg
 
 /**
  * Returns the steps that delete records of later promotions with the administrator's consent. The consent covers only this promotion, so
- * these steps come after every other check.
+ * these steps run only after all checks have passed. A refused promotion thus deletes no record.
  */
 function deleteLaterPromotionsByConsent({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
 /**
- * Waits for the proof that no other node is being promoted. Without the proof, this primary would acknowledge commits that the other
- * primary lacks.
+ * Waits for the proof that no other node is being promoted (sync/record-proof.ts). Without the proof, this primary would acknowledge
+ * commits that the other primary lacks.
  */
 function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
   if (first.length > 0) return lookAgainAfter(...first);

@@ -1,7 +1,7 @@
 // Restarts the server in place on request (cfha restart). The monitor restarts the server, so Pacemaker sees no change: a primary stays the
 // primary. The attribute `restart` takes these values, one after the other: `ID`, `ID from PID` and `ID done`. ID is the number of the
-// request, and PID is the postmaster to stop. So an agent that was killed after any step neither forgets the request nor restarts the
-// server twice.
+// request, and PID is the postmaster to stop. Because the attribute records the progress, an agent that was killed after any step neither
+// loses the request nor restarts the server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';

@@ -21,9 +21,10 @@ import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
 
 /**
- * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. An existing
- * recovery.conf is replaced first, because it may name a primary. The first recovery.conf is written last, because that file without
- * standby.signal means a promotion by hand.
+ * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. The order
+ * matters if the agent is killed between the steps. An existing recovery.conf is replaced before standby.signal is written, because the old
+ * file may name a primary. If neither file exists, standby.signal is written first. The agent would take a recovery.conf without
+ * standby.signal for a standby that was promoted by hand.
  */
 function buildStandbyFileSteps(
   { standbySignal, ranAsStandby }: Snapshot,
@@ -39,9 +40,9 @@ function buildStandbyFileSteps(
 }
 
 /**
- * Returns true if the data are a rogue primary's, and no comparison has shown that the current primary has all their WAL. Such a server
- * needs a recovery.conf without a primary. Otherwise a systemd unit could start it at boot, and it could follow a different timeline with
- * the same number.
+ * Returns true if this node ran as a primary without a recorded promotion (a rogue), and the current primary may lack some of its WAL. Such
+ * a server needs a recovery.conf without a primary. If a systemd unit started the server at boot, the server could otherwise follow a
+ * different timeline with the same number.
  */
 function isRogueDataUncompared(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';

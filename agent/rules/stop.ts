@@ -27,8 +27,8 @@ export function finishSingleStop(snapshot: Snapshot, call: AgentCall): Decision 
 
 /** The rule for a demotion of a running server, in replication modes. */
 export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
-  // If no other instance runs, no node can have newer data, and the next start needs no lock. The lock is removed only after the server has
-  // ended.
+  // If no other instance runs, no node can have newer data, and PGSQL.lock need not block the next start. The lock is removed only after
+  // the server has ended.
   const isRogue = hasRogueData({ snapshot, call });
   const unlock: readonly Step[] = call.alone && !isRogue ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
   // Clients wait during the shutdown. A checkpoint beforehand, while clients can still work, shortens that wait.
@@ -46,14 +46,17 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
 }
 
 /**
- * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote: a promotion by a restart keeps the
- * timeline, so the agent could not prove that the new primary has all WAL of this node.
+ * Returns true if the demoted server starts again as a standby. Returns false with restart_on_promote, because a promotion by a restart
+ * keeps the timeline. The agent then could not prove that the new primary has all WAL of this node.
  */
 function isDemotedToStandby(call: AgentCall): boolean {
   return call.parameters.demote_to === 'standby' && !call.parameters.restart_on_promote;
 }
 
-/** Returns true if a promotion of this node has started. The files of the stopped server show whether that promotion has failed. */
+/**
+ * Returns true if a promotion of this node has started. A demotion must then stop the server, because only the files of a stopped server
+ * show whether that promotion has failed.
+ */
 function hasPromotingAttribute(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
 }
@@ -81,7 +84,7 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
     !hasPromotingAttribute(snapshot, call) &&
     findStartRefusal({ snapshot, call }) === undefined;
   if (startsAsStandby && snapshot.cleanShutdown === true) {
-    // The lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
+    // PGSQL.lock can be removed: its only purpose is to prevent an unnoticed start of a former primary. If this server has WAL that the new
     // primary lacks, it cannot stream. The new primary then records this node as disconnected, so this node cannot be promoted.
     const unlock: Step = { do: 'remove file', file: 'PGSQL.lock' };
     // The attribute `status` is written only once, without the intermediate value STOP, because each write starts a process and so prolongs

@@ -9,7 +9,7 @@ export type ScheduleFacts = {
   readonly primary: string | undefined;
   /** The standbys that stream, in the same order on all nodes. */
   readonly standbys: readonly string[];
-  /** The newest result of the backup and of the restore proof, among all nodes. */
+  /** The newest result of the backup and of the restore proof (a trial restore), among all nodes. */
   readonly backup: JobResult | undefined;
   readonly proof: JobResult | undefined;
   readonly nowMs: number;

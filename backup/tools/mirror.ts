@@ -17,7 +17,10 @@ import type { BackupTool } from './tool.ts';
 
 type MirroredArchive = { readonly directory: string; readonly mirror: string; readonly keepDays: number };
 
-/** New backups go into `directory`. Only backups in `directory` expire and are checked, because the other site does that for its own. */
+/**
+ * Returns a backup tool that reads both archives, and writes new backups to `directory`. The tool expires and verifies only the backups in
+ * `directory`, because the other site maintains the backups in the mirror.
+ */
 export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupTool {
   const { directory, keepDays } = archive;
   const open = (one: string): BackupTool => openPgBasebackup(job, { directory: one, keepDays });
@@ -64,14 +67,19 @@ function readOwnSystemId({ settings: { data } }: Job, directory: string): string
   }
 }
 
-/** Returns each backup once, the oldest first. Both paths may lead to the same directory. */
+/**
+ * Returns each backup once, the oldest first. A backup can be listed twice, because the archive and the mirror may be the same directory.
+ */
 function mergeBackups(backups: readonly Backup[]): readonly Backup[] {
   return backups
     .filter(({ id }, n) => backups.findIndex((one) => one.id === id) === n)
     .toSorted((a, b) => a.id.localeCompare(b.id));
 }
 
-/** Links the WAL files of all archives into one folder, because pg_waldump reads only one. For equal names, the first archive counts. */
+/**
+ * Links the WAL files of all archives into one folder, because pg_waldump reads only one directory. If several archives have a file, the
+ * link points to the first archive's copy.
+ */
 function linkWalFiles(archives: readonly string[], folder: string): void {
   const files = archives.flatMap((one) => listArchive(one).files.map(({ name }) => [name, join(one, name)] as const));
   for (const [name, path] of new Map(files.toReversed())) replaceWithSymlink(join(folder, name), path);

@@ -162,7 +162,7 @@ function listStaleWorkDirectories(archive: string): readonly string[] {
 
 /**
  * Returns true if these backups and their parents pass pg_verifybackup. Backups expire only if the oldest and the newest remaining backup
- * are intact. Otherwise an expired backup may be the only way to restore the start of the retention period.
+ * are intact. If one of the two is damaged, an expired backup may be the only way to restore the start of the retention period.
  */
 async function areBackupsIntact(job: Job, archive: string, backups: readonly Backup[]): Promise<boolean> {
   for (const id of new Set(backups.flatMap(({ id, parent }) => [parent ?? id, id])))

@@ -81,6 +81,7 @@ function insertRegionRules(records: readonly AccessRecord[], rules: readonly Reg
   return [...places.slice(0, end), ...rules.slice(next).map((entry) => ({ entry })), ...places.slice(end)];
 }
 
+/** Returns why bootstrap removes an administrator's line; undefined if the line stays. `rest`: this line and all lines below it. */
 function findRemovalReason(
   record: AccessRecord,
   rest: readonly MergedLine[],

@@ -32,8 +32,8 @@ export function findConflict(
  * uses the first line that matches.
  */
 function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The `reject` rule for an IPv6 virtual IP is ignored here. If a line overrides that rule, the region still works, and only a switchover
-  // takes longer.
+  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. If a line overrides that rule, the
+  // region still works, and only a switchover takes longer.
   const shadowed = after
     .filter((one) => !one.vital || one.rule.method !== 'reject')
     .find((one) => {

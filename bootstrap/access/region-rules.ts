@@ -29,7 +29,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
     healthHbaLine,
     ...(spec.pair === undefined ? listSelfReplicationRejects(spec) : []),
     ...peers.map((peer) => `${host} replication,postgres ${replication.user} ${peer} scram-sha-256`),
-    // Each site of a pair checks the other site as the owner of the database.
+    // To check the other site of a pair, a site logs in there as the owner of the database.
     ...(spec.pair === undefined ? [] : peers).map(
       (peer) => `${host} ${database.name} ${database.owner} ${peer} scram-sha-256`,
     ),
@@ -47,7 +47,8 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
 /**
  * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
  * while it still has the virtual IP, and would stream from itself. With IPv6 the source address of that replication connection is the
- * virtual IP. No host then sends a TCP reset when the address moves. Without this rule the standby would wait for wal_receiver_timeout.
+ * virtual IP. Both ends of the connection then lose their address when the virtual IP moves, so no host sends a TCP reset. Without this
+ * rule the standby would wait for wal_receiver_timeout.
  */
 function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);

@@ -4,6 +4,7 @@ import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../messages/messages.ts';
 
+/** A goal and its place in the run: goal number `n` out of a total of `of`. */
 export type GoalProgress = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
   readonly n: number;
@@ -32,7 +33,7 @@ export interface SideEffects<F = Facts> {
   look(): Promise<LookResult<F>>;
   /** Runs a command on its node. Returns the error text if the command failed; undefined if it succeeded. */
   act(command: Command): Promise<{ readonly failed: string } | undefined>;
-  /** Pauses between two looks. `condition`: the present state that the loop waits on, which is printed when it changes. */
+  /** Pauses before the loop collects the facts again. `condition`: the reason for the wait, which is printed whenever it changes. */
   wait(seconds: number, condition: string): Promise<void>;
   /** Returns the time of a monotonic clock, in seconds. */
   seconds(): number;

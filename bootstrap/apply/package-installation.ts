@@ -30,7 +30,10 @@ export type SurveyOutcome =
 /** Preflight errors that disappear when the missing packages are installed. */
 const codesFixedByPackages: readonly Message['code'][] = ['HOST_PROGRAM_MISSING', 'NO_SERVER', 'NO_POSTGRES_USER'];
 
-/** Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks the run. */
+/**
+ * Surveys the nodes. Installs missing packages if the region file has `packages: install` and no other finding blocks the run. `forbids`
+ * gets the findings that an installation would not fix, and returns true to prevent the installation.
+ */
 export async function surveyAndInstall(
   given: PackageInstallationInput,
   forbids: (findings: readonly Message[]) => boolean,

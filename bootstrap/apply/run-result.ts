@@ -129,7 +129,7 @@ function reportSuccess(
   return 0;
 }
 
-/** Names the command that checks a changed region. A released cluster is no longer a region. */
+/** Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages that cluster. */
 function suggestVerification({ printer, file }: BootstrapRequest, { adoption }: RegionContext): void {
   if (adoption !== 'release') printer.hint(`Next, check that a failover would work: cfha verify ${file.name} --static`);
 }

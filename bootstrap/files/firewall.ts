@@ -16,7 +16,7 @@ export type PortOpening = {
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { nodes, postgres, firewall, monitoring, pair } = spec;
   if (pair !== undefined) return listSitePortOpenings(spec, pair);
-  // Corosync sends from exactly these addresses.
+  // Corosync sends only from the addresses of its rings, so its ports need not be open to the virtual IPs.
   const rings = [
     ...nodes.map(({ address }) => address),
     ...listSecondRingAddresses(spec).map(({ address }) => address),
@@ -37,7 +37,10 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   ];
 }
 
-/** Returns the ports of a site of a pair: PostgreSQL's, which the witnesses test as clients would, and the voter's. */
+/**
+ * Returns the ports to open on a site of a pair. PostgreSQL's port is also open to the witnesses, which test it as clients would. The port
+ * of the voter (the service that grants the lease) is open only to the sites.
+ */
 function listSitePortOpenings(spec: RegionSpec, { witnesses }: NonNullable<RegionSpec['pair']>): PortOpening[] {
   const { port, clients } = spec.postgres;
   const sites = listNodeSourceAddresses(spec);
@@ -101,7 +104,8 @@ const nftablesNamesByFamily = {
 } as const;
 
 // A packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and puts the drop
-// rules into a separate table. The gate of a site gets no accept rule, because that rule would admit clients to a standby.
+// rules into a separate table. A site of a pair also has a table that keeps clients away from a standby (the gate). That table gets no
+// accept rule, because the rule would admit clients to the standby.
 function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
   const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
   const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));

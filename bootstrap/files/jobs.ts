@@ -12,8 +12,8 @@ import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 
 /**
- * For each background job: its key in the region file, the systemd unit to enable, and the node attributes to delete when the key is
- * removed.
+ * The background jobs, each with its key in the region file and the systemd unit to enable. `attributes`: the node attributes to delete
+ * when the key is removed.
  */
 export const jobs = [
   {
@@ -101,8 +101,8 @@ const buildRootOwnedFile = (path: string, content: string, description: string) 
 });
 
 /**
- * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable, so that after an update
- * bootstrap restarts the maintenance service.
+ * Returns the units and the settings file of the jobs. The settings contain the hash of the cfha executable. A new executable therefore
+ * changes the file, which makes bootstrap restart the maintenance service.
  */
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };

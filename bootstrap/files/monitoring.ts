@@ -25,7 +25,7 @@ export function installEndpointArgv(spec: RegionSpec): Argv {
 
 /**
  * Returns the settings file of monitoring; none without the key `monitoring`. The file also contains the endpoint's options and the hash of
- * the cfha executable, so that bootstrap restarts both monitoring units if an option or the executable changes.
+ * the cfha executable. A new option or executable therefore changes the file, which makes bootstrap restart both monitoring units.
  */
 export function listMonitoringFiles(spec: RegionSpec, executableHash: string) {
   if (spec.monitoring === undefined) return [];

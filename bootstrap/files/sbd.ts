@@ -12,8 +12,9 @@ export const sbdUnit = 'sbd.service';
 export const sbdSettingsPath = ({ serviceSettings }: NodeLayout): string => `${serviceSettings}/sbd`;
 
 /**
- * Returns a node's settings file. `-n` sets the name of the node's slot, which is the host name by default. Pacemaker writes to the slot
- * with the node's name in the cluster. SBD_DELAY_START keeps a node that boots quickly out of the cluster until its fencing has ended.
+ * Returns the content of sbd's settings file for a node. `-n` names the node's message slot on the disk; the default would be the host
+ * name. The option is needed because Pacemaker addresses the slot by the node's name in the cluster. SBD_DELAY_START keeps a node that
+ * boots quickly out of the cluster until its fencing has ended.
  */
 export function formatSbdSettings({ disks, watchdog, watchdog_timeout: timeout }: SbdSpec, node: string): string {
   return `# Written by cfha bootstrap from fencing.sbd in the region file.
@@ -29,7 +30,7 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 `;
 }
 
-/** The smallest disk, in bytes. With sectors of 4 kB, sbd writes to the first half of it. */
+/** The minimum size of a disk for sbd, in bytes. On a disk with sectors of 4 kB, sbd uses half of this size. */
 const smallestDiskBytes = String(8 * 1024 * 1024);
 
 const lookProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
@@ -43,7 +44,10 @@ for disk in $disks; do
 done
 `;
 
-/** Returns the part of the look script that prints the watchdog and the header of each disk; empty without `fencing.sbd`. */
+/**
+ * Returns shell code for look-script.ts that prints whether the watchdog exists, and the header of each disk. The code is empty without
+ * `fencing.sbd`.
+ */
 export function formatSbdLookScript({ fencing: { sbd } }: RegionSpec): string {
   return sbd === undefined
     ? ''

@@ -24,7 +24,10 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
   return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...archives, ...log])];
 }
 
-/** Returns the directory into which the node archives, unless it is on NFS. On a site, only a key in `mounts` shows that it is not. */
+/**
+ * Returns the directory into which the node archives, unless it is on NFS. On a site of a pair, an archive counts as local only if the
+ * site's `mounts.write` has a type other than NFS.
+ */
 function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   const archive = findWalArchive(spec);
   const mount = findArchiveMount(spec) ?? findSiteMount(spec, node, 'write');
@@ -32,7 +35,7 @@ function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   return directory === undefined || mount?.type.startsWith('nfs') === true ? [] : [directory];
 }
 
-/** Returns the part of the look script that prints the SELinux type of each directory, in the policy and on the disk. */
+/** Returns shell code for look-script.ts that prints the SELinux type of each directory, in the policy and on the disk. */
 export function formatLabelsScript(folders: readonly string[]): string {
   return `if [ "$(getenforce 2>/dev/null)" = Enforcing ]; then
   for folder in ${folders.map(quoted).join(' ')}; do

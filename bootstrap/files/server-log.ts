@@ -16,15 +16,21 @@ syslog_facility = '${log.syslog ?? ''}'
   return (log.group === undefined ? '' : forGroup) + (log.syslog === undefined ? '' : forSyslog);
 }
 
-/** With the setgid bit, new files get the group of the directory. So the service user need not be a member of that group. */
+/**
+ * The mode of the log directory. With the setgid bit, new files get the group of the directory. So the service user need not be a member of
+ * that group.
+ */
 const directoryMode = '2750';
 
 /** Returns the owner, group and mode that the log directory must have, in the form that `logDirectoryScript` prints. */
 export const formatLogDirectoryRights = (group: string): string => `${serviceUser}:${group} ${directoryMode}`;
 
-/** The part of the look script that prints the owner, group and mode of the log directory. */
+/** Shell code for look-script.ts that prints the owner, group and mode of the log directory. */
 export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-directory $(stat -c '%U:%G %a' ${groupLogDirectory})"\n`;
 
-/** Returns the input with which systemd-tmpfiles creates or corrects the log directory. That program follows no symbolic link. */
+/**
+ * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses that program because it follows no
+ * symbolic link.
+ */
 export const formatLogDirectoryRule = (group: string): string =>
   `d ${groupLogDirectory} ${directoryMode} ${serviceUser} ${group}\n`;

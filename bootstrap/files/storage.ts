@@ -38,6 +38,7 @@ export function deriveNodeStorage(
   };
 }
 
+/** Returns a UUID that depends only on `text`, so that a later run recognises the file system that an earlier run has created. */
 function deriveUuid(text: string): string {
   const hex = createHash('sha256').update(text).digest('hex');
   return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, `8${hex.slice(17, 20)}`, hex.slice(20, 32)].join(
@@ -47,7 +48,7 @@ function deriveUuid(text: string): string {
 
 /**
  * The shell function `blank DEVICE [BYTES]`. A device is blank if it has no signature, partition or volume, is not in use, and has only
- * zeros at its start and end. BYTES is the smallest size, 32 MB by default.
+ * zeros at its start and end. The function also fails for a device smaller than BYTES (32 MB by default).
  */
 export const blankDeviceFunction = `
 blank() {
@@ -86,7 +87,9 @@ ${mkfs} "$target"
 `;
 }
 
-// `stat -f` always asks the file server, whereas other calls may be answered from the cache. A hard mount would wait forever.
+// The shell function `mount_fault DIRECTORY` prints `silent` if the file server does not answer, and `stale` for a stale NFS handle.
+// `stat -f` always queries the file server, whereas other calls may be answered from the cache. Without the timeout, stat would wait
+// forever on a hard mount.
 const mountFaultFunction = `
 mount_fault() {
   said=$(LC_ALL=C timeout -s KILL 20 stat -f -- "$1" 2>&1)
@@ -95,7 +98,7 @@ mount_fault() {
 `;
 
 // The mount is refused if a user other than root can write to a directory above the mount point. That user could make root mount the file
-// system elsewhere at each boot. `fg` overrides `bg` of /etc/fstab, with which a failed mount would exit with 0.
+// system elsewhere at each boot. NFS is mounted with `fg`, because with the option `bg` from /etc/fstab a failed mount would exit with 0.
 const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
@@ -120,7 +123,8 @@ export function mountArgv({ at, from, type, options, pass, needsEmptyDirectory }
   return rootScriptArgv(mountProgram, ['mount', at, from, type, options, pass, content]);
 }
 
-// chmod succeeds only for the owner, and asks the file server. After a change on the file server, stat prints the old owner for a minute.
+// The program tests the ownership by running chmod as the service user: chmod succeeds only for the owner, and always reaches the file
+// server. stat is not used, because it prints the cached old owner for a minute after a change on the file server.
 const changeOwnerProgram = `roots_alone "$1" || { echo "$1 is in a directory that users other than root can write to, so cfha does not change its owner" >&2; exit 1; }
 as_user "$3" chmod -- "$2" "$1" 2>/dev/null && exit 0
 chown -h -- "$3:" "$1" || {
@@ -140,8 +144,9 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
 // findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
 // before they are compared.
 //
-// A file server that maps users reports an owner that is unknown on this node. With mode 0700, a user who can write is the owner. The user
-// daemon stands for all other users.
+// A file server that maps users reports an owner that is unknown on this node. With mode 0700 only the owner can write, so the service user
+// counts as the owner if it can write. If the unrelated user `daemon` can write too, the file server maps all users to the owner
+// (`squashed`).
 const printMountFunction = `${mountFaultFunction}
 can_write() { as_user "$1" test -w "$2" 2>/dev/null; }
 place() {
@@ -164,8 +169,8 @@ place() {
 const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as const;
 
 /**
- * Returns the part of the look script that prints the node's mounts, the state of its storage device, and its static routes. The part needs
- * `ownerShellFunctions`.
+ * Returns shell code for look-script.ts that prints the node's mounts, the state of its storage device, and its static routes. The code
+ * needs `ownerShellFunctions`.
  */
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);

@@ -5,6 +5,7 @@ import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
+/** How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's commands archive it. */
 export type WalArchive =
   | { readonly by: 'cfha'; readonly directory: string; readonly keepDays: number }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };

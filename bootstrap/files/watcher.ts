@@ -1,4 +1,5 @@
-// The systemd unit of the watcher, which the region-file key `cluster.watcher` enables.
+// The systemd unit of the watcher, which the region-file key `cluster.watcher` enables. The watcher is the service that starts a failover
+// without waiting for Pacemaker's next monitor.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
@@ -10,8 +11,8 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
 };
 
 /**
- * Returns the watcher's systemd unit. The unit contains the hash of the cfha executable, so that after an update bootstrap restarts the
- * watcher.
+ * Returns the watcher's systemd unit. The unit contains the hash of the cfha executable. A new executable therefore changes the unit file,
+ * which makes bootstrap restart the watcher.
  */
 export function formatWatcherService(
   { failover, resource, powerOn = false }: WatcherSettings,

@@ -1,4 +1,4 @@
-// Measures the size of a host: processors, memory, and the room for the system, the data and the WAL archive.
+// Measures the size of a host: processors, memory, and the disk space for the operating system, the data and the WAL archive.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -21,7 +21,10 @@ export type Capacity = {
   readonly archiveRoom: number | undefined;
 };
 
-/** Runs as the service user, because root may have no access to an NFS export. $2: whether the directory must be a mount point. */
+/**
+ * Prints the free and the used bytes of the WAL archive ($1). Runs as the service user, because root may have no access to an NFS export.
+ * $2: whether the directory must be a mount point.
+ */
 export const archiveRoomProgram = `[ "$2" = no ] || mountpoint -q -- "$1" || exit 0
 echo "archive-free $(df -B1 --output=avail -- "$1" | tail -n 1)"
 echo "archive-used $(du -sx -B1 -- "$1/." | cut -f 1)"`;

@@ -21,7 +21,10 @@ const tokenMsByFailoverMode: Readonly<Record<RegionSpec['cluster']['failover'], 
 
 /** With two nodes, the consensus timeout as a fraction of the token timeout. */
 const consensusFraction = 0.2;
-/** The watcher must learn the power state before the node is lost. With 200 ms, the watcher was late in two of seven power losses. */
+/**
+ * The shortest consensus timeout. To skip the fencing delay, `cfha watcher` must read a node's power state before Corosync reports the node
+ * as lost. With a timeout of 200 ms, the watcher was too late in two of seven tested power losses.
+ */
 const minConsensusMs = 600;
 
 /**

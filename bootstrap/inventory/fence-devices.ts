@@ -43,7 +43,10 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
   });
 }
 
-/** The timeouts of the agent and of Pacemaker must exceed `msgwait`, or no fencing succeeds. */
+/**
+ * Returns the fence device for `fencing.sbd`. A fencing by sbd takes `msgwait` seconds, so the timeouts of fence_sbd and of Pacemaker must
+ * be longer. Otherwise every fencing times out.
+ */
 function buildSbdDevice(sbd: SbdSpec, nodes: RegionSpec['nodes']): FenceDevice {
   const [agentSeconds = '', pacemakerSeconds = ''] = [10, 60].map((more) => String(calculateMessageWait(sbd) + more));
   const timeouts = { pcmk_reboot_timeout: pacemakerSeconds, pcmk_off_timeout: pacemakerSeconds };

@@ -9,9 +9,12 @@ export type Mount = {
   readonly options: string;
   /** The last field of /etc/fstab: 2 if fsck checks the file system at boot, else 0. */
   readonly pass: '0' | '2';
-  /** The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, where neither can be changed. */
+  /**
+   * The mode of the mount point, which must belong to the service user. Undefined for a read-only mount, whose owner and mode cannot be
+   * changed.
+   */
   readonly mode: string | undefined;
-  /** Whether files at the mount point forbid the mount, which would hide them. */
+  /** Whether bootstrap refuses to mount over a directory that contains files. The mount would hide these files. */
   readonly needsEmptyDirectory?: true;
 };
 
@@ -22,8 +25,8 @@ export type Mount = {
 const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
 
 /**
- * `bg`: a node that boots while the NFS server is down retries the mount until the server is back. `nosharecache`: another mount of the
- * same export may have another label.
+ * The default mount options for NFS. `bg`: a node that boots while the NFS server is down retries the mount until the server is back.
+ * `nosharecache`: this mount can have its own SELinux label, even if the same export is also mounted elsewhere.
  */
 const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 

@@ -1,4 +1,4 @@
-// Parses the output of the survey, look and probe scripts: lines of the form `key value`, and `end` as the last line.
+// Parses the output of the scripts that inspect a node: lines of the form `key value`, and `end` as the last line.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 
 export type ScriptOutput = {

@@ -28,8 +28,8 @@ import type {
 } from './facts.ts';
 
 /**
- * Returns the host's facts, and the executable's hash (`known`) for the next run of the look script. Throws `OperationalError` if the
- * output is truncated.
+ * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the file is unchanged.
+ * Throws `OperationalError` if the output is truncated.
  */
 export function parseHostFacts(result: Result, resource: string): { host: HostFacts; known: string } {
   const answer = parseScriptOutput(result);

@@ -103,7 +103,7 @@ export type StorageFacts = {
  */
 export type LabelFacts = { readonly wanted: string; readonly is?: string };
 
-/** A disk of `fencing.sbd`. `made`: the disk has a header of sbd. `timeouts`: the header's `watchdog` and `msgwait`, in seconds. */
+/** A disk of `fencing.sbd`. `made`: the disk has an sbd header. `timeouts`: the header's `watchdog` and `msgwait`, in seconds. */
 export type SbdDiskFacts =
   | { readonly state: 'absent' | 'blank' | 'foreign' }
   | { readonly state: 'made'; readonly uuid: string; readonly timeouts: readonly number[] };
@@ -169,7 +169,7 @@ export type HostFacts = {
     | undefined;
 };
 
-/** The state of all nodes, as the look script has read it. */
+/** The state of all nodes, as the script from look-script.ts has read it. */
 export type Facts = { readonly hosts: Readonly<Record<string, HostFacts>> };
 
 /** Returns the facts of one node. Throws if the node is unknown. */

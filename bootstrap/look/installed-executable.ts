@@ -1,4 +1,4 @@
-// Reads the cfha that a run would replace on a node, and tests the new executable there.
+// Inspects the cfha executable that is installed on a node, and tests the new executable there before the replacement.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { parseVersionLine } from '../../meta/program-version.ts';
@@ -11,7 +11,8 @@ import { listExecutableFindings, listNodesWithOtherExecutable } from '../preflig
 import type { Facts } from './facts.ts';
 import { runScript } from './preflight-scripts.ts';
 
-// Root does not start a file that belongs to another user.
+// Prints the version of the installed cfha, and the package manager that installed it, if any. The script runs as root, so it executes the
+// file only if root owns it.
 export const installedExecutableScript = `file=${executablePath}
 [ "$(stat -c %u "$file")" != 0 ] || echo "version $(timeout 60 "$file" --version 2>/dev/null </dev/null | head -n 1)"
 if dpkg-query --search "$file" >/dev/null 2>&1; then echo 'installer dpkg -i'
@@ -20,7 +21,7 @@ fi
 echo end
 `;
 
-/** Returns the findings about each node that has another executable than this cfha. */
+/** Returns the findings about each node whose installed cfha differs from the executable that this run would install. */
 export async function checkInstalledExecutables(
   context: RegionContext,
   hosts: Hosts,
@@ -28,7 +29,8 @@ export async function checkInstalledExecutables(
 ): Promise<Message[]> {
   const names = listNodesWithOtherExecutable(context, facts);
   if (names.length === 0) return [];
-  // A cfha that runs from source installs dist/cfha, so only that file has the right version.
+  // The version comes from the file to install, not from this process. A cfha that runs from source installs dist/cfha, which may have
+  // another version.
   const own = await localExec({ argv: [context.executable.path, '--version'], timeoutMs: 60_000 });
   const check = async (host: string) => {
     const answer = parseScriptOutput(await runScript(hosts, host, installedExecutableScript));
@@ -38,7 +40,8 @@ export async function checkInstalledExecutables(
   return (await Promise.all(names.map(check))).flat();
 }
 
-// The copy is in the directory of the executable, because other file systems may forbid programs (noexec).
+// Copies the new executable from standard input to the temporary file $1, and validates the resource $2 with that copy. The copy is next to
+// the installed executable, because other file systems may forbid programs (noexec).
 export const trialScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
@@ -47,8 +50,8 @@ chmod 0700 "$1"
 timeout 120 "$1" explain "$2" --validate </dev/null >/dev/null`;
 
 /**
- * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or refuses the resource. After the
- * installation such a failure would make Pacemaker stop PostgreSQL, or fence the node.
+ * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or rejects the PostgreSQL resource's
+ * configuration. After the installation such a failure would make Pacemaker stop PostgreSQL, or fence the node.
  */
 export async function tryNewExecutable(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const resource = context.spec.cluster.resources.postgresql;

@@ -1,5 +1,5 @@
-// The part of the look script that reads files of the service user and queries PostgreSQL. This part runs as the service user, and root
-// filters its output, because the service user could forge lines about other files.
+// The part of the look script (look-script.ts) that reads files of the service user and queries PostgreSQL. This part runs as the service
+// user, and root filters its output, because the service user could forge lines about other files.
 
 /**
  * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a

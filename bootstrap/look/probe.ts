@@ -142,7 +142,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     ownerShellFunctions +
     tarFunctions +
     probeProgram +
-    // fence_sbd fails on a blank disk, so the look script reads the disks of sbd.
+    // sbd is not probed, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
     (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
       .join('') +

@@ -1,4 +1,5 @@
-// Parses the output of the source scripts. The source may be hostile, so every answer is validated and loses its control characters.
+// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over. The source may be
+// hostile, so the parser validates every answer and replaces control characters in names and errors.
 import * as z from 'zod';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -8,7 +9,7 @@ import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
 const toPrintable = (value: string): string => value.replaceAll(/\p{Cc}/gu, '?');
 const text = z.string().transform(toPrintable);
 
-/** A row of pg_collation. The provider and the version exist since PostgreSQL 10. */
+/** A row of pg_collation. The columns collprovider and collversion exist since PostgreSQL 10. */
 const collationRow = z.object({
   collname: text,
   collcollate: text.nullish(),
@@ -17,7 +18,7 @@ const collationRow = z.object({
 });
 
 const databaseAnswer = z.object({
-  /** The row of pg_database. The provider and the version exist since PostgreSQL 15. */
+  /** The row of pg_database. The columns datlocprovider and datcollversion exist since PostgreSQL 15. */
   entry: z.object({
     datname: text,
     datcollate: text,
@@ -28,7 +29,7 @@ const databaseAnswer = z.object({
   extensions: z.array(text),
   /** One of the glibc collations that initdb has created. Since PostgreSQL 13 its version is that of glibc at the time of initdb. */
   initial: collationRow.nullable(),
-  /** The collations that indexes use, each with the number of these indexes and the first names. */
+  /** The collations that indexes use, each with the number of these indexes and the names of the first ten. */
   collations: z.array(
     z.object({ entry: collationRow, actual: text.nullable(), total: z.number(), indexes: z.array(text) }),
   ),
@@ -50,7 +51,7 @@ export type SourceFacts = {
   readonly glibc: string;
 };
 
-/** What a node offers to the source's databases. */
+/** The source's extensions that a node lacks, and all locales that the node has. */
 export type NodeOffer = { readonly missingExtensions: readonly string[]; readonly locales: readonly string[] };
 
 /** Returns the lines of an answer that are JSON of this shape. Other lines are warnings or errors of the server. */

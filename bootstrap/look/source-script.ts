@@ -26,19 +26,23 @@ const formatDatabaseSql = (actual: string): string => `SELECT row_to_json(r) FRO
         WHERE indexrelid >= 16384 AND relkind = 'i' AND relpersistence <> 't') i GROUP BY used) g ON used = c.oid) u) AS collations
 FROM pg_database d WHERE datname = current_database()) r`;
 
-/** Returns the expression for a collation's version in the libraries of a server; NULL if that server is not the region's. */
+/**
+ * Returns the SQL expression for a collation's version in the server's installed libraries. `regionVersion` is undefined for a query of the
+ * source server. The expression is then NULL, because only the libraries of the region's nodes matter.
+ */
 function formatActualVersionSql(regionVersion: number | undefined): string {
   if (regionVersion === undefined) return 'NULL::text';
   const ofDatabase = regionVersion >= 15 ? 'pg_database_collation_actual_version(d.oid)' : 'NULL';
   return `CASE WHEN c.oid = 100 THEN ${ofDatabase} ELSE pg_collation_actual_version(c.oid) END`;
 }
 
-// This query runs without PGOPTIONS, which would hide the file's value of search_path. So every name is qualified.
+// Reads the settings from the configuration files. The query runs without cfha's PGOPTIONS, which would override the configured
+// search_path. Because that search_path is not trusted, every name is qualified with pg_catalog.
 const settingsSql = `SELECT pg_catalog.row_to_json(r) FROM (SELECT name, pg_catalog.current_setting(name) AS value
 FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'configuration file') r`;
 
 // Prints a line `database BASE64` for each database, with the answer or the error. A password comes on standard input. The name of the
-// database is passed in PGDATABASE, because a name can look like a connection string.
+// database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection string.
 const askServerProgram = `bindir=$1 target=$2 sql=$3 settings=$4
 IFS= read -r PGPASSWORD || :
 export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='-c statement_timeout=60s -c search_path=pg_catalog'
@@ -50,7 +54,8 @@ names=$(printf '%s\\n' "$answer" | sed -n 's/^name //p')
 printf '%s\\n' "$names" | while IFS= read -r name; do echo "database $(ask "$name" "$sql" | base64 -w0)"; done
 [ -z "$settings" ] || echo "settings $(PGOPTIONS=''; ask postgres "$settings" | base64 -w0)"`;
 
-// Prints the configuration files of a data directory in the server's order, with their includes. Debian has the files below /etc.
+// Prints the configuration files of a data directory and their includes, in the order in which PostgreSQL reads them. Debian has the files
+// below /etc.
 const readSettingsProgram = `show() (
   [ "$2" -le 10 ] && [ -f "$1" ] && cd -- "$(dirname -- "$1")" || exit 0
   { cat -- "\${1##*/}"; echo; } | grep -av '^[[:space:]]*#' | while read -r line; do
@@ -63,7 +68,7 @@ main=$1/postgresql.conf
 [ -f "$main" ] || main=/etc/postgresql/$(head -c 10 -- "$1/PG_VERSION" | tr -cd 0-9.)/main/postgresql.conf
 show "$main" 0; show "$1/postgresql.auto.conf" 0`;
 
-// Asks the server of a data directory, at the port and the socket that postmaster.pid names.
+// Queries the server that runs on a data directory, at the port and the socket that postmaster.pid names.
 const askLocalServerProgram = `pid=$(timeout 20 head -c 4096 -- "$1/postmaster.pid" 2>/dev/null); shift
 PGPORT=$(printf '%s\\n' "$pid" | sed -n 4p); PGHOST=$(printf '%s\\n' "$pid" | sed -n 5p)
 case $PGHOST in /*) export PGHOST PGPORT; exec sh -c "$@" ;; esac

@@ -1,16 +1,16 @@
 // Every message of `cfha bootstrap`: its code, the problem and the remedy. docs/messages.md is generated from this list.
 //
 // A new message belongs to one of five lists:
-//   preflightErrors     the run ends before anything is changed
-//   preflightWarnings   the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region file)
-//   preflightNotes      the message is printed, and the run continues
-//   runFailures         a command or a goal has failed after the preflight
-//   pairErrors          only `cfha sites bootstrap` prints the message, and ends
+// - `preflightErrors`: the run ends before anything is changed
+// - `preflightWarnings`: the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region file)
+// - `preflightNotes`: the message is printed, and the run continues
+// - `runFailures`: a command or a goal has failed after the preflight
+// - `pairErrors`: only `cfha sites bootstrap` prints the message, and ends
 //
 // A new check of the preflight takes its facts from one of three scripts, which change nothing:
-//   survey     inventory/survey.ts    the host itself: distribution, programs, versions. Runs once, before packages are installed.
-//   look       look/look-script.ts    the state that goals change: files, units, data directory, cluster. Runs again after each goal.
-//   probe      look/probe.ts          slow checks that only the preflight needs: virtual IP, disk space, fence devices.
+// - The survey script (inventory/survey.ts) reads the distribution, programs and versions. Runs before the package installation.
+// - The look script (look/look-script.ts) reads the state that goals change: files, units, data, cluster. Runs again after each goal.
+// - The probe script (look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */

@@ -61,7 +61,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
         ...(probe === undefined || isStorageUnmounted(found) || (inUse && !isEmptyReplacement(host, found))
           ? []
           : listSpaceFindings(context.spec, host, probe.space)),
-        // With `firewall` in the region file, bootstrap opens the ports after the preflight.
+        // With `firewall` in the region file, closed ports are not reported, because bootstrap opens the ports after the preflight.
         ...(context.spec.firewall === undefined ? listPortCheckFindings(host, ports[host]) : []),
       ];
     }),
@@ -73,7 +73,10 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
   ];
 }
 
-/** Bootstrap needs a primary, and would report the parameters of a following region as drift. */
+/**
+ * Returns REGION_FOLLOWS_SITE if the region is the standby site of a pair. Bootstrap needs a primary, and such a region has none. Bootstrap
+ * would also report the agent's parameters for streaming from the other site as drift.
+ */
 const listFollowingSiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];
 

@@ -55,7 +55,7 @@ export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, f
   return (await Promise.all(Object.keys(facts.hosts).map(probe))).flat();
 }
 
-/** Returns the findings about the content of `postgres.source`, as long as the region has not got that content. */
+/** Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is built. */
 export async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const first = facts.hosts[context.layout.first.name];
   if (context.spec.postgres.source === undefined || first === undefined) return [];

@@ -18,7 +18,7 @@ const manageiqSettings = {
   max_connections: 1000,
   tcp_keepalives_idle: 3,
   deadlock_timeout: '5s',
-  // A region publishes its tables to the global database.
+  // ManageIQ copies each region's tables to its global database by logical replication.
   wal_level: 'logical',
   max_worker_processes: 10,
   wal_buffers: '16MB',

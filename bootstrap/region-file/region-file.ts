@@ -35,10 +35,15 @@ export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value:
 }
 
 type ParsedYaml = Extract<ReturnType<typeof parseYaml>, { value: unknown }>;
-/** `problems`: those that the caller has found already. */
+/**
+ * `folder`: the region file's directory. `here`: reads passwords from the environment or the terminal. `problems`: the problems that the
+ * caller has found already.
+ */
 type CompletionInput = { readonly folder: string; readonly here: SecretInput; readonly problems: readonly Problem[] };
 
-/** Checks that the keys of a region are consistent, and reads the passwords and certificates. `result`: what the schema has returned. */
+/**
+ * Checks that the keys of a region are consistent, and reads the passwords and certificates. `result`: the result of the schema validation.
+ */
 export function completeRegionFile<S extends RegionSpec>(
   parsed: ParsedYaml,
   result: z.ZodSafeParseResult<S>,

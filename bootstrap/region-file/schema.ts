@@ -285,21 +285,26 @@ export function listClientHostNames({ postgres }: RegionSpec): readonly string[]
 export type RegionFileSpec = z.infer<typeof regionFileSchema>;
 
 /**
- * The servers that bootstrap builds. `cfha sites bootstrap` describes a pair of sites as a region of two nodes that has `pair`, and neither
- * a virtual IP nor a fence device.
+ * The description of the servers that bootstrap builds. `cfha sites bootstrap` describes a pair of sites as a region of two nodes. Such a
+ * region has the property `pair`, and neither a virtual IP nor a fence device.
  */
 export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
   readonly vip?: RegionFileSpec['vip'];
   readonly pair?: {
     readonly name: string;
-    /** The addresses of the witnesses, and the port of all voters. */
+    /** The addresses of the witnesses, and the port of the voter, the service on each site and witness that grants the lease. */
     readonly witnesses?: { readonly hosts: readonly string[]; readonly port: number } | undefined;
-    /** The directories of the two WAL archives, and by site the file systems that bootstrap mounts there. */
+    /**
+     * The directories of the two WAL archives. `mounts`: the file systems that bootstrap mounts at these directories, by the name of the
+     * site.
+     */
     readonly archives?: (ByArchive<string> & { readonly mounts: Readonly<Record<string, SiteMounts>> }) | undefined;
   };
 };
 
-/** `write`: the site's own WAL archive. `read`: the other site's archive, or a mirror of it. */
+/**
+ * One value for each of a site's two WAL archives. `write`: the site's own archive. `read`: the other site's archive, or a mirror of it.
+ */
 export type ByArchive<T> = Readonly<Record<'write' | 'read', T>>;
 type SiteMounts = Partial<ByArchive<MountKeys | undefined>> | undefined;
 

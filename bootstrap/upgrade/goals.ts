@@ -1,4 +1,5 @@
-// The rules of `cfha upgrade`: the order of the nodes, the goals of one node, and the problems that stop the command. Pure.
+// The rules of `cfha upgrade`: the order of the nodes, the goals of one node, and the problems that stop the command. The functions here
+// have no side effects.
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import type { RegionContext } from '../context.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
@@ -34,12 +35,16 @@ export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
   }));
 }
 
-/** The goal that restarts the services that no other goal restarts, such as an endpoint from `cfha serve --install`. */
+/**
+ * The goal that no service still runs the replaced executable. This goal covers services that no other goal restarts, such as a health
+ * endpoint installed by hand with `cfha serve --install`.
+ */
 function buildServicesCurrentGoal(context: RegionContext, node: string): Goal {
   const listOutdated = (facts: Facts): readonly string[] => {
     const { units, outdatedServices = [] } = getHostFacts(facts, node);
     if (!listNodesWithOtherExecutable(context, facts).includes(node)) return outdatedServices;
-    // For --plan: these services will be outdated after the installation.
+    // The new executable is not installed yet, as with --plan. The result predicts the services that will need a restart after the
+    // installation.
     return context.spec.monitoring === undefined ? monitoringUnits.filter((unit) => units[unit]?.active === true) : [];
   };
   return {
@@ -56,8 +61,8 @@ function buildServicesCurrentGoal(context: RegionContext, node: string): Goal {
 }
 
 /**
- * Returns why the upgrade must not begin or continue. A fail count shows a failure from which the region has recovered. Without monitors,
- * Pacemaker would not run the new agent, and its failure would stay hidden.
+ * Returns why the upgrade must not begin or continue. A fail count is an obstacle, because it shows a failure even after the region has
+ * recovered. A missing monitor is an obstacle too: Pacemaker would not run the new agent, so a failure of that agent would stay hidden.
  */
 export function listUpgradeObstacles(context: RegionContext, facts: Facts): string[] {
   const cluster = findClusterFacts(facts);

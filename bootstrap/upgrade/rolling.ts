@@ -1,4 +1,4 @@
-// cfha upgrade: installs this cfha on one node after the other, and observes the region after each node.
+// cfha upgrade: installs the running version of cfha on one node after the other, and observes the region after each node.
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
 import { findUnreachedGoals, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
@@ -16,7 +16,7 @@ import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from
 /** Runs the preflight of an upgrade, then prints the plan or upgrades the nodes. `surveyed`: the findings about the hosts. */
 export async function upgradeRegion(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
   const { request, context, hosts } = run;
-  // The warnings and notes about hosts concern a new region.
+  // Only errors count here, because the warnings and notes about hosts are meant for building a new region.
   const errors = surveyed.filter((message) => !isNote(message) && !isPreflightWarningCode(message.code));
   if (errors.length > 0) return reportFailedPreflight(run, classifyFindings(errors, []));
   if (request.mode === 'plan') return checkAndUpgrade(run);
@@ -47,7 +47,7 @@ async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, f
   const foreign = [...listManualClusterFindings(context, facts), ...listWrongAgentFindings(context, facts)];
   if (foreign.length > 0) return foreign;
   const versions = await checkInstalledExecutables(context, hosts, facts);
-  // An agent that cannot read the node's state must not even be tried.
+  // The trial run of the new executable is skipped if its agent cannot read the state that the installed cfha has written.
   if (versions.some(({ code }) => code === 'STATE_FORMAT_NEWER')) return versions;
   const because = listUpgradeObstacles(context, facts).join('; ');
   if (because !== '') return [...versions, { code: 'UPGRADE_UNHEALTHY', because }];
@@ -79,7 +79,10 @@ export async function upgradeNodes(context: RegionContext, first: Facts, world: 
   return { ended: 'done', facts, executed, waiting: [] };
 }
 
-/** Returns a time in which Pacemaker runs the new agent's monitor on any node, and records its result. */
+/**
+ * Returns how many seconds the region is observed after a node's upgrade. Within this time Pacemaker runs a monitor with the new agent, and
+ * records the result.
+ */
 function calculateObservationSeconds({ spec }: RegionContext): number {
   return Math.max(spec.agent.intervals.primary, spec.agent.intervals.standby) + 6;
 }

@@ -3,7 +3,9 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
-/** Adds `cfha serve`. The command does not call `terminal()`, because after that call Ctrl-C would no longer end the process at once. */
+/**
+ * Adds `cfha serve`. The command does not call `terminal()`, whose signal handlers would end the service with exit code 130 instead of 0.
+ */
 export function addServeCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'serve',

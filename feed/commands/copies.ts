@@ -48,6 +48,7 @@ async function readProgress(session: Session, { global, candidates }: FeedFacts)
   return sumCopyProgress(all);
 }
 
+/** Returns a text that changes whenever the copies make progress. */
 const formatProgressKey = ({ copiedBytes, copiedTables, streamingTables }: CopyProgress): string =>
   [copiedBytes, copiedTables, streamingTables].join();
 

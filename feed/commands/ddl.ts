@@ -85,8 +85,8 @@ async function applyDdlToAllDatabases(
 }
 
 /**
- * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself. The global database computes them
- * again even for rows that a region has already converted.
+ * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself, so the results may differ. The
+ * global database computes them again even for rows that a region has already converted.
  */
 const mayComputeColumnValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 

@@ -45,6 +45,7 @@ export type VerifyOptions = FeedOptions & {
   readonly maxDeletions: number;
 };
 
+/** `busyBlocks`: ID ranges that kept changing, and could not be compared. `foreignIds`: rows not copied because of another region's ID. */
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
 
 /** Thrown when a repair stops because it would delete more than `maxDeletions` rows. */
@@ -162,8 +163,9 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
   (repair || plan) && tables.length === 0;
 
 /**
- * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed proves its source by confirming a WAL
- * message from that server. Without a slot, the only proof is that the subscription connects to the address in the feed file.
+ * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed needs no test of the address: the
+ * comparison writes a WAL message on that server, and waits until the subscription confirms it. Without a slot, the only proof is that the
+ * subscription connects to the address in the feed file.
  */
 function requireServerIsFeedSource(candidate: CandidateRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;

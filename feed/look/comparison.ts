@@ -101,7 +101,9 @@ export type TableComparison = {
    * rows.
    */
   readonly busyBlocks: number;
-  /** The IDs of rows that were never equal, but did not show the same stable difference twice. A repair copies these rows too. */
+  /**
+   * The IDs of undecided rows: no reading found them equal, and no two readings found the same difference. A repair copies these rows too.
+   */
   readonly open: readonly string[];
 };
 

@@ -108,7 +108,7 @@ function classifyDifference(inRegion: boolean, inGlobal: boolean): Difference['k
 }
 
 /**
- * Returns the differences that both comparisons have found. One comparison is not enough: a row may be inserted and deleted between the two
+ * Returns the differences that both comparisons have found. One comparison is not enough. A row may be inserted and deleted between the two
  * readings of the region, and appear only in the global database.
  */
 export function confirmDifferences(first: readonly Difference[], second: readonly Difference[]): readonly Difference[] {

@@ -9,11 +9,20 @@ export type SystemAndTimeline = { readonly system: string; readonly timeline: nu
 
 /** The region's system identifier and timeline when the slot was created. Timeline 0 means that a repair is replacing the slot. */
 export type FeedRecord = SystemAndTimeline & {
-  /** The timeline of the global database. Missing if that database has synchronous standbys, because its failover then loses no rows. */
+  /**
+   * The timeline of the global database when the record was created. Missing if that database has synchronous standbys, because its
+   * failover then loses no rows.
+   */
   readonly globalTimeline?: number | undefined;
-  /** Becomes false when a transaction is skipped or the slot is replaced. Becomes true again when a repair of all tables has finished. */
+  /**
+   * False while rows may differ: after a skipped transaction, a new slot or DDL that computes values, and during a repair. Becomes true
+   * again when a repair of all tables has finished.
+   */
   readonly isCompared: boolean;
-  /** A unique text for each run of `skip` or `apply-ddl`. A repair that started before that run must not mark the feed as complete. */
+  /**
+   * Identifies the last run of `skip` or `apply-ddl` that has marked the feed as incomplete. A repair that started before that run must not
+   * mark the feed as complete.
+   */
   readonly cause?: string | undefined;
 };
 
@@ -47,7 +56,10 @@ export type ContinuityFacts = {
   readonly globalTimeline: number;
 };
 
-/** `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is valid, and the rows need a comparison. */
+/**
+ * Why the global database may lack rows. `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is valid, and the rows
+ * need a comparison.
+ */
 export type FeedGap = { readonly state: 'lost' | 'incomplete'; readonly reason: string };
 
 /** Returns why rows may be missing in the global database; undefined if no reason is known. */

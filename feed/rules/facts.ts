@@ -109,7 +109,7 @@ export function findUnsubscribedTable(
 /** The global server's connection to a region. `address`: host, port and database as text. `isVerified`: the certificate is checked. */
 export type RegionConnection = { readonly address: string; readonly isVerified: boolean };
 
-/** What may prevent a region's initial copy into the global database: existing rows, or a failing login. */
+/** The possible obstacles to a region's initial copy into the global database: existing rows, or a failing login. */
 export type InitialCopyFacts = {
   /** The global tables that already have rows with IDs of this region. */
   readonly occupied: readonly string[];

@@ -65,6 +65,7 @@ export type CandidateRegion = {
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
+  /** The possible obstacles to the initial copy: existing rows in the global database, or a failing login. */
   readonly merge: InitialCopyFacts;
   /**
    * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
@@ -206,7 +207,7 @@ function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): read
 }
 
 /**
- * Returns the problems of an existing subscription's slot. A missing or lost slot needs a repair: a new slot alone would start at a later
+ * Returns the problems of an existing subscription's slot. A missing or lost slot needs a repair. A new slot alone would start at a later
  * LSN, and rows would be missing without any error.
  */
 function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly FeedProblem[] {

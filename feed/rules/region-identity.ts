@@ -1,4 +1,4 @@
-// Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks, so a wrong address in the
+// Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks. So a wrong address in the
 // feed file would delete the region's rows in the global database.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';

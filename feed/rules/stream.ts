@@ -48,6 +48,7 @@ export type PublisherFacts = SystemAndTimeline & {
 export type PublisherSlot = {
   readonly isActive: boolean;
   readonly walStatus: string;
+  /** True if the primary is configured so that the slot is copied to the standbys. */
   readonly isCarried: boolean;
   /**
    * The number of transactions in the backlog. The number is an upper bound, because PostgreSQL advances a slot's catalog_xmin only every

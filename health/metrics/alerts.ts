@@ -136,8 +136,9 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
 };
 
 /**
- * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. Alerts
- * for problems that planned work causes wait longest. If a failover resolves a problem, its alert waits longer than a failover takes.
+ * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. The
+ * delay is longest for problems that also occur during planned work. If a failover resolves a problem, its alert waits longer than a
+ * failover takes.
  */
 const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
   CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],
@@ -195,7 +196,7 @@ const problemAlerts = Object.entries(problemAlertSettings).map(
   },
 );
 
-/** For each problem of a pair of sites: how many seconds the problem must last before its alert fires, and how to cause it in a test. */
+/** Like `problemAlertSettings`, for the problems of a pair of sites. */
 const siteAlertSettings: Readonly<Record<SiteProblemCode, readonly [seconds: number, drill: string]>> = {
   GATE_CLOSED: [30, 'systemctl stop cfha-global-watch on the primary of a pair with witnesses'],
   PORT_UNREACHABLE: [30, 'block port 5432 on the primary, except for the other site'],

@@ -35,10 +35,10 @@ export const createRegionReader =
     return createSample(region && read(region));
   };
 
-/** The four answers that the status of a region and the status of a pair of sites have in common. */
+/** The four fields that the status of a region and the status of a pair of sites have in common. */
 type Summary = Pick<SiteSummary, 'writable' | 'isFailoverReady' | 'lossBytes' | 'todo'>;
 
-/** Returns a `read` function for one of these answers. The metric has no sample without a current record. */
+/** Returns a `read` function for a field of `Summary`. The metric has no sample without a current status record. */
 export const createSummaryReader =
   (read: (summary: Summary) => number | boolean | null): SampleReader =>
   ({ record, siteRecord }) => {

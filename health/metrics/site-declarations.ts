@@ -3,7 +3,10 @@ import { listRecordedProblems, selectSite, type SiteSummary } from '../../lib/pa
 import { siteProblems } from '../../meta/site-problems.ts';
 import { createSample, listSamples, type MetricDeclaration } from './samples.ts';
 
-/** Returns a `read` function for a value of the site's record. The metric has no sample without a current record. */
+/**
+ * Returns a `read` function for a value of the status that cfha-site-status.service saves. The metric has no sample if that status is
+ * missing or outdated.
+ */
 const createSiteReader =
   (read: (site: SiteSummary) => number | boolean | undefined): MetricDeclaration['read'] =>
   ({ siteRecord }) => {
@@ -19,7 +22,7 @@ export const siteMetrics = {
     read: ({ siteRecord }) => {
       if (siteRecord === undefined) return [];
       const found: readonly string[] = listRecordedProblems(siteRecord, '').map(({ code }) => code);
-      // Without a status, the other problems are unknown.
+      // Without a status, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes would wrongly report those problems as absent.
       const known = 'site' in siteRecord ? Object.keys(siteProblems) : found;
       return listSamples(known, 'code', (code) => [code, found.includes(code)]);
     },

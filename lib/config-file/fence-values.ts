@@ -1,9 +1,9 @@
-// Defines the values that describe a fence device, in the region file and in global.yaml.
+// Defines the values that describe a fence device, in the region file and in global.yaml, the configuration of a pair of sites.
 import * as z from 'zod';
 import { scalar, text, valueMap } from './values.ts';
 
-// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. Options that
-// other keys of the file determine are also refused.
+// The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. The options that
+// select the action or the machine are refused too, because Pacemaker and the key `hosts` set them.
 const optionName = z
   .string()
   .regex(
@@ -21,6 +21,7 @@ const machineName = text(
 
 export const fenceAgentName = text('the name of a fence agent, such as fence_vmware_soap', /^fence_[a-z0-9_]+$/);
 export const fenceOptions = valueMap(optionName, scalar, 'a mapping of options of the fence agent').default({});
+/** The key `hosts`: for each node, the name of its machine in the fence device. */
 export const machinesByNode = valueMap(
   z.string(),
   machineName,

@@ -13,6 +13,7 @@ const ipv4Octet = '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])';
 const ipv4 = `(${ipv4Octet}\\.){3}${ipv4Octet}`;
 
 const ipv6Group = '[0-9A-Fa-f]{1,4}';
+/** The patterns of an IPv6 address with `::` in the middle, one for each number of groups after the `::`. */
 const shortenedIpv6Patterns = [1, 2, 3, 4, 5, 6].map(
   (after) => `(${ipv6Group}:){1,${7 - after}}(:${ipv6Group}){1,${after}}`,
 );
@@ -30,7 +31,7 @@ export const address = checkedText(expectedAddressText, new RegExp(`^(${ipv4}|${
   print: normalizeAddress,
 });
 
-/** Describes what was expected if the text is not the address of one host; undefined if the text is valid. */
+/** Returns undefined for the address of one host. For any other text, returns the expected form, for an error message. */
 export function findAddressFault(value: string): string | undefined {
   const [bare = '', zone] = value.replace(/^\[(.*)\]$/, '$1').split('%');
   if (findAddressFamily(bare) === undefined)
@@ -55,7 +56,7 @@ export const network = checkedText(
   { findFault: findNetworkFault, print: findEnclosingNetwork },
 );
 
-/** Describes what was expected if the text is not a network; undefined if the text is valid. */
+/** Returns undefined for a valid network. For any other text, returns the expected form, for an error message. */
 export function findNetworkFault(value: string): string | undefined {
   if (isNetwork(value)) return undefined;
   const enclosing = findEnclosingNetwork(value);
@@ -65,7 +66,7 @@ export function findNetworkFault(value: string): string | undefined {
 const hostNameLabel = '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?';
 const hostNamePattern = `${hostNameLabel}(\\.${hostNameLabel})*`;
 
-/** Describes what was expected if the text is not a host name of at most `most` characters; undefined if the text is valid. */
+/** Returns undefined for a host name of at most `most` characters. For any other text, returns the expected form, for an error message. */
 function findHostNameFault(value: string, { must, most }: { must: string; most: number }): string | undefined {
   const long = value.split('.').find((part) => part.length > 63);
   if (long !== undefined) return `at most 63 characters between two dots; ${long.slice(0, 12)}… has ${long.length}`;
@@ -78,7 +79,7 @@ export const hostName = checkedText(host, new RegExp(`^(?=.{1,253}$)${hostNamePa
   findFault: (value) => findHostNameFault(value, { must: host, most: 253 }),
 });
 
-/** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates a longer application_name. */
+/** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates an application_name to 63 bytes. */
 const maxNodeNameLength = 63;
 const node = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;
 export const nodeName = checkedText(node, new RegExp(`^(?=.{1,${maxNodeNameLength}}$)${hostNamePattern}$`), {

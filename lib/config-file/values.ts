@@ -1,5 +1,5 @@
-// Defines the types of values in configuration files: the region file and global.yaml. The error messages, the JSON Schema and
-// docs/region-file.md are generated from these declarations.
+// Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error messages, the JSON
+// Schema and docs/region-file.md are generated from these declarations.
 import * as z from 'zod';
 import { findClosestWord } from '../host/did-you-mean.ts';
 
@@ -30,8 +30,8 @@ export function text(must: string, pattern: RegExp) {
 }
 
 /**
- * Returns the Zod type of a text whose error message depends on what is wrong with the value. `findFault` describes what was expected, or
- * returns undefined for a valid text. `print` normalises a valid text for the rest of the program.
+ * Returns the Zod type of a text whose error message depends on what is wrong with the value. `findFault` returns the expected form for an
+ * invalid text, and undefined for a valid text. `print` normalises a valid text for the rest of the program.
  */
 export function checkedText(
   must: string,
@@ -55,7 +55,7 @@ export function integer(min: number, max: number) {
   return registerExpectedValue(z.int({ error: must }).min(min, { error: must }).max(max, { error: must }), must);
 }
 
-/** A key whose only value is `true`. */
+/** The Zod type of a key that is either `true` or left out. */
 export const flag = registerExpectedValue(z.literal(true, { error: 'true' }), 'true');
 
 export const trueOrFalse = registerExpectedValue(z.boolean({ error: 'true or false' }), 'true or false');

@@ -14,8 +14,8 @@ export const discardingLog: Log = { write: () => undefined, close: () => Promise
 
 /**
  * The source of a regular expression that matches the name of a setting with a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`.
- * Settings that name a file or an authentication method do not match, because their values are not secret. Each quantifier has an upper
- * limit, so that no input makes the match slow.
+ * Settings that name a file or an authentication method do not match, because their values are not secret. Each repetition in the
+ * expression has an upper limit, so that no input makes the match slow.
  */
 export const secretNamePattern = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
 

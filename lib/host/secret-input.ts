@@ -23,7 +23,7 @@ function moveSecretFromEnvironment(name: string): string | undefined {
 const interruptKey = '\u0003';
 const eraseKeys = ['\u007f', '\b'];
 
-// Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing: otherwise
+// Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing. Otherwise
 // Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
 function askForSecret(question: string): string | undefined {
   const terminal = openTerminal();

@@ -25,9 +25,9 @@ export const standardOutput: Output = {
 };
 
 /**
- * Returns the terminal. After the first Ctrl-C, a command that reads `stopping` finishes its present step and stops; any other command ends
- * immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during `runUninterrupted`. A
- * lost terminal (SIGHUP) sets `stopping` too.
+ * Returns the terminal. After the first Ctrl-C, a command finishes its present step and stops, if the command has accessed the property
+ * `stopping`. Any other command would never notice the request, so it ends immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends
+ * every command immediately, except during `runUninterrupted`. A lost terminal (SIGHUP) sets `stopping` too.
  */
 export function openTerminal() {
   let asked = false;

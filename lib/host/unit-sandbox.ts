@@ -18,7 +18,7 @@ const commonDirectives = [
   'RestrictSUIDSGID=yes',
   'LockPersonality=yes',
   'SystemCallArchitectures=native',
-  // A forbidden system call must return an error and not kill the process, because Node.js has a fallback for most calls.
+  // By default, a forbidden system call kills the process. With an error instead, Node.js can use the fallback that it has for most calls.
   'SystemCallErrorNumber=EPERM',
   'SystemCallFilter=@system-service',
   'UMask=0077',
@@ -78,7 +78,10 @@ export function buildClusterReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
-/** Returns the directives for a service that reads the state of a site as root: the gate, and PostgreSQL as its user. */
+/**
+ * Returns the directives for a service that reads the state of one site of a pair. The service reads the packet filter as root, and queries
+ * PostgreSQL as PostgreSQL's user.
+ */
 export function buildSiteReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_KILL CAP_SYS_PTRACE CAP_NET_ADMIN',
@@ -91,7 +94,10 @@ export function buildSiteReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
-/** Returns the directives for the watcher, which reads the cluster as root, and inspects and kills processes of PostgreSQL's user. */
+/**
+ * Returns the directives for `cfha watcher`, which detects a dead or frozen primary. The service reads the cluster as root, and inspects
+ * and kills processes of PostgreSQL's user.
+ */
 export function buildWatcherSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_KILL CAP_SYS_PTRACE',

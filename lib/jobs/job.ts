@@ -1,5 +1,5 @@
 // Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes permanently to the service
-// user. So a job reads backups, pages and WAL with no more rights than PostgreSQL has. docs/decisions/0027.
+// user, `postgres`. So a job reads backups, pages and WAL with no more rights than PostgreSQL has (docs/decisions/0027).
 import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
@@ -38,13 +38,13 @@ export type JobInvocation = {
   readonly json: boolean;
   readonly name: string;
   readonly lock?: string | undefined;
-  /** Returns the settings if `settings` names no file. By default, jobs.json is read. */
+  /** Returns the settings if the command has no --settings file. Without this function, the job reads /etc/cfha/jobs.json. */
   readonly readDefaultSettings?: () => JobSettings;
 };
 
 /**
- * This script is the only part of a job that keeps running as root. Each input line has an attribute name and a value. The script writes
- * only node attributes whose names start with `cfha-`.
+ * A shell script that stores a job's results in node attributes. The script is the only part of a job that keeps running as root. Each
+ * input line has an attribute name and a value. The script writes only node attributes whose names start with `cfha-`.
  */
 export const publishScript = `while read -r name value; do
   case $name in cfha-*) timeout 20 crm_attribute --node="$1" --lifetime=forever --name="$name" --update="$value" || exit ;; esac

@@ -21,8 +21,8 @@ export const locateProgram = ({ settings }: Job, name: string): string => join(s
  */
 export async function tryProgram({ signal, home, progress }: Job, argv: Argv): Promise<Result> {
   let printedMs = monotonicMs();
-  // `messages` collects standard error without the progress lines. The result keeps only the end of standard error, so hours of progress
-  // would displace an early warning.
+  // `messages` collects standard error without the progress lines. `result.stderr` has only the end of the output, so hours of progress
+  // lines would push an early warning out.
   let messages = '';
   const onErrorOutput = (text: string): void => {
     messages += text.replaceAll(/^ *\d+\/\d+ kB \(.*\s?/gm, '');

@@ -80,6 +80,7 @@ export const scanSchema = mapping({
 const jobSettingsSchema = z.object({
   data: absolutePath,
   programs: absolutePath,
+  /** The number of standbys in a healthy region. */
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),

@@ -11,7 +11,10 @@ export type ClusterLogLine = {
 /** The present time of a node, and its time zone: a name such as `Europe/Berlin`, and the present offset from UTC in minutes. */
 export type NodeClock = { readonly nowMs: number; readonly zone: string; readonly offsetMinutes: number };
 
-/** `Dec 24 13:00:14.602 db2 pacemaker-fenced    [65] (finalize_op) 	notice: text`. Only some versions of libqb print the milliseconds. */
+/**
+ * Matches a line such as `Dec 24 13:00:14.602 db2 pacemaker-fenced    [65] (finalize_op) 	notice: text`. Only some versions of libqb print
+ * the milliseconds.
+ */
 const linePattern =
   /^([A-Z][a-z]{2}) +(\d{1,2}) (\d\d):(\d\d):(\d\d)(?:\.(\d{3})\d*)? \S+ (?:pacemaker-)?(\w+) *\[\d+\] (?:\(\w+\) *)?\s*\w+: (.*)$/;
 

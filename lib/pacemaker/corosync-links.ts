@@ -5,8 +5,8 @@ import type { Argv, Result } from '../host/processes/exec.ts';
 export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
 
 /**
- * The command that must follow a change of the token timeout on a running cluster. At a reload, Corosync 3.1.7 derives the ping timeouts of
- * its links from the token timeout before that reload. So only a second reload sets them.
+ * The command that reloads corosync.conf a second time, after a change of the token timeout on a running cluster. At the first reload,
+ * Corosync 3.1.7 still derives the ping timeouts of its links from the old token timeout.
  */
 export const reloadLinkTimeoutsArgv: Argv = ['corosync-cfgtool', '-R'];
 

@@ -36,7 +36,10 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
 
 const formerRoles: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
 
-/** Returns the promoted role's name for a rule in a CIB with this `crm_feature_set`. Pacemaker 2.1.0 has 3.10.2, and accepts both names. */
+/**
+ * Returns the promoted role's name for a rule in a CIB with this `crm_feature_set`. Pacemaker accepts `Promoted` as well as `Master` since
+ * release 2.1.0, whose feature set is 3.10.2.
+ */
 export function selectPromotedRoleName(featureSet = '3.10'): 'Master' | 'Promoted' {
   return isEarlierVersion(featureSet, [3, 10]) ? 'Master' : 'Promoted';
 }

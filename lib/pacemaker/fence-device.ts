@@ -39,5 +39,8 @@ export function formatFenceOptions(device: Device, plug: string, action: string)
   return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');
 }
 
-/** Whether a device resets a node without control of its power. Such a device cannot switch a node on, or prove that a node is off. */
+/**
+ * Returns true for fence_sbd, which resets a node but does not control its power. Such a device cannot switch a node on, or prove that a
+ * node is off.
+ */
 export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => agent === 'stonith:fence_sbd';

@@ -133,5 +133,4 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
   };
 };
 
-/** The functions that build the commands for changing a CIB in a file. */
 export type CibEditor = ReturnType<typeof createCibEditor>;

@@ -1,5 +1,5 @@
-// Defines the file from which the health endpoint reads the status of the region. The endpoint is unprivileged, and only root can query the
-// cluster. The unit cfha-status.service replaces the file every few seconds. docs/decisions/0025.
+// Defines the file from which the health endpoint (`cfha serve`) reads the status of the region. The endpoint is unprivileged, and only
+// root can query the cluster. The unit cfha-status.service replaces the file every few seconds (docs/decisions/0025).
 import { readTimedRecord } from '../host/files/timed-record.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import type { FenceProof } from './fence-device.ts';
@@ -7,11 +7,14 @@ import type { FenceProof } from './fence-device.ts';
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
+/** The file with the result of a periodic test, which queries the fence devices for the power status of each node. */
 export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
-/** This file exists while events cannot be delivered to their receiver. */
+/** This file exists while events, such as a failover, cannot be delivered to the receiver that `monitoringFile` names. */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 
-/** The directory for the recorder's data that must survive a reboot: the history of the region, and events that are not delivered yet. */
+/**
+ * The directory in which cfha-status.service keeps data across reboots: the history of the region, and events that are not delivered yet.
+ */
 export const statusStateDirectory = '/var/lib/cfha-status';
 
 /** The file that configures where events are sent. `cfha bootstrap` writes the file from the key `monitoring`; only root may read it. */
@@ -41,7 +44,7 @@ export type RegionRecord = {
   readonly writable: boolean;
   /** The WAL that a failure of the primary would lose now, in bytes; null if the amount is unknown or has no upper bound. */
   readonly lossBytes: number | null;
-  /** What prevents clients from writing, and why a failover would fail or lose data. */
+  /** The problems that prevent clients from writing, or that would make a failover fail or lose data. */
   readonly problems: readonly Problem[];
   /** The command that an administrator should run first; null if no action is needed. */
   readonly todo: string | null;

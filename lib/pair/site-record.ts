@@ -1,5 +1,6 @@
 // Defines the file from which the health endpoint of a site reads the status of the pair. The endpoint is unprivileged, and only root has
-// the key for the voters. docs/decisions/0025.
+// the key to query the voters (docs/decisions/0025). The voters are the services, on both sites and on the witness hosts, that grant the
+// lease: the right to accept clients.
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
 
@@ -14,17 +15,17 @@ const siteRecordFormat = 1;
 
 /** The pair, as one site sees it. */
 export type SiteSummary = {
-  /** Whether clients can write; null if that depends on the other site's gate, which this site cannot see. */
+  /** Whether clients can write; null if that depends on the other site's packet filter, which this site cannot see. */
   readonly writable: boolean | null;
   readonly isFailoverReady: boolean;
   /** The WAL that the standby has not received, in bytes; null if the amount is unknown. */
   readonly lossBytes: number | null;
-  /** What an administrator should do next; null if no action is needed. */
+  /** The next step for an administrator; null if no action is needed. */
   readonly todo: string | null;
   readonly problems: readonly SiteProblem[];
-  /** The last epoch in which this site was the primary. */
+  /** The last epoch in which this site was the primary. The epoch is a number that rises each time the lease changes its holder. */
   readonly epoch: number;
-  /** Null in a pair without witnesses. `epoch`: the highest epoch that a witness reports. */
+  /** The state of the lease and of the witnesses; null in a pair without witnesses. `epoch`: the highest epoch that a witness reports. */
   readonly voters: {
     readonly holdsLease: boolean;
     readonly epoch: number;
@@ -41,7 +42,10 @@ export function selectSite(record: SiteRecord | undefined): SiteSummary | undefi
   return record !== undefined && 'site' in record ? record.site : undefined;
 }
 
-/** Returns the problems in a record. A record without a status is a problem itself. `node`: the name of this host. */
+/**
+ * Returns the problems in a record. If the record has no status, the result is the one problem SITE_STATUS_MISSING. `node`: the name of
+ * this host.
+ */
 export function listRecordedProblems(record: SiteRecord | undefined, node: string): readonly SiteProblem[] {
   if (record === undefined) return [];
   if ('site' in record) return record.site.problems;

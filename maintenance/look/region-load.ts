@@ -1,4 +1,5 @@
-// Measures the region's load by querying the primary. The governor decides from these values whether a task is allowed to run.
+// Measures the region's load by querying the primary. The governor (../rules/governor.ts) decides from these values whether a task is
+// allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readStatusRecord } from '../../lib/pacemaker/status-record.ts';

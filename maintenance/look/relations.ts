@@ -14,7 +14,7 @@ const userTablesSql = `pg_class t join pg_namespace n on n.oid = t.relnamespace 
 const buildTableOptionSql = (name: string): string =>
   `(select option_value from pg_options_to_table(t.reloptions) where option_name = '${name}')`;
 
-// Both row counts can be too low: the count of live tuples restarts at zero after a failover, and reltuples dates from the last VACUUM or
+// Both row counts can be too low. The count of live tuples restarts at zero after a failover, and reltuples dates from the last VACUUM or
 // ANALYZE. Using the larger of the two row counts avoids overstating the bloat.
 const rowCountSql = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 

@@ -1,4 +1,5 @@
-// The governor allows maintenance only while the region has spare capacity. The same rule applies before a task starts and while it runs.
+// The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task starts and
+// while it runs.
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { warningLimits } from '../../meta/status-problems.ts';
@@ -9,6 +10,7 @@ export type RegionLoad = {
   /** Why a failover would fail now; undefined if no such problem is known. */
   readonly failoverProblem: string | undefined;
   readonly lagBytes: number;
+  /** The number of WAL files that wait to be archived. */
   readonly archiveFiles: number;
   /** The bytes of WAL that can still be written before any slot is lost; undefined without a slot or a limit. */
   readonly safeBytes: number | undefined;

@@ -39,8 +39,8 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
  */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
-  // The WAL is scanned first, because the WAL scan starts at the last checkpoint or restartpoint, and the scan of the pages causes a new
-  // one.
+  // The WAL scan covers the WAL since the last checkpoint or restartpoint. That scan runs first, because the scan of the pages causes a new
+  // checkpoint, which would leave almost no WAL to read.
   const steps = [
     ['the WAL', () => scanWal(job)] as const,
     ['all pages', () => scanPages(job, scan.rate_mb)] as const,

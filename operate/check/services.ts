@@ -220,6 +220,7 @@ function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
     : createMeasurement('ok', `synchronous: ${names.join(', ')}`, count);
 }
 
+/** The problem codes of `cfha status` that the check `fencing` reports. */
 const fencingCodes: readonly string[] = [
   'FENCING_OFF',
   'FENCE_DEVICE_MISSING',

@@ -6,6 +6,10 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
+/**
+ * The milestones of a change of the primary. `noticed`: the first logged sign of the change. `membership`: the cluster has declared the
+ * former primary lost. `address`: the virtual IP has started on the new primary.
+ */
 export type PhaseName =
   'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
 
@@ -124,7 +128,7 @@ function findOutageStartPhases(
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
   const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
-  // Without an administrator's request, the first logged event of a planned role change is the end of the primary's demotion.
+  // Without an administrator's request, `beganMs` can be as late as the end of the demotion. So the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
@@ -206,12 +210,13 @@ function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedE
   return events.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
 }
 
-/** If two events are further apart than this, the earlier event was a failure that the primary survived. */
+/** Events that are further apart than this belong to separate incidents. The primary has kept its role through the earlier incident. */
 const maxIncidentGapMs = 3_600_000;
 
 /**
- * Returns the first event of the incident in which the primary lost its role. A failed primary logs `resigned` before Pacemaker logs the
- * failure, so `resigned` is returned only if the incident has no other event.
+ * Returns the first event of the incident in which the primary lost its role. The event `resigned` (PostgreSQL has stopped) is returned
+ * only if the incident has no other event. After a failure, `resigned` is logged before the failure itself, and would make the failover
+ * look planned.
  */
 function findRoleLossEvent(events: readonly LoggedEvent[]): LoggedEvent | undefined {
   const ends = events.filter(({ kind }) => roleLossKinds.includes(kind) || kind === 'resigned');
@@ -320,7 +325,9 @@ function isFencingRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined
   return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
 }
 
+/** The codes of the agent's messages that become history entries of the kind `rejoin`. */
 const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
+/** The codes of the agent's messages that become history entries of the kind `refusal`. */
 const refusalCodes = [
   'LOCKED',
   'DIVERGED',
@@ -347,8 +354,8 @@ export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
 /**
- * A message that the agent repeats within this time belongs to the same history entry. The message starts a new entry after any promotion,
- * or after the node that logged it has streamed.
+ * A message that the agent repeats within this time belongs to the same history entry. A repetition still gets a new entry if any node was
+ * promoted in between, or if the message's node has streamed in between.
  */
 const repetitionWindowMs = 600_000;
 

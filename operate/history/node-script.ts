@@ -6,7 +6,9 @@ import { parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
-/** The file in which the recorder saves log lines for a year, because log rotation deletes the original logs sooner. */
+/**
+ * The file in which the recorder (cfha-status.service) saves log lines for a year, because log rotation deletes the original logs sooner.
+ */
 export const savedLinesFile = `${statusStateDirectory}/history.json`;
 
 /** The CIB, the log lines and the fencing history of one node. All times come from that node's clock. */

@@ -3,6 +3,7 @@ import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { attributes, type PromotionScore } from '../../meta/attributes.ts';
 
+/** One event from the logs. The kind `address` means that the virtual IP has started on the node. */
 export type LoggedEvent = { readonly atMs: number } & (
   | { readonly kind: 'promoted' | 'demoted' | 'lost' | 'shut down' | 'in standby' | 'address'; readonly node: string }
   /**
@@ -42,7 +43,10 @@ type EventLine = ClusterLogLine & {
 };
 type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
 
-/** The agent of the primary withdraws its promotion score just before it stops the server. */
+/**
+ * The change of the promotion score that marks the event `stopping`. The primary's agent withdraws its score just before it stops
+ * PostgreSQL.
+ */
 const scoreWithdrawalText: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
 /**
@@ -116,14 +120,14 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
 /** Returns true if a line of a plan names the next primary. The plans of `cfha switchover`, `failover` and `standby` have such a line. */
 export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
 
-/** Returns an artificial log line in which the recorder saves the time of the last commit before a promotion. */
+/** Returns an artificial log line with the time of the last commit before a promotion. cfha-status.service saves it with the real lines. */
 export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
   text: 'last commit of the former primary',
 });
 
-/** Returns an artificial log line in which the recorder saves which node is the primary. */
+/** Returns an artificial log line that names the primary. cfha-status.service saves it with the real lines. */
 export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
@@ -209,6 +213,7 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
   return earlier.slice(earlier.findLastIndex(isResignation) + 1).some((other) => isSameEvent(other, event));
 }
 
+/** Equal events that are logged at most this far apart, for example by two nodes, count as one event. */
 const sameEventWindowMs = 1500;
 /**
  * Two log lines about a node's promotion count as one promotion if they are at most this far apart. The agent records a promotion before

@@ -36,7 +36,8 @@ type MigrateOptions = {
   readonly plan: boolean;
   readonly yes: boolean;
   /**
-   * The directory with two CIB files from `cfha adopt`. The difference between the files is pushed together with the change of the agent.
+   * The directory in which `cfha adopt` has saved the former and the new configuration as CIB files. The migration applies their difference
+   * in the same CIB update that replaces the agent.
    */
   readonly configuration: string | undefined;
 };
@@ -46,7 +47,7 @@ type InterruptibleOutput = Output & Pick<Terminal, 'stopping'>;
 const pollIntervalMs = 500;
 const agentReplacementTimeoutMs = 120_000;
 
-/** Returns the exit code. 0: done, or nothing to do; 1: failed, the old agent is in place; 2: refused, nothing was changed. */
+/** Returns the exit code. 0: done, or nothing to do; 1: failed or interrupted; 2: refused, nothing was changed. */
 export async function migrateCommand(options: MigrateOptions, terminal: InterruptibleOutput): Promise<number> {
   const { out, err } = terminal;
   const target: TargetAgent = options.back ? 'pgsql' : 'cfpgsql';
@@ -118,7 +119,10 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
   }
 }
 
-/** Prints each promotion record that would make the new agent stop the primary, and the command that deletes the record. */
+/**
+ * Prints each outdated promotion record that would make the new agent stop the primary, and the command that deletes the record. A
+ * promotion record is a node attribute with the timeline of the node's last promotion.
+ */
 async function printStalePromotions(resource: string, err: Output['err']): Promise<void> {
   const exec = createSpawnExec();
   try {

@@ -11,7 +11,10 @@ export const agentNames = {
 
 export type TargetAgent = keyof typeof agentNames;
 
-/** Returns which of the two agents has this name; undefined for any other agent. The alias of cfpgsql has the type of the pgsql agent. */
+/**
+ * Returns which of the two agents has this name; undefined for any other agent. `ocf:cfha:pgsql` is an alias of cfpgsql, although its type
+ * is `pgsql`.
+ */
 export function classifyAgent(agent: AgentName | undefined): TargetAgent | undefined {
   if (agent === undefined) return undefined;
   if (isOwnAgent(formatAgentName(agent))) return 'cfpgsql';
@@ -38,6 +41,7 @@ export type MigrationProgress = {
   readonly before: MonitorExitCodes;
   /** The agent's name before the first step. A rollback restores this name. */
   readonly firstAgent?: AgentName | undefined;
+  /** Why the old agent is being restored; undefined unless a rollback has started. */
   readonly rollback?: string;
   /** True if the migration also replaces the resource's parameters. */
   readonly replacesParameters?: boolean;

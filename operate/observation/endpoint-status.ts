@@ -1,6 +1,6 @@
-// Combines the answers from all endpoints of a region, or of a pair of sites, into one status. In an answer, Pacemaker's state can be five
-// seconds old, while PostgreSQL's state is current. The function `combineStatus` lets PostgreSQL's state add problems, but never remove
-// any. Pure.
+// Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In an answer,
+// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So PostgreSQL's state can reveal further problems.
+// However, that state never removes a problem that the cluster has reported. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
@@ -12,7 +12,10 @@ export const nodeStatusSchema = z.object({
     role: z.enum(['primary', 'standby']).nullable(),
     /** Why the server does not answer. */
     failure: z.string().nullable(),
-    /** True if the server is a primary and a recent test write has succeeded. In a pair of sites, the gate must also admit clients. */
+    /**
+     * True if the server is a primary and a recent test write has succeeded. In a pair of sites, the site's packet filter must also admit
+     * clients.
+     */
     writable: z.boolean(),
     /** The standby's lag in bytes; null unless the server is a standby that streams. */
     lag_bytes: z.number().nullable(),

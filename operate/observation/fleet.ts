@@ -1,5 +1,5 @@
-// Lets `cfha status` query regions and pairs of sites at their endpoints, without ssh and without root. The hosts come from --host or from
-// a fleet file, which lists the hosts of several regions.
+// Lets `cfha status` query regions and pairs of sites at their HTTP endpoints, without ssh and without root. The hosts come from --host or
+// from a fleet file, which lists the hosts of several regions.
 import { dirname } from 'node:path';
 import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
 import { convertIssueToProblems, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';

@@ -1,4 +1,5 @@
-// Turns the results of backups, restore proofs and scans into problems and warnings for the status of a region. Pure.
+// Turns the results of backups, trial restores (restore proofs) and corruption scans into problems and warnings for the status of a region.
+// Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import {
@@ -10,6 +11,7 @@ import {
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 
+/** Returns a problem for each node on which the last `cfha scan` has found damaged data. */
 export function findDamagedNodes({ nodes }: View): readonly Problem[] {
   return nodes.flatMap(({ name: node, attributes }) => {
     const damage = readJobResult(attributes, 'scan')?.problem;

@@ -1,5 +1,6 @@
-// Some problems are visible only on one node, such as a failing archive on the primary. The recorder of that node publishes the codes of
-// these problems in a node attribute. Without that attribute, `cfha status` on the other nodes would report a healthy region. Pure.
+// Some problems are visible only on one node, such as a failing archive on the primary. On that node, cfha-status.service publishes the
+// codes of these problems in a node attribute. Without that attribute, `cfha status` on the other nodes would report a healthy region.
+// Pure.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';

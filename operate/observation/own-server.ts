@@ -25,8 +25,8 @@ export type OwnServer = {
 /** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
 const maxWarnings = 20;
 
-// The query ignores the agent's own files, which override settings on purpose. Only a superuser can run this query, so it is the last
-// statement of the session.
+// The query ignores the agent's own files, which override settings on purpose. Only a superuser can run this query. The query runs last,
+// because a failed statement cancels the remaining statements.
 const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings)
  select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
  where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting

@@ -29,8 +29,9 @@ type Report = { readonly code: number; readonly node: string; readonly stdout: s
 export type RemoteAnswer = Report | { readonly code: 1; readonly problem: string };
 
 /**
- * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code of all. 0: healthy;
- * 1: no node of a region answers; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable.
+ * Prints the whole status of one region, or one line for each region if there are several. Returns the worst exit code of all. Code 0 means
+ * healthy, and 4 means not writable. Code 1 means that no node of a region answers. Code 3 means writable, but there is a warning, or a
+ * failover would fail or lose data.
  */
 export async function remoteStatusCommand(
   regions: readonly RemoteRegion[],

@@ -1,6 +1,6 @@
-// cfha status --record, the unit cfha-status.service: writes the status for the endpoint, saves the history, tests fencing and sends
-// events. Each task has a loop of its own, so a slow task delays no other task. Pacemaker waits for none of these tasks. See
-// docs/decisions/0025.
+// The recorder: `cfha status --record`, which runs as cfha-status.service. The recorder writes the region's status into a file for the HTTP
+// endpoint, saves the history, tests the fence devices and sends events. Each task has a loop of its own, so a slow task delays no other
+// task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -36,7 +36,8 @@ import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } fro
 import { judgeRegion } from '../status/region-status.ts';
 
 /**
- * The interval between two runs of a task. Most values in the status record come from the agent's monitor, which runs every three seconds.
+ * The interval between two runs of a task. A shorter interval would gain little: most values in the status come from the agent's monitor,
+ * which runs every three seconds.
  */
 const intervalMs = 5000;
 /**

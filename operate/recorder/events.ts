@@ -1,12 +1,12 @@
-// Decides which events a node sends. Each entry of the history causes one event. A lasting problem causes one event, and another when the
-// problem is solved. Pure.
+// Decides which events (notifications for a monitoring system) a node sends. Each entry of the history causes one event. A lasting problem
+// causes one event, and another when the problem is solved. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
 
 export type RegionEvent = {
-  /** The ID is the same in each delivery of this event. */
+  /** The ID stays the same if the event is delivered again, so that the receiver can drop duplicates. */
   readonly id: string;
   /** `problem`, `solved`, or the kind of a history entry, such as `failover`. */
   readonly event: string;
@@ -36,7 +36,7 @@ type TrackedProblem = PresentProblem & {
 
 /** The state between two calls of `findEvents`: the IDs of the sent events, and the problems that are being tracked. */
 export type EventMemory = {
-  /** The time at which the recorder first started on this node. Earlier entries of the history are not sent. */
+  /** The time at which cfha-status.service first started on this node. Earlier entries of the history are not sent. */
   readonly sinceMs: number;
   readonly sent: readonly string[];
   readonly problems: Readonly<Record<string, TrackedProblem>>;
@@ -57,6 +57,7 @@ export type EventFacts = {
  * problem causes only one `problem` event.
  */
 const debounceMs = 30_000;
+/** Older entries of the history cause no event. */
 const maxEntryAgeMs = 7 * 86_400_000;
 
 /** The codes of the warnings that every node can detect. */

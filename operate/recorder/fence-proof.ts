@@ -1,5 +1,5 @@
 // The daily test of fencing: this node queries the power state of every node through the real fence agents. The test switches nothing on or
-// off. Pacemaker's own monitor of a device runs on one node only, and does not test the plug names.
+// off. Pacemaker's own monitor of a device is not enough: it runs on one node only, and does not test the plug names.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
@@ -50,8 +50,8 @@ export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): 
 type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => void; readonly mayQuery: () => boolean };
 
 /**
- * Returns a function that runs the test if it is due: at the recorder's start, daily, and after a change of the nodes or fence devices. A
- * failed result is saved only from the second failed test in a row.
+ * Returns a function that runs the test if it is due. The test is due at the first call, every 12 to 24 hours, and after a change of the
+ * nodes or fence devices. A failure is saved only if the previous test has failed too, so that a transient error raises no alarm.
  */
 export function createFenceProver(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
   let last = { queries: '', dueMs: 0, failed: 0 };

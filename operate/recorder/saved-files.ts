@@ -1,4 +1,4 @@
-// The JSON files of the recorder. Only root can write to their directories.
+// The JSON files of the recorder (cfha-status.service). Only root can write to their directories.
 import { readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
 

@@ -18,7 +18,10 @@ import { writeJsonIfChanged } from './saved-files.ts';
 export const retentionMs = 366 * 86_400_000;
 /** The maximum number of saved log lines. A failover causes about twenty lines. */
 const maxSavedLines = 20_000;
-/** The agent logs a refusal again at each monitor. One saved line in this interval is enough to show that the refusal continues. */
+/**
+ * A repeated message of the agent is saved once in this interval. The agent logs a refusal, such as a refused promotion, again at each
+ * monitor.
+ */
 const repetitionWindowMs = 300_000;
 
 export type HistorySource = { readonly view: View; readonly node: string; readonly state: HealthState | undefined };

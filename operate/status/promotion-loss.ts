@@ -56,7 +56,7 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function describeWalOnlyOnOtherNode(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // According to the node attributes, `node` has every acknowledged commit and `other` is out of date.
+  // Nothing counts as lost if the node attributes show that `node` has every acknowledged commit and that `other` is out of date.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));

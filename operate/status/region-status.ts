@@ -43,6 +43,7 @@ export type FactsOutsideCib = {
   readonly warnings?: readonly Warning[] | undefined;
   /** The settings of the region file that another file overrides on this node. */
   readonly drift?: readonly string[] | undefined;
+  /** The result of this node's last test of the fence devices. */
   readonly fenceProof?: FenceProof | undefined;
   readonly now: Date;
 };
@@ -64,6 +65,7 @@ export type RegionStatus = {
   readonly pause: readonly string[];
   /** The scheduled switchover, or the result of the last scheduled switchover; undefined if there is neither. */
   readonly scheduled: string | undefined;
+  /** `write`, `loss` and `failover` are the texts of the lines `Writable`, `Lost on a failure now` and `Failover works`. */
   readonly write: string;
   readonly loss: string;
   readonly failover: readonly string[];
@@ -98,6 +100,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   };
 }
 
+/** Returns the name and the backlog of each logical replication slot. */
 function listFeeds({ state }: FactsOutsideCib): readonly string[] {
   return (state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
     backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,

@@ -96,8 +96,8 @@ function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
 }
 
 /**
- * Returns why the agent refused to start a former primary; undefined if it did not. The node attribute `evidence` is read too, because
- * Pacemaker might have cut the code off the exit reason.
+ * Returns why the agent refused to start a former primary; undefined if it did not. The agent also records its reason in the node attribute
+ * `evidence`. That attribute is the fallback, because Pacemaker might have cut the code off the exit reason.
  */
 function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
@@ -215,7 +215,10 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
 }
 
-/** Returns why a region that is a site of a pair must have no primary; undefined if Pacemaker may promote a node. */
+/**
+ * Returns why this region must have no primary; undefined if Pacemaker may promote a node. In a pair of sites, only the region that holds
+ * Pacemaker's ticket may have a primary.
+ */
 export function findSiteObjection({ siteRole }: View): FailoverObjection | undefined {
   if (siteRole === undefined || siteRole === 'leading') return undefined;
   const state =

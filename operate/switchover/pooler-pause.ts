@@ -1,6 +1,6 @@
 // Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. A pooler that
-// stays paused is an outage. So a systemd unit, the guard, starts before the pause. The guard waits until this process releases its lock,
-// and then resumes the poolers.
+// stays paused is an outage. So a systemd unit, the guard, starts before the pause. The guard waits for a file lock that this process
+// holds, and then resumes the poolers. So the poolers are resumed even if this process is killed.
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';

@@ -31,10 +31,14 @@ import { findDamagedNodes } from '../observation/job-findings.ts';
 import { isRecordedEligible } from '../status/promotion-loss.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 
-/** The constraint against the old primary. */
+/** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
-/** The constraint against all nodes but the target. Only a region with more than two nodes gets it. */
+/** The ID of the constraint that forbids the promotion of all nodes except the target. A two-node region does not need this constraint. */
 export const targetConstraintId = 'cfha-switchover-target';
+/**
+ * `target`: how long only the target may be promoted. The other values limit the waits for the promotion, for any primary after a
+ * cancellation, and for the old primary to stream.
+ */
 const limitSeconds = { target: 30, promotion: 120, cancelled: 90, standby: 60 } as const;
 
 /**
@@ -134,7 +138,8 @@ function listSwitchoverRefusals(
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const name = getNodeName(target);
-  // A preference counts, too: its score could make Pacemaker promote the former primary again when the switchover's constraints end.
+  // A constraint that only prefers a node also prevents the switchover. Such a constraint could make Pacemaker promote the former primary
+  // again when the switchover's own constraints are removed.
   const others = view.bans.filter(({ id }) => id !== constraintId && id !== targetConstraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [
@@ -159,7 +164,8 @@ function listSwitchoverRefusals(
     ),
     obstacle && buildRefusal(obstacle.says.replace(/^no: /, ''), obstacle.todo),
     refuseIf(!isStreaming(view, target), `${name} does not stream from the primary`, 'see cfha status for the remedy'),
-    // The agent promotes such a standby only after it has compared the WAL of all nodes, which must run for that.
+    // In synchronous mode, the agent promotes an asynchronous standby only after it has compared the WAL of all nodes. That comparison
+    // needs PostgreSQL running on every node, but without demote_to=standby the old primary stays stopped.
     refuseIf(
       view.parameters['rep_mode'] === 'sync' && !demotesToStandby(view) && !isRecordedEligible(view, target),
       `${name} is not a synchronous standby, so the agent would not promote it`,
@@ -199,8 +205,9 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
 type SwitchedNodes = { readonly old: string; readonly target: string };
 
 /**
- * Returns the step that adds or removes the constraint against all nodes but the target; undefined if none is due. A third node has the
- * same WAL, and could win the election. The constraint expires soon, so that a third node takes over if the target cannot.
+ * Returns the step that adds or removes the constraint that lets only the target be promoted; undefined if no step is due. Without the
+ * constraint, another standby with the same WAL could win the election. The constraint expires after 30 s, so that another standby can be
+ * promoted if the target fails.
  */
 function selectTargetBanStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
   const { before, done, nowMs } = progress;

@@ -21,7 +21,10 @@ export type WatcherOptions = {
 };
 
 const retryMs = 3000;
-/** Frequent logins after a failure could lock the account on the fence device. */
+/**
+ * The delay after a failed attempt to switch a machine on. The delay is long, because frequent logins could lock the fence device's
+ * account.
+ */
 const powerOnRetryMs = 30_000;
 
 /** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */

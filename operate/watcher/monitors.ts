@@ -1,5 +1,5 @@
-// Answers Pacemaker's recurring monitors in place of the agent while PostgreSQL is healthy. The launcher (meta/launcher.ts) then does not
-// start the agent. See docs/decisions/0030.
+// Answers Pacemaker's recurring monitors in place of the agent while PostgreSQL is healthy. For each monitor, Pacemaker calls a shell
+// script, the launcher (meta/launcher.ts). The launcher starts the agent only if the watcher returns no result. See docs/decisions/0030.
 import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../../agent/context.ts';
 import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';

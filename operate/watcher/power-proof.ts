@@ -1,5 +1,4 @@
-// Decides which answers of fence devices prove that a node is powered off, and when the watcher is allowed to reboot such a node by
-// fencing.
+// Decides which answers of fence devices prove that a node is powered off. Also decides when the watcher may reboot such a node by fencing.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { isSbdDevice, listNodePlugs } from '../../lib/pacemaker/fence-device.ts';

@@ -37,7 +37,7 @@ export function findReasonNotToReport(local: LocalView): string | undefined {
 /**
  * Returns the other node of a two-node cluster if that node is the primary and can be fenced; otherwise undefined. Pacemaker would fence
  * that node only after priority-fencing-delay. With three nodes, the majority fences without a delay. A node that has shut down cleanly is
- * no longer the primary, so the watcher does not power it on again.
+ * no longer the primary, and is never returned. Fencing would reboot that node, and so undo the shutdown.
  */
 export function findDelayedFenceTarget({ view, node }: LocalView): string | undefined {
   const target = findPrimaryNode(view)?.name;

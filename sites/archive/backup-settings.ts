@@ -1,4 +1,4 @@
-// Gives `cfha backup` its settings on a site of a pair, which has global.yaml instead of jobs.json.
+// Reads the settings for `cfha backup`. A node of a region has them in jobs.json, but a site of a pair has only global.yaml.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -6,7 +6,7 @@ import { backupSchema, jobSettingsFile, readJobSettings, type JobSettings } from
 import { configFile } from '../config/site-name.ts';
 import { readHostConfig } from '../config/site.ts';
 
-/** Returns the settings in jobs.json; on a host that has only global.yaml, the settings that follow from that file. */
+/** Returns the settings in jobs.json. On a host that has only global.yaml, derives the settings from that file. */
 export function readBackupJobSettings(): JobSettings {
   if (exists(jobSettingsFile) || !exists(configFile)) return readJobSettings(jobSettingsFile);
   const found = readHostConfig(configFile, { readsSecret: false });

@@ -1,4 +1,5 @@
-// The commands `cfha sites archive` and `cfha sites prune`, and what other commands of a site do about its archive.
+// The commands `cfha sites archive` and `cfha sites prune`, and the functions with which other commands test or prepare a site's WAL
+// archive.
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
@@ -28,7 +29,10 @@ export function archiveCommand(
   });
 }
 
-/** Runs `cfha sites prune`, and logs what an administrator has to repair. Only a running server knows which WAL is needed. */
+/**
+ * Runs `cfha sites prune`, and logs what an administrator has to repair. Prunes nothing while PostgreSQL is stopped, because only a running
+ * server can report which WAL it needs.
+ */
 export async function pruneSiteArchive(site: Site): Promise<0> {
   const archive = await openSiteArchive(site);
   if (archive === undefined) return 0;
@@ -57,7 +61,7 @@ async function openSiteArchive(site: Site): Promise<SiteArchive | undefined> {
   try {
     return { ...site, archive, data: postgres.data, isWritable: await probeOwnArchive(archive.write, site) };
   } catch (error) {
-    // No inspection follows, so the former findings would stay.
+    // The error prevents the inspection. Unless the error is recorded, `cfha sites status` would keep showing the previous findings.
     recordArchiveRemedies([describeError(error)]);
     throw error;
   }
@@ -80,7 +84,7 @@ async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' 
 
 /**
  * Runs `cfha sites prune` on a site that has just become a standby, so that its archive is ready for the next promotion. The command runs
- * in its unit, because the caller holds the site's lock and must not hang on a file server.
+ * in its own systemd unit, because the caller holds the site's lock and must not hang on a file server.
  */
 export async function prepareArchiveOfStandby({ spec, exec, log }: Site): Promise<void> {
   if (spec.archive === undefined) return;

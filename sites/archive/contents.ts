@@ -1,4 +1,5 @@
-// Reads the two archives of a site, and the state of its server. The caller of a synchronous function has the service user's rights.
+// Reads a site's own WAL archive, its mirror of the other site's archive, and the state of its PostgreSQL. The caller must switch to the
+// service user before it reads an archive.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readBoolean } from '../../lib/postgres/client/row.ts';

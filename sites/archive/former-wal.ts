@@ -1,5 +1,5 @@
-// Moves files that do not belong to a site's present data out of its archive, into a subdirectory. Nothing is deleted. The site's next
-// promotion may choose the number of such a timeline again, and could then never archive its files.
+// Moves the files of an abandoned timeline, or of another database cluster, into a subdirectory of the site's archive. Nothing is deleted.
+// The site's next promotion may reuse the number of such a timeline. Archiving would then always fail, because the file names are taken.
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';
@@ -18,7 +18,7 @@ type PresentData = { readonly systemId: string; readonly history: HistoryFile };
 
 /**
  * Returns the paths, relative to the archive, of all files of another database cluster, or of timelines outside the primary's history. The
- * files that prove this come last, so that the next run completes an interrupted move.
+ * history files and cfha-archive.json come last, because the next run needs them to recognise and complete an interrupted move.
  */
 export function listFormerFiles(archive: ArchiveContents, { systemId, history }: PresentData): readonly string[] {
   const { directory, catalog, listing } = archive;

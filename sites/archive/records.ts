@@ -7,12 +7,17 @@ export const mirroredFile = `${stateFolder}/global-archive.mirrored`;
 const remediesFile = `${stateFolder}/global-archive.todo`;
 const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
 
-/** Whether `archive.write` has ever been writable on this host. From then on, an unwritable archive is a failure, and no configuration. */
+/**
+ * Whether `archive.write` has ever been writable on this host. If so, an unwritable archive counts as a failure. If not, a second site may
+ * have been set up without an archive on purpose.
+ */
 export const hasOwnArchive = (): boolean => exists(usedFile);
 
 export const recordOwnArchive = (): void => createRecord(usedFile);
 
-/** Whether the mirror has ever had a backup. From then on, the site prunes only while the mirror is readable. */
+/**
+ * Whether the mirror of the other site's archive has ever had a backup. From then on, the site prunes only while the mirror is readable.
+ */
 export const hasMirroredBackups = (): boolean => exists(mirroredFile);
 
 export const recordMirroredBackups = (): void => createRecord(mirroredFile);
@@ -22,7 +27,7 @@ function createRecord(file: string): void {
   createFile(file, '', readableForAll);
 }
 
-/** Returns what the last inspection of the archives has found to repair. */
+/** Returns the repairs that the last inspection of the archives has recommended. */
 export const readArchiveRemedies = (): readonly string[] => (readText(remediesFile) ?? '').split('\n').filter(Boolean);
 
 export function recordArchiveRemedies(todo: readonly string[]): void {

@@ -1,4 +1,5 @@
-// Builds the report of `cfha sites archive`: what the site's own archive and the mirror hold, and what to repair. Pure.
+// Builds the report of `cfha sites archive`: the contents of the site's own archive and of the mirror, and the necessary repairs. The
+// mirror is this site's read-only copy of the other site's archive. Pure.
 import { isInTimelineHistory } from '../../backup/rules/target.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
@@ -16,7 +17,7 @@ export type ArchiveFacts = {
   readonly mirror: ArchiveContents | UnreadableArchive;
   /** The free space in the site's own archive; undefined if the service user cannot write there. */
   readonly freeBytes: number | undefined;
-  /** The subdirectories with files that do not belong to the present data. */
+  /** The subdirectories into which former-wal.ts has moved the WAL of abandoned timelines or of another database cluster. */
   readonly former: readonly string[];
   readonly systemId: string;
   readonly history: HistoryFile;
@@ -94,12 +95,12 @@ function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveF
     return [`move all files out of ${directory}: they belong to system ${own.systemId}, so this site cannot archive`];
   const server = facts.server ?? { silent: '' };
   const status = buildWalStatus({ ...own, freeBytes, nowMs, server });
-  // An archive that has received nothing for a day has no rate, but may be full.
+  // `daysUntilFull` is estimated from the last day's growth. A full archive may not have grown at all, so the free space is tested too.
   const daysUntilFull = freeBytes < own.segmentBytes ? 0 : status.daysUntilFull;
   return listRemedies({ gaps: [], foreign: status.foreign, daysUntilFull, server });
 }
 
-/** The first site needs no mirror: the reference architecture gives it none. */
+/** Returns the repairs that the mirror needs. The first site is allowed to have no mirror, as in the reference architecture. */
 function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
   if ('problem' in mirror)
     return site === 'first' ? [] : [`mount the mirror at ${mirror.directory}: this site cannot read the first site’s WAL`]; // prettier-ignore

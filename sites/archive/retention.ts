@@ -7,7 +7,9 @@ import { selectFilesToPrune, type Pruning, type PruningFacts } from '../../wal/p
 
 export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'server' | 'nowMs'> & {
   readonly history: HistoryFile;
-  /** The backups in the mirror, the oldest first. A restore from such a backup continues with this site's WAL. */
+  /**
+   * The backups in the mirror of the other site's archive, the oldest first. A restore from such a backup continues with this site's WAL.
+   */
   readonly mirrored: readonly Backup[];
 };
 
@@ -19,7 +21,8 @@ export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): P
   const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));
   const { expired } = planExpiry({ backups: all, unreadable: [] }, history, nowMs - days * dayMs);
   const backups = all.filter((backup) => catalog.backups.includes(backup) || !expired.includes(backup.id));
-  // Each copy for a standby leaves a NAME.backup file. In a pair without regular backups, the last one would retain WAL for ever too.
+  // Each base backup for a standby leaves a NAME.backup file in the archive. In a pair without regular backups, the newest such file would
+  // also retain WAL for ever.
   const isStale = ({ wal, at }: WalFile): boolean => wal.kind === 'backup' && nowMs - at > 2 * days * dayMs;
   const pruning = selectFilesToPrune(
     {

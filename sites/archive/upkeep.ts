@@ -27,16 +27,19 @@ export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
   readonly isWritable: boolean;
 };
 
-/** Moves former WAL aside, marks a new archive, and removes the files that nothing needs. */
+/** Moves abandoned WAL into a subdirectory, creates cfha-archive.json in a new archive, and removes the files that nothing needs. */
 export function maintainArchive(site: SiteArchive, server: SiteServer): void {
-  // Only a streaming standby knows the primary's history. A primary may itself be the server that a failover has abandoned.
+  // Only a streaming standby certainly has the current primary's timeline history. A primary may itself be the server that a failover has
+  // abandoned.
   if (server.isStreaming) setFormerWalAside(site, server);
   const { mark } = accessArchives(site, () => initArchive(site.archive.write, site.data));
-  // A standby does not prune a shared directory, because it does not know which WAL the primary needs.
+  // If both sites share the directory, only the primary prunes it, because a standby cannot determine which WAL the primary needs.
   if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
 }
 
-/** Returns true if the other site has archived into the site's own archive, which has this mark, or if `archive.read` leads there. */
+/**
+ * Whether both sites use the same directory: the other site has archived into `archive.write`, or `archive.read` has the same archive ID.
+ */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
   if (accessArchives(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
   try {
@@ -48,7 +51,7 @@ function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
 
 function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
   const folder = accessArchives(site, () => {
-    // The archive is listed first: after a promotion at this moment, the history then has every timeline of the listing.
+    // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would look abandoned.
     const own = readArchiveContents(site.archive.write);
     const history = readServerHistory(nodeFileSystem, site.data);
     const files = 'problem' in own ? [] : listFormerFiles(own, { systemId, history });
@@ -58,7 +61,7 @@ function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
     site.log(['WARNING', `The archive had WAL that the primary’s data do not descend from. That WAL is now in ${folder}`]); // prettier-ignore
 }
 
-/** Throws if the unreadable mirror has had backups, because such a backup may need old WAL of this site. */
+/** Throws if the mirror, which is unreadable now, has ever had a backup. A restore of that backup may need old WAL of this site. */
 function requireNoMirroredBackups(mirror: string, problem: string): void {
   if (hasMirroredBackups())
     throw new OperationalError(

@@ -1,4 +1,5 @@
-// The input that the goals of a pair share: a region's context for the two sites, and the files of the sites and the witnesses.
+// Builds the input for all goals of `cfha sites bootstrap`. The input describes the two sites as a region of two nodes, and lists the files
+// that each site and witness needs.
 import { escapePassfileField, withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
@@ -15,7 +16,7 @@ import { installationRecordPath, passfilePath, serviceName, serviceUnit, voterSe
 import type { SitesFileKeys } from './schema.ts';
 import { formatPairConfig, type SitesFile } from './sites-file.ts';
 
-/** What one host of the pair must have. */
+/** The files that one site or witness must have. */
 export type Installation = {
   /** The files that describe the pair. On a witness, this is the one file that `cfha sites witness install` reads. */
   readonly inputs: readonly WantedFile[];
@@ -29,7 +30,7 @@ export type PairContext = RegionContext & {
   readonly keys: SitesFileKeys;
   /** The content of global.yaml. */
   readonly config: PairSpec;
-  /** By the name of a site, or the address of a witness. */
+  /** The files of each host. The key is the host name of a site, or the address of a witness. */
   readonly installations: Readonly<Record<string, Installation | undefined>>;
 };
 
@@ -96,7 +97,7 @@ function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext)
   });
 }
 
-/** Returns PostgreSQL's unit, after https://www.postgresql.org/docs/current/server-start.html */
+/** Returns PostgreSQL's systemd unit, which is based on the example in https://www.postgresql.org/docs/current/server-start.html */
 function buildServiceFile({ bindir, data }: NodeLayout): WantedFile {
   const content = `# Written by cfha sites bootstrap.
 [Unit]

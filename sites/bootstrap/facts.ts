@@ -1,4 +1,5 @@
-// The facts that `cfha sites bootstrap` collects: a region's facts about the two sites, and the state of the pair on each host.
+// The facts that `cfha sites bootstrap` collects: the same facts about each site as about a region's node, and the state of the pair on
+// each host.
 import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
 
@@ -8,14 +9,15 @@ type SiteStatus = Pick<PairStatus, 'todo'> & {
   readonly witnesses?: { readonly answer: number; readonly of: number };
 };
 
+/** The state of the pair on one member, which is a site or a witness. */
 export type MemberFacts = {
   /** The content of global.yaml. */
   readonly config: string | undefined;
-  /** The addresses of the sites in the file of a witness; none without that file. */
+  /** The addresses of the sites in this host's witness.json; empty if the host has no such file. */
   readonly votesFor: readonly string[];
   /** Undefined if the site is not installed, or its status cannot be read. */
   readonly status: SiteStatus | undefined;
-  /** The epoch from which this site has streamed; undefined if the site has never saved a state. */
+  /** The last epoch in which this site streamed as a standby; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
   /** Whether the data have standby.signal, and no rewind of them was interrupted. */
   readonly startsAsStandby: boolean;
@@ -26,7 +28,7 @@ export type MemberFacts = {
   readonly authorizedKeys: readonly string[];
 };
 
-/** `hosts` has the two sites. `witnesses` has only files and units. `members` has all hosts. */
+/** `hosts` describes the two sites. `witnesses` describes the files and units of each witness. `members` covers sites and witnesses. */
 export type PairFacts = Facts & {
   readonly witnesses: Readonly<Record<string, HostFacts>>;
   readonly members: Readonly<Record<string, MemberFacts>>;
@@ -44,7 +46,10 @@ export function getMember(facts: PairFacts, name: string): HostFacts & MemberFac
 
 export const lacksData = ({ data }: HostFacts): boolean => data.state === 'absent' || data.state === 'empty';
 
-/** Whether the pair has had a database. Bootstrap writes global.yaml only after the first site has its instance. */
+/**
+ * Whether the pair has had a database. An existing global.yaml proves this too, because bootstrap writes that file only after the first
+ * site has its database.
+ */
 export function isPairBuilt(facts: PairFacts): boolean {
   return Object.keys(facts.hosts)
     .map((name) => getMember(facts, name))

@@ -1,4 +1,4 @@
-// The findings of the preflight that only a pair has, and those of a region that do not apply to a pair.
+// The preflight of a pair: adds the findings that only a pair can have, and filters out those that apply only to a region.
 import { isDeepStrictEqual } from 'node:util';
 import { agentPath } from '../../bootstrap/inventory/paths.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -14,7 +14,7 @@ import { getMember, isPairBuilt, lacksData, listPrimaries, type PairFacts } from
 import { serviceUnit, voterSecretPath } from './paths.ts';
 import { formatConfigHeader } from './sites-file.ts';
 
-/** Findings about the cluster software, about names, which a pair does not use, and about missing data, for which a pair has its own. */
+/** The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports missing data with its own code. */
 const regionOnlyCodes: readonly Message['code'][] = [
   ...(['SYSTEM_TOO_OLD', 'VERSIONS_DIFFER', 'UNIT_MASKED', 'WATCHDOG_NONE', 'SUPPORT_AGENT'] as const),
   ...(['NAME_ELSEWHERE', 'NAME_IS_LOOPBACK', 'HOST_DATA_MISSING'] as const),
@@ -25,7 +25,7 @@ export function appliesToSite(finding: Message): boolean {
   return finding.code === 'STARTED_ELSEWHERE' ? finding.what !== serviceUnit : !regionOnlyCodes.includes(finding.code);
 }
 
-/** Whether a host lacks ssh, root, or a machine that runs this cfha. A witness needs nothing else. */
+/** Whether a finding shows that a host is unreachable, gives no root access, or has the wrong CPU type. Only these matter on a witness. */
 export const showsUnusableHost = ({ code }: Message): boolean =>
   ['UNREACHABLE', 'NOT_ROOT', 'MACHINE_DIFFERS'].includes(code);
 
@@ -45,7 +45,10 @@ function parseInstalledConfig(text: string | undefined): PairSpec | undefined {
   return 'spec' in parsed ? parsed.spec : undefined;
 }
 
-/** The sections of global.yaml that both sites must have alike at every moment, each with its keys in the sites file. */
+/**
+ * The sections of global.yaml that must always be equal on both sites. Each entry also names the keys of the sites file that set the
+ * section.
+ */
 const fixedSections = [
   ['first', 'first'],
   ['second', 'second'],
@@ -78,8 +81,8 @@ const isPromotedByChecksAlone = ({ witnesses, failover }: PairSpec): boolean =>
   witnesses === undefined && failover.automatic !== false;
 
 /**
- * Bootstrap fills an empty data directory of a built pair only on a site that has never run, and only from a site with the data. On
- * another site the directory could be empty because a mount is missing.
+ * Returns a finding if a site of an existing pair has no data, and bootstrap must not clone it. Bootstrap clones only a site that has never
+ * run, and only if the other site has the data. On a site that has run, the directory could be empty because a mount is missing.
  */
 function listMissingDataFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
   const member = getMember(facts, host);

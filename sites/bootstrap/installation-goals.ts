@@ -1,4 +1,4 @@
-// The goals that the witnesses and the sites have their files and run their services.
+// The goals of `cfha sites bootstrap` that install the files and start the services of the sites and the witnesses.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -26,7 +26,10 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
-/** If a site has had its archive, a mount is missing. WAL in a new local directory would be hidden by the next mount. */
+/**
+ * Creates the archive's directory, unless the site has had an archive before. In that case a mount is probably missing, and the next mount
+ * would hide any WAL in a new local directory.
+ */
 const archiveFolderScript = `if [ -e "$3" ]; then echo "this site has had an archive in $1: mount it, or remove $3" >&2; exit 1; fi
 make_directory "$1" "$2" 0700`;
 

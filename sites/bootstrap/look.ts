@@ -1,4 +1,5 @@
-// Collects the facts of the sites and the witnesses. A site runs the look script of a region after the lines of the pair.
+// Collects the facts of the sites and the witnesses. Each host runs one shell script that prints its facts. On a site, that script ends
+// with the script that `cfha bootstrap` runs on a region's node.
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
@@ -24,7 +25,7 @@ import type { MemberFacts, PairFacts } from './facts.ts';
 import { installationRecordPath, serviceUnit } from './paths.ts';
 import { loginFactsScript } from './site-login.ts';
 
-// The file of a witness has a key, so only its addresses are printed.
+// witness.json contains a secret key, so the script prints only the sites' addresses from that file.
 const memberScript = `${fileFactsScript}# shellcheck disable=SC2086
 systemctl show -p Id,ActiveState,UnitFileState $units | ${unitLinesFilter}
 [ ! -e ${configFile} ] || echo "config $(head -c 65536 ${configFile} | base64 -w0)"
@@ -43,7 +44,10 @@ echo end
 
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 
-/** Returns the look script of one site or witness. `known`: the executable's hash, as the previous run of the script printed it. */
+/**
+ * Returns the script that prints the facts of one site or witness. `known`: the executable's hash, as the previous run of the script
+ * printed it.
+ */
 export function formatMemberScript(context: PairContext, name: string, known = ''): string {
   const { secretFiles, installations } = context;
   const { inputs = [], units = [] } = installations[name] ?? {};
@@ -84,7 +88,10 @@ export function parseMemberFacts(result: Result): MemberFacts {
   };
 }
 
-/** Leaves out the settings that a site writes when it becomes a standby. A region would report them as made by hand. */
+/**
+ * Leaves out the settings that a site writes when it becomes a standby. The checks that come from `cfha bootstrap` would report these
+ * settings as manual changes.
+ */
 function omitStandbySettings(host: HostFacts): HostFacts {
   const settingLines = host.settingLines?.filter(
     ({ file, name }) => !file.endsWith('/postgresql.auto.conf') || !standbySettingNames.some((one) => one === name),

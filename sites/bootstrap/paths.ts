@@ -4,9 +4,13 @@ import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 /** PostgreSQL's service on both sites. Debian's own service cannot run an instance whose settings are in the data directory. */
 export const serviceName = 'cfha-postgresql';
 export const serviceUnit = `${serviceName}.service`;
+/** The secret that both sites share. The keys of all voters, on the sites and on the witnesses, are derived from this secret. */
 export const voterSecretPath = '/etc/cfha/witness.secret';
 /** The private ssh key with which a site logs in to the other site, with `site_login: create`. */
 export const siteKeyPath = '/etc/cfha/site-login';
-/** The record of a finished installation. Without that record, the services might still run with former files. */
+/**
+ * A hash of cfha and its configuration, written after an installation has restarted the services. If the hash is missing or outdated, the
+ * services might still use older files.
+ */
 export const installationRecordPath = '/etc/cfha/pair-installed';
 export const passfilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/pair.pgpass`;

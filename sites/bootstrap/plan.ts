@@ -1,4 +1,5 @@
-// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. The goals up to `nodes/labels` are those of a region.
+// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. A goal is one state that bootstrap establishes and
+// checks. Most goals up to `nodes/labels` are shared with `cfha bootstrap`.
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
@@ -40,7 +41,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   roles.buildStandbyRunningGoal,
   roles.buildBootGoal,
   roles.buildPairHealthyGoal,
-  // A mirror that is late or does not answer must not prevent the repair of the pair.
+  // The other site's archive is mounted late, so that a missing or hanging mount cannot prevent the repair of the pair.
   (context) => provision.buildSiteArchiveMountedGoals(context, 'read'),
   roles.buildSettingsInForceGoal,
 ];
@@ -62,7 +63,7 @@ function buildSiteSettingsGoal(context: PairContext): Goal {
   return { ...server.buildSettingsWrittenGoal(context), title: 'settings match the sites file' };
 }
 
-/** A pair gets an instance only once. A first site that has no data afterwards becomes a standby of the second. */
+/** Returns the goal that creates the database, but only in a new pair. Later, a first site without data must become a standby instead. */
 function buildFirstInstanceGoal(context: PairContext): Goal<PairFacts> {
   const goal = buildInstanceInitialisedGoal(context);
   return { ...goal, lacks: (facts) => (isPairBuilt(facts) ? [] : goal.lacks(facts)) };

@@ -1,4 +1,4 @@
-// The goals that one site is the primary, and that the other site streams from it. No goal promotes, stops or rewinds a server.
+// The goals that start the primary, and make the other site stream from it. No goal promotes, stops or rewinds a server.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -10,7 +10,10 @@ import type { PairContext } from './context.ts';
 import { getMember, lacksData, listPrimaries, type PairFacts } from './facts.ts';
 import { serviceUnit } from './paths.ts';
 
-/** A new witness grants no vote for up to 30 s, and a watch looks once a minute by default. */
+/**
+ * How long a goal waits for the sites' roles. A new witness grants no vote for up to 30 s, and `cfha sites watch` checks the pair once a
+ * minute by default.
+ */
 const roleWaitSeconds = 180;
 
 /** The command takes the site's lock, so that it starts no server that `cfha sites rejoin` or a job is working on. */
@@ -33,7 +36,7 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
     lacks: (facts) => {
       const [primary] = listPrimaries(facts);
       if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
-      // A standby that is cloned after the first epoch has started is eligible for a takeover at once.
+      // The goal waits for the primary's first epoch. A standby that is cloned afterwards saves that epoch, and can take over at once.
       const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
       return awaitsEpoch ? [`${primary}: the witnesses have granted no epoch; is port ${witnesses.port} open?`] : [];
     },
@@ -44,7 +47,8 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
   };
 }
 
-// `cfha sites rejoin` takes a base backup if the site has no data. With data it would rewind them, so the program looks once more.
+// `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this script first checks
+// again that there are none.
 const cloneProgram = `make_directory "\${1%/*}" "$2" 0755
 if as_user "$2" test -e "$1/PG_VERSION"; then echo "$1 has data now" >&2; exit 1; fi
 exec "$3" sites rejoin --yes`;
@@ -94,7 +98,7 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
 export function buildBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
   const listChanges = (facts: PairFacts) => {
     const isEnabled = (name: string) => getMember(facts, name).units[serviceUnit]?.enabled === true;
-    // The watch disables a former primary that it has stopped.
+    // A stopped second site is not enabled, because the watch may have stopped and disabled it as a former primary.
     const mustEnable = !isEnabled(second.host) && getMember(facts, second.host).server.state !== 'stopped';
     return [
       ...(isEnabled(first.host) ? [[first.host, 'disable'] as const] : []),
@@ -134,10 +138,10 @@ export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
-/** The id of the goal that only an administrator can reach. */
+/** The id of the goal that no setting waits for a restart. Only an administrator restarts a server of a pair. */
 export const inForceGoalId = 'postgres/in-force';
 
-/** Bootstrap restarts no server of a pair, because the second site would take a slow restart for a failure. */
+/** Bootstrap restarts no server of a pair, because the second site would mistake a slow restart for a failure. */
 export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> {
   return {
     id: inForceGoalId,

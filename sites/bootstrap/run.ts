@@ -110,7 +110,7 @@ function describePairSteps(run: PairRun): RunSteps<PairFacts> {
     hostNames: Object.keys(context.installations),
     collectFindings: (facts) => collectPairFindings(run, facts),
     findObstacle: (facts) => listPairFindings(context, facts)[0],
-    // A run has no commands for settings that wait for a restart, and reports these settings at its end.
+    // Bootstrap restarts no server, so it cannot reach the goal `inForceGoalId`. `reportSuccess` reports the pending settings instead.
     listGoals: ({ certificateFiles }) =>
       listPairGoals({ ...context, certificateFiles }).filter(
         ({ id }) => request.mode !== 'apply' || id !== inForceGoalId,
@@ -122,7 +122,7 @@ function describePairSteps(run: PairRun): RunSteps<PairFacts> {
 async function collectPairFindings(run: PairRun, facts: PairFacts): Promise<Message[]> {
   const { hosts, context } = run;
   const { spec } = context;
-  // A built pair reads no source, and takes over no foreign data directory.
+  // `postgres.source` applies only to a new pair. An existing pair copies no database, and adopts no foreign data directory.
   const source = isPairBuilt(facts) ? undefined : spec.postgres.source;
   const region = { ...context, spec: { ...spec, postgres: { ...spec.postgres, source } } };
   const newSites = Object.entries(facts.hosts).flatMap(([name, { data }]) => (data.state === 'ours' ? [] : name));

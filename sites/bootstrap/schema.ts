@@ -44,7 +44,7 @@ export type SitesFileKeys = z.infer<typeof sitesFileSchema>;
 const asynchronousText = 'a pair replicates asynchronously';
 const needsArchiveText = 'the key archive must name the mount points';
 
-/** The keys of a region that a pair refuses for a particular reason. */
+/** Keys that a sites file must not have, each with the reason that the error message gives. */
 const reasonsByRefusedKey: Readonly<Record<string, string>> = {
   fencing: 'only the power drills use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',

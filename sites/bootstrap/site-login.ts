@@ -10,7 +10,7 @@ import { siteKeyPath } from './paths.ts';
 const keyComment = 'cfha-site-login';
 const findHomeCommand = 'getent passwd "$login" | cut -d : -f 6';
 
-/** Prints the site's public key, and the keys of sites that the user in the shell variable `login` accepts. */
+/** Prints the site's public key, and the sites' keys in the authorized_keys file of the user `$login`. */
 export const loginFactsScript = `[ ! -e ${siteKeyPath} ] || echo "login $(cut -s -d ' ' -f 2 ${siteKeyPath}.pub 2>/dev/null)"
 as_user "$login" timeout 20 sed -n 's/.* ssh-ed25519 \\([^ ]*\\) ${keyComment}$/authorized \\1/p' "$(${findHomeCommand})/.ssh/authorized_keys" 2>/dev/null
 `;

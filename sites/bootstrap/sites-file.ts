@@ -16,7 +16,7 @@ import { siteNames } from '../config/site-name.ts';
 import { passfilePath, serviceName, siteKeyPath, voterSecretPath } from './paths.ts';
 import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './schema.ts';
 
-/** A pair as the goals of a region see it, with the keys of its file. */
+/** A pair, described as a region of two nodes so that the goals of `cfha bootstrap` can be reused. `keys`: the parsed sites file. */
 export type PairRegionSpec = RegionSpec & { readonly keys: SitesFileKeys };
 /** `secret`: the voters' secret; undefined without witnesses. */
 export type SitesFile = RegionFile<PairRegionSpec> & { readonly secret: string | undefined };
@@ -58,7 +58,7 @@ function checkPairKeys(spec: PairRegionSpec | undefined, folder: string): Proble
   return 'problems' in read ? { problems: [...conflicts, ...read.problems] } : { ...read, problems: conflicts };
 }
 
-/** A mount at one archive's directory would cover the other archive. */
+/** Returns a problem if one of `archive.write` and `archive.read` contains the other, because a mount would then hide an archive. */
 function findMountConflicts({ archive, first, second }: SitesFileKeys): readonly Problem[] {
   if (archive === undefined || (first.mounts ?? second.mounts) === undefined) return [];
   const contains = (outer: string, inner: string): boolean => join(inner, '/').startsWith(join(outer, '/'));
@@ -76,7 +76,7 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
   const mounts = Object.fromEntries(sites.map((site) => [site.host, site.mounts]));
   return {
     ...regionFileSchema.pick({ cluster: true, agent: true, verify: true }).parse({}),
-    // No region has a dot in its name, so `cfha bootstrap` never takes the data of a pair for those of a region.
+    // No region has a dot in its name, so `cfha bootstrap` never mistakes the data of a pair for those of a region.
     region: `${pair}.pair`,
     pair: { name: pair, witnesses, archives: archive && { write: archive.write, read: archive.read, mounts } },
     nodes: sites.map(({ host, ...site }) => ({ name: host, ...site })),
@@ -90,7 +90,9 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
 export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
   `# Written by cfha sites bootstrap for the pair ${pair}: change the sites file, not this one.\n`;
 
-/** Returns the content of global.yaml for both sites. Only the copy from which drills run needs the key `fencing`. */
+/**
+ * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the drills of `cfha sites verify` use it.
+ */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
   const { first, second, postgres, failover, archive, gate, failback, witnesses, ssh, site_login: login } = spec.keys;
   const config: Record<Exclude<keyof PairSpec, 'fencing'>, unknown> = {

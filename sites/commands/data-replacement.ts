@@ -1,5 +1,6 @@
-// The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other.
-// Each job can run again after an interruption.
+// The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other. standby-initialize
+// clones the first site. The other two perform a failback: the second site sends its data, and the first site starts with them. Each job
+// can run again after an interruption.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';

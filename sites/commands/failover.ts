@@ -1,5 +1,5 @@
 // `cfha sites failover`: an administrator promotes this standby, because the primary is lost and no site is promoted automatically.
-// `cfha sites confirm-off` does the same, after it has searched for signs that the other site runs.
+// `cfha sites confirm-off` does the same, but refuses if it finds a sign that the other site still runs.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -38,8 +38,8 @@ export async function failOverToSite(
   for (const end = monotonicMs() + epochWaitSeconds * 1000; monotonicMs() < end && !stopping(); await sleep(250)) {
     tries += 1;
     const last: { refused?: string | undefined } = {};
-    // Each attempt checks again whether a failover is allowed, because the other site may come back while this site waits for that site's
-    // lease to expire.
+    // Each attempt checks again whether a failover is allowed. The other site may come back while this site waits for that site's lease to
+    // expire.
     const permits = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
       last.refused = tries === 1 ? because : findPermanentObstacle(facts, options);
@@ -60,7 +60,10 @@ export async function failOverToSite(
       );
 }
 
-/** Makes this site the only one that accepts clients, because an administrator confirms that `host` is off. Returns as `failOverToSite`. */
+/**
+ * Makes this site the only one that accepts clients, because an administrator confirms that `host` is off. Returns the same exit codes as
+ * `failOverToSite`.
+ */
 export async function confirmOtherSiteOff(
   site: Site,
   host: string,
@@ -92,6 +95,7 @@ async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   return { isPostgresPortOpen, isSshPortOpen, reportsStopped: isReportedStopped(answer?.stdout) };
 }
 
+/** Whether the output of `cfha sites status --json` shows a stopped PostgreSQL and a closed gate. */
 function isReportedStopped(status: string | undefined): boolean {
   const { here } = (parseJson(status) ?? {}) as Partial<PairStatus>;
   return here?.server === 'stopped' && here.gate === 'closed';

@@ -26,7 +26,7 @@ import { readCaCertificate } from '../config/tls.ts';
 export type InstallOptions = PairHost & {
   readonly cfha: string;
   readonly cron: boolean;
-  /** True if `cfha sites migrate` installs. */
+  /** True if `cfha sites migrate` has started this installation. */
   readonly isMigrating?: boolean;
   readonly exec: Exec;
   readonly out: (text: string) => void;

@@ -23,7 +23,10 @@ import { promoteOwnNode, readHandoverCheckpoint, withoutTakeover } from '../regi
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherHost, type Site } from '../config/site.ts';
 
-/** Returns the address for ssh to the other site. For a region: that of the primary, else of a standby, else of the first node with sshd. */
+/**
+ * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
+ * ssh port is open.
+ */
 async function findOtherSiteLogin(site: Site): Promise<string> {
   const other = getOtherHost(site);
   if (!isRegion(other)) return other.address;

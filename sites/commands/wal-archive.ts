@@ -34,7 +34,10 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
   return problem === undefined ? 0 : 1;
 }
 
-/** A second site may have been set up without an archive of its own. Such a site must not fill its disk with WAL after a failover. */
+/**
+ * Returns a log line if this host skips archiving; otherwise undefined. A second site may have been set up without an archive. Such a site
+ * reports success to PostgreSQL, because WAL would otherwise fill its disk after a failover.
+ */
 function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptions): LogLine | undefined {
   if (site === 'first') return undefined;
   if (site === undefined || archive === undefined) return ['INFO', `Not on ${first.host}, exiting`];
@@ -46,7 +49,7 @@ function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptio
 const describeUnwritable = (directory: string): string =>
   `${directory} is missing or not writable: mount it, or change its owner to PostgreSQL’s user`;
 
-/** Returns why the copy failed; undefined if the archive has the file. The first file makes a writable directory the site's archive. */
+/** Returns why the copy failed; undefined if the archive has the file. Initialises the archive if this is its first file. */
 function copyToArchive({ spec: { archive, postgres }, site }: ArchiveOptions, file: { path: string; name: string }) {
   if (archive === undefined) return 'archive.write is not set in global.yaml';
   const directory = archive.write;

@@ -24,8 +24,9 @@ export const sysconfigFile = '/etc/sysconfig/pgsql-replication';
 export const referenceLibraryFile = '/usr/libexec/pgsql-replication.sh';
 
 /**
- * Returns the values that the scripts get from the sysconfig file `text` and from their `library`. A variable in a value is replaced by its
- * earlier value. No shell runs, so a line of `text` that only a shell can evaluate is returned as a problem.
+ * Returns the values that the reference architecture's scripts get from the sysconfig file `text` and from their `library`. $NAME is
+ * expanded to the value that an earlier line has assigned. No shell runs, so a line of `text` that only a shell can evaluate is returned as
+ * a problem.
  */
 export function parseSysconfig(text: string, library = ''): Sysconfig {
   const [before = '', after = ''] = library.split(/^.*(?:\.|source)\s+"?\/etc\/sysconfig\/pgsql-replication\b.*$/m);
@@ -48,7 +49,7 @@ export function assignTopLevelVariables(script: string, variables = new Map<stri
   return variables;
 }
 
-/** Evaluates NAME=value. Returns the line's problem, if any. A variable whose new value is unknown loses its former value. */
+/** Evaluates NAME=value. Returns the line's problem, if any. If the value cannot be evaluated, removes the variable from `variables`. */
 function assignVariable(line: string, variables: Map<string, string>): string | undefined {
   const [, name = '', text = ''] = /^\s*(?:export\s+|readonly\s+)?(\w+)=(.*)$/.exec(line) ?? [];
   const value = name === '' ? undefined : expandValue(text, variables);

@@ -16,7 +16,7 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
-/** The keys that can contradict each other. A sites file may leave `postgres.data` to the distribution. */
+/** The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the distribution's default. */
 type RelatedKeys = Omit<PairSpec, 'database' | 'postgres' | 'ssh'> & { postgres: { data?: string | undefined } };
 
 export function findKeyConflicts({

@@ -18,7 +18,7 @@ const scriptCallPattern = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsBy
 /** A line of a cron file or of rc.local that runs the script `name`. `line` counts from 1. */
 export type ScriptCall = Readonly<{ file: string; line: number; name: string }>;
 
-/** Returns the name and the path of the reference's script that a command line runs; undefined if it runs none. */
+/** Returns the name and the path of the reference architecture's script that a command line runs; undefined if it runs none. */
 export function parseScriptCall(line: string): { name: string; path: string } | undefined {
   const [, folder = '/usr/sbin/', name] = scriptCallPattern.exec(line) ?? [];
   return name === undefined ? undefined : { name, path: folder + name };

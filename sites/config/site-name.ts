@@ -1,5 +1,5 @@
 // The names of the two sites of a pair. The first site is normally the primary.
-/** The configuration of a pair of sites. Each host of the pair has this file. */
+/** The configuration of a pair of sites. Both sites have this file. A witness has either this file or witness.json. */
 export const configFile = '/etc/cfha/global.yaml';
 
 export const siteNames = ['first', 'second'] as const;

@@ -12,7 +12,7 @@ import { findOtherSite, siteNames, type SiteName } from './site-name.ts';
 import { listSiteHosts, type SiteHost } from './site-hosts.ts';
 import type { PairSpec } from './schema.ts';
 
-/** What a command needs to act on this host as one of the two sites: the configuration, the site's name, the service user and a log. */
+/** The context of a command on one of the two sites: the configuration, the site's name, the service user and a log. */
 export type Site = {
   readonly spec: PairSpec;
   readonly secret: string | undefined;

@@ -93,7 +93,7 @@ export async function openGate(
   // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
   // lease, so the gate is closed again.
   if (until.now() <= until.untilMs - forMs + forMs / 6) {
-    // A failed transaction of nft changes nothing, so the gate and its record still expire with the former lease.
+    // A failed nft transaction changes nothing, so the gate and its state file keep the time limit of the previous renewal.
     if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });
     return code === 0;
   }

@@ -45,7 +45,10 @@ export function waitForEnoughAnswers<T>(
   });
 }
 
-/** `answers`: those of the own voter, the other site's `others` voters, the `witnesses` witnesses, and this region's other nodes. */
+/**
+ * Groups the answers, which must have this order: this host's voter, the other site's voters, the witnesses, this region's other nodes.
+ * `others` and `witnesses` are the sizes of the two middle groups.
+ */
 function groupByVoter(
   [own, ...answers]: readonly (VoterAnswer | undefined)[],
   { others, witnesses }: { others: number; witnesses: number },
@@ -150,7 +153,7 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined) return;
-  // The combined answer of a region shows that all its voters have answered only if they have granted the request.
+  // A region's combined answer exists as soon as one node has answered. Only `granted` proves that all its nodes have answered.
   const hasOtherAnswered = isRegion(getOtherHost(site)) ? answers.other?.granted : answers.other;
   if ([answers.own, hasOtherAnswered, ...answers.witnesses].every(Boolean)) return;
   // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this

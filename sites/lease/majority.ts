@@ -4,7 +4,8 @@
 // more witness.
 // So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the new epoch until the
 // renewed lease expires.
-// In a region each node has a voter. The own voter is that of the requesting node, and the other site's vote needs all nodes of that site.
+// In a region each node has a voter, and "own voter" means that of the requesting node.
+// A region votes for the other site's renewal only if all its nodes do.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from '../rules/facts.ts';
 import type { LyingWitnessLimit, VoterAnswer, VoterReport, VoterReports } from './voter.ts';
@@ -24,7 +25,7 @@ export function isRenewalGranted({ other, witnesses }: Votes): boolean {
 
 /**
  * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants a request only if
- * all its voters do, because any node of a region may acquire an epoch. The report is that of the voter with the latest epoch.
+ * all its voters do, because any node of a region may acquire an epoch. The other fields come from the voter with the latest epoch.
  */
 export function combineSiteAnswers(answers: readonly (VoterAnswer | undefined)[]): VoterAnswer | undefined {
   const [latest] = answers.filter((answer) => answer !== undefined).toSorted((a, b) => b.epoch - a.epoch);
@@ -139,7 +140,10 @@ export function isRenewalBlocked({ other, witnesses }: VoterReports, site: SiteN
   return !allows(other) && !isMajority(witnesses.filter(allows).length, witnesses.length);
 }
 
-/** Whether the lease of `holder` still runs at the voters that could renew it. `reporter`: the site that has collected the reports. */
+/**
+ * Whether the lease of `holder` is still valid, according to the opposite site's voter or a majority of the witnesses. `reporter`: the site
+ * that has collected the reports.
+ */
 export function isLeaseRunning(reports: VoterReports, holder: SiteName, reporter: SiteName): boolean {
   const runs = (report: VoterReport | undefined): boolean => report?.holder === holder && report.waitMs > 0;
   const other = holder === reporter ? reports.other : reports.own;

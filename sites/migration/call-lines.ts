@@ -5,7 +5,7 @@ const disabledPattern = new RegExp(`^(: )?${mark}`);
 
 const isCronEntry = (line: string): boolean => /^\s*[\d*@]/.test(line);
 
-/** One program, with nothing but redirections, `&` or `|| true` after it. */
+/** Matches a line that runs one program, with nothing but redirections, `&` or `|| true` after it. */
 const plainCallPattern = /^\s*["\w${}./-]+(\s+[\d&]?>>?\s*(&\d|[\w./-]+))*\s*(&|\|\|\s*true)?\s*(#.*)?$/;
 
 /** Whether the line with this number, counted from 1, can become a comment without a change to the meaning of other commands. */
@@ -14,7 +14,10 @@ export function canDisableLine(lines: readonly string[], number: number): boolea
   return isCronEntry(line) || (plainCallPattern.test(line) && lines[number - 2]?.endsWith('\\') !== true);
 }
 
-/** Returns the text with these lines as comments. In a shell script the empty command `:` remains, because an `if` needs a command. */
+/**
+ * Returns the text with these lines as comments. In a shell script each such line starts with the no-op `:`, because an empty `if` branch
+ * is a syntax error.
+ */
 export function disableLines(text: string, numbers: readonly number[]): string {
   return text
     .split('\n')

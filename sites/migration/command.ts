@@ -1,5 +1,5 @@
-// `cfha sites migrate`: replaces the reference architecture's scripts by cfha on both sites, or back. The command runs on the second site,
-// from which the reference already reaches the first site by ssh.
+// `cfha sites migrate`: replaces the reference architecture's scripts with cfha on both sites. `--release` undoes that. The command runs on
+// the second site, because the scripts already have an ssh login from there to the first site.
 import { resolve } from 'node:path';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -20,7 +20,9 @@ import { surveySite } from './survey.ts';
 type MigrationTerminal = Terminal & { readonly root: boolean };
 type MigrationOptions = ConfigOption & Readonly<Record<'release' | 'plan' | 'yes' | 'json', boolean>>;
 
-/** The site's own lock is not used, because the watch needs that lock to renew the lease. */
+/**
+ * The lock that allows only one migration at a time. The site's own lock is not used, because the watch needs that lock to renew the lease.
+ */
 const migrationLockFile = `${lockFile}-migration`;
 
 export async function migrateCommand(options: MigrationOptions, terminal: MigrationTerminal): Promise<number> {
@@ -46,14 +48,17 @@ export function migrationStepCommand(name: string, terminal: MigrationTerminal):
   });
 }
 
-/** Runs `work` with the migration's lock. The first site needs the lock too, because its step outlives a killed command. */
+/**
+ * Runs `work` with the migration's lock. The first site needs the lock too, because a step there keeps running if the command on the second
+ * site is killed.
+ */
 async function runAtMigratingSite(
   terminal: MigrationTerminal,
   work: (site: MigratingSite) => Promise<number>,
 ): Promise<number> {
   const cfha = findOwnExecutable();
   if (cfha === undefined) return printRefusal(terminal, 'migrate needs the built executable');
-  // Ctrl-C does not reach the programs that `localExec` starts.
+  // The steps use `localExec`, because Ctrl-C does not reach the programs that it starts.
   return runAtSite({ config: undefined }, terminal, {
     log: 'cfha-global',
     work: async (site) => {
@@ -79,7 +84,7 @@ async function migratePair(site: MigratingSite, options: MigrationOptions, termi
   return terminal.runUninterrupted(
     'The command continues: the pair has no automatic failover until it ends.',
     async () =>
-      // A failover may have happened while the question was open.
+      // A failover may have happened while the command waited for confirmation, so the plan is made again.
       takePlannedSteps(options.yes ? plan : await makePlan(), site),
   );
 }

@@ -1,4 +1,4 @@
-// Decides whether cfha can do on one site what the reference architecture's scripts do there.
+// Checks before a migration that global.yaml matches the settings with which the reference architecture's scripts run on this site.
 import type { Sysconfig } from '../config/import-sysconfig.ts';
 import { parseScriptCall } from '../config/reference-calls.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -14,7 +14,7 @@ export type ReferenceSettings = Readonly<{
   iptables: string;
 }>;
 
-/** Returns each difference between global.yaml and the scripts' settings that would cost WAL, or make a site unreachable. */
+/** Returns each difference between global.yaml and the scripts' settings that would lose WAL, or make a site unreachable. */
 export function findSettingProblems(spec: PairSpec, settings: ReferenceSettings): readonly string[] {
   return [
     ...findDifferentValues(spec, settings),

@@ -1,5 +1,6 @@
-// Decides the steps of `cfha sites migrate` and of its `--release`. The order of the steps ensures that the second site never has two sets
-// of rules. The second site also has no rule that promotes it while the first site changes its rules.
+// Decides the steps of `cfha sites migrate` and of its `--release`. The order of the steps ensures that the reference architecture's
+// scripts and cfha never both control the second site. The order also ensures that neither can promote the second site while the first site
+// is being changed.
 import * as z from 'zod';
 import { siteNames, type SiteName } from '../config/site-name.ts';
 
@@ -14,11 +15,14 @@ export const surveySchema = z.object({
   /** The changes that disable the scripts, and those that enable them again. */
   toRetire: lines,
   toRestore: lines,
-  /** `started`: cfha checks the pair here, but the site does not hold the lease yet, or does not follow its holder. */
+  /**
+   * `absent`: the watch does not run here. `started`: the watch runs, but the primary has no lease yet, or the standby has not saved the
+   * primary's epoch.
+   */
   cfha: z.enum(['absent', 'started', 'ready']),
   /** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. */
   hasWrongBootState: z.boolean(),
-  /** What prevents a migration; `conflicts` prevent a release too. */
+  /** `problems` prevent only a migration. `conflicts` also prevent `--release`. */
   problems: lines,
   conflicts: lines,
 });
@@ -71,7 +75,8 @@ export function planRelease(surveys: Surveys): MigrationPlan {
   const removals = siteNames
     .toReversed()
     .map((site): MigrationStep => ({ site, step: 'remove', changes: removeChanges }));
-  // Where cfha does not act, a release removes no protection. So a migration that a failover has interrupted can be undone.
+  // The roles are checked only if cfha runs on a site, because otherwise `--release` removes no protection. An administrator can thus undo
+  // a migration that a failover has interrupted.
   const isProtected = siteNames.some((site) => surveys[site].cfha !== 'absent');
   return {
     steps: [...removals, ...restores],
@@ -91,7 +96,7 @@ function findConfigProblems({ first, second }: Surveys): readonly MigrationProbl
   return first.config === second.config ? [] : [{ site: 'first', problem }];
 }
 
-/** The scripts know only one healthy state: the first site is the primary, and the second site streams from it. */
+/** Returns a problem unless the first site is the primary, and the second site streams from it. The scripts have no other healthy state. */
 function findRoleProblems({ first, second }: Surveys): readonly MigrationProblem[] {
   if (first.server !== 'primary')
     return [

@@ -11,7 +11,10 @@ import { canDisableLine, disableLines, enableLines, isDisabledLine } from './cal
 export const referencePruneFile = '/etc/cron.daily/pgsql-replication';
 export const archiveScriptFile = `/usr/sbin/${findScriptName('archive-wal')}`;
 
-/** The library is last, because the scripts need it. Without the library, a copy of a script in another folder fails too. */
+/**
+ * The files that a migration renames, in this order. The library is last, because the scripts need it. Without the library, a copy of a
+ * script in another folder fails too.
+ */
 const referenceFiles = [
   referencePruneFile,
   '/etc/logrotate.d/pgsql-replication',
@@ -19,7 +22,9 @@ const referenceFiles = [
   referenceLibraryFile,
 ];
 
-/** cron, run-parts and logrotate all ignore a name that ends with ~. Enterprise Linux ignores few other endings. */
+/**
+ * The suffix of a renamed file. The final ~ is one of the few endings that cron, run-parts and logrotate ignore on Enterprise Linux too.
+ */
 const savedSuffix = '.before-cfha~';
 
 function listActiveFiles(cfha: string, root: string): readonly string[] {
@@ -35,7 +40,7 @@ function listFilesWithDisabledLines(root: string): readonly string[] {
   return readCronAndBootFiles(root).flatMap(({ file, lines }) => (lines.some(isDisabledLine) ? file : []));
 }
 
-/** Returns why `cfha sites install` must refuse this host: each active line and file of the reference, then the remedy. */
+/** Returns why `cfha sites install` must refuse this host: one line for each remaining script or call of a script, then the remedy. */
 export function findReferenceProblems(cfha: string, root = ''): readonly string[] {
   const found = [
     ...findReferenceScriptCalls(cfha, root).map(({ file, line, name }) => `${file}, line ${line}, runs ${name}`),
@@ -48,7 +53,7 @@ export function findReferenceProblems(cfha: string, root = ''): readonly string[
 
 /**
  * Returns why `cfha sites install` must not finish a migration on the second site. The first site's gate may still be open without a lease,
- * so this site must not get a rule that promotes it.
+ * so this site must not yet get a watch that could promote it.
  */
 export function findUnfinishedMigration(root = ''): readonly string[] {
   return listSavedFiles(root).some((path) => path.startsWith(`${root}/usr/sbin/`) && !exists(path))
@@ -60,9 +65,9 @@ export function findUnfinishedMigration(root = ''): readonly string[] {
 export type ReferenceChanges = Readonly<{
   toRetire: readonly string[];
   toRestore: readonly string[];
-  /** Why neither is possible: a renaming would overwrite a file. */
+  /** Why neither function can run: a rename would overwrite a file. */
   conflicts: readonly string[];
-  /** Why `retireReference` is not possible. */
+  /** One message for each line that runs a script together with other commands. `retireReference` cannot disable such a line safely. */
   tangledCalls: readonly string[];
 }>;
 
@@ -92,8 +97,8 @@ export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges 
 }
 
 /**
- * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. Through
- * the other names, an unknown caller could make cfha promote this site before the first site has its gate.
+ * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. The other
+ * links come later: through them, an unknown caller could make cfha promote this site before the first site has its gate.
  */
 export function retireReference(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);

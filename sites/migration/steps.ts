@@ -27,7 +27,9 @@ export const stepsByName: Readonly<Record<StepName, (site: MigratingSite) => Pro
   restore: restoreScripts,
 };
 
-/** The time limit of each wait, in seconds. A new voter grants nothing for up to 30 s, and a standby may look only once a minute. */
+/**
+ * The time limit of each wait, in seconds. A new voter grants nothing for up to 30 s, and a standby's watch may check only once a minute.
+ */
 const waitSeconds = 100;
 
 function expectNoConflict(cfha: string): void {
@@ -91,8 +93,8 @@ async function removeCfha(site: MigratingSite): Promise<void> {
 }
 
 /**
- * Undoes `openFirewallPort` while the gate still protects the port. For the scripts, an open port of the second site means that this site
- * is the primary. firewalld keeps the first site's port, because its rule may be older than cfha.
+ * Undoes `openFirewallPort` while the gate still protects the port. The scripts treat an open port on the second site as a sign that this
+ * site is the primary. With firewalld the first site's port stays open, because that rule may have existed before cfha.
  */
 async function closeFirewallPort(site: Site): Promise<void> {
   const { spec, exec } = site;

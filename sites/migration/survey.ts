@@ -64,9 +64,12 @@ export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['c
   return isReady(facts) ? 'ready' : 'started';
 }
 
-/** Whether a primary's gate is open, and closes with its lease; or whether a standby is eligible for the next epoch. */
+/**
+ * Whether the watch controls this site. A primary needs an open gate, which with witnesses must expire with the lease. With witnesses, a
+ * standby must have saved the primary's epoch.
+ */
 function isReady({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
-  // A closed gate then opens only after the second site's installation.
+  // With `failover.automatic: false`, a closed gate opens only after the second site's installation, so waiting here would be useless.
   if (needsConfirmation === true) return true;
   if (reports === undefined) return server !== 'primary' || gate === 'open';
   if (server !== 'primary') return state.followed > 0 && state.followed === reports.other?.epoch;
@@ -79,7 +82,10 @@ export async function hasWrongBootState(site: Site): Promise<boolean> {
   return state === (site.site === 'first' ? 'enabled' : 'disabled');
 }
 
-/** Debian's generator enables an instance at each boot, unless start.conf forbids it. `systemctl disable` does not change that. */
+/**
+ * Returns a problem if Debian would start the first site's PostgreSQL at boot. Debian's systemd generator enables an instance at each boot,
+ * unless start.conf forbids it. `systemctl disable` does not change that.
+ */
 function findStartConfProblems({ site, spec: { postgres } }: Site): readonly string[] {
   const isGenerated = exists(`/run/systemd/generator/postgresql.service.wants/${postgres.service}.service`);
   const problem = `Debian starts ${postgres.service} at boot, without the job check-start: write manual into its start.conf below /etc/postgresql, then run systemctl daemon-reload`;

@@ -1,4 +1,5 @@
-// Reads and changes the Pacemaker cluster of a site that is a region: stops and starts PostgreSQL on all nodes, and gives the region its role.
+// Reads and changes the Pacemaker cluster of a site that is a region. These functions stop and start PostgreSQL on all nodes, and grant or
+// revoke the ticket. Pacemaker promotes a node only while the region has that ticket.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
@@ -87,7 +88,7 @@ export async function stopRegion(site: RegionSite): Promise<void> {
     );
   if (!(await waitUntil(isStopped, stopTimeoutSeconds)))
     throw new OperationalError(`the region has not stopped within ${stopTimeoutSeconds} s: run cfha status`);
-  // The ticket is revoked last. A running node without it would grant it again.
+  // The ticket is revoked last, because the watch on a node with a running standby would grant a missing ticket again.
   await runClusterProgram(site, revokeTicketArgv);
 }
 
@@ -97,8 +98,8 @@ export async function startRegion(site: RegionSite): Promise<void> {
 }
 
 /**
- * Lets Pacemaker promote a node, and returns without waiting. Pacemaker restarts the standbys of a following region first, because their
- * parameters change. `primary`: the node to promote; without it, the nodes elect the one with the most WAL.
+ * Lets Pacemaker promote a node, and returns without waiting. If the nodes stream from the other site, Pacemaker restarts them first,
+ * because their parameters change. `primary`: the node to promote; without it, the nodes elect the one with the most WAL.
  */
 export async function promoteRegion(site: RegionSite, primary?: string): Promise<void> {
   const view = await readRegionView(site);

@@ -41,7 +41,10 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
   return differences.filter(([differs]) => differs).map(([, text]) => text);
 }
 
-/** Makes a promotion depend on the ticket. The first site gets the ticket, and keeps its primary. Pacemaker demotes the second site's. */
+/**
+ * Adds the constraint that forbids a promotion without Pacemaker's ticket. The first site gets the ticket, and keeps its primary. The
+ * second site gets none, so Pacemaker demotes its primary.
+ */
 export async function requireTicket(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
   if (view.siteRole !== undefined) return;
@@ -50,8 +53,8 @@ export async function requireTicket(site: RegionSite): Promise<void> {
 }
 
 /**
- * Lets a leading region promote without the ticket. Any other region keeps the constraint, because it would become a second primary.
- * Returns what remains for an administrator to do. Throws `OperationalError` if the cluster does not answer.
+ * Deletes the ticket constraint if this region is the primary site. Any other region keeps the constraint, because it would become a second
+ * primary. Returns what remains for an administrator to do. Throws `OperationalError` if the cluster does not answer.
  */
 export async function removeTicketRequirement(site: RegionSite): Promise<readonly string[]> {
   const { siteRole } = await readRegionView(site).catch((error: unknown) => {

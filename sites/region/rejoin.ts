@@ -19,7 +19,7 @@ import {
 } from './cluster.ts';
 import { requireTicket } from './membership.ts';
 
-/** How long a node may neither stream nor rewind or clone, in ms. */
+/** The rejoin fails if a node still does not stream after this time without any rewind or clone, in ms. */
 const maxIdleMs = 300_000;
 /** Time limit for the whole rejoin, in seconds. A node may need a base backup. */
 const rejoinTimeoutSeconds = 24 * 3600;
@@ -36,13 +36,14 @@ export async function listDetachedNodes(site: Site, position = 0n): Promise<read
 /** Returns when all nodes stream from the other site. Throws `OperationalError` if a node is absent, or cannot follow. */
 export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   expectAllNodesPresent(await readRegionView(site));
-  // `cfha sites remove` on one node deletes the constraint of the whole region.
+  // The ticket constraint may be missing, because `cfha sites remove` on one node deletes it for the whole region.
   await requireTicket(site);
   site.log(['INFO', 'Stopping PostgreSQL on all nodes of the region']);
   await stopRegion(site);
   const view = await readRegionView(site);
   await runClusterProgram(site, setUpstreamArgv(view.resource, getOtherHost(site).address));
-  // The records of promotions describe the region's former data. With DISCONNECT, the nodes hold no elections while they follow.
+  // The attributes about earlier promotions are deleted, because they describe the region's former data. The data status DISCONNECT keeps
+  // the nodes from electing a primary while they stream from the other site.
   const records = { timeline: undefined, promoting: undefined, handover: undefined, dataStatus: 'DISCONNECT' };
   await setNodeAttributes(site, view, () => ({ ...records, rejoinConsent: clone ? 'clone' : 'rewind,clone' }));
   await runClusterProgram(site, cloneResourceArgv(view, '--cleanup'));
@@ -51,7 +52,10 @@ export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   await waitUntilAllStream(site);
 }
 
-/** An absent node would return with data that the agent has not compared with the other site's. */
+/**
+ * Throws if the region is paused, or a node is offline or in standby mode. Such a node would return with data that the agent has not
+ * compared with the other site's.
+ */
 function expectAllNodesPresent(view: View): void {
   expectUnpaused(view);
   const absent = view.nodes.find(({ online, standby }) => !online || standby);

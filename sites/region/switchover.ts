@@ -13,8 +13,9 @@ import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } fro
 const promotionTimeoutSeconds = 600;
 
 /**
- * Runs `work` while the other nodes of this region do not take over. Those nodes would otherwise treat the stopped primary as lost, and
- * promote the region before the last WAL has arrived. On this node, the site's lock has the same effect.
+ * Runs `work`, and meanwhile sets a node attribute that forbids this region's other nodes to take over from the other site. Those nodes
+ * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. On this node, the site's lock
+ * has the same effect.
  */
 export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
   const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
@@ -28,8 +29,9 @@ export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T
 }
 
 /**
- * Lets Pacemaker promote the region, and waits for its primary. A following region promotes this node, whose WAL the command has checked.
- * Returns whether this node is the primary. Throws `OperationalError` if the region has no primary in time.
+ * Lets Pacemaker promote the region, and waits for its primary. If the region streams from the other site, Pacemaker promotes this node,
+ * whose WAL the command has checked. Returns whether this node is the primary. Throws `OperationalError` if the region has no primary in
+ * time.
  */
 export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
   const { host } = findOwnHost(site);

@@ -46,8 +46,8 @@ function findServerSituation(facts: Facts): Situation {
 }
 
 /**
- * Whether this site's gate stays closed until an administrator confirms that the other site is off. A primary with a closed gate may have
- * been confirmed off itself, so it needs the other site's answer as its standby.
+ * Whether this site's gate stays closed until an administrator confirms that the other site is off. A primary with a closed gate also
+ * waits, unless the other site answers as its standby. An administrator may have declared this primary off, and promoted the other site.
  */
 export function isWaitingForConfirmation({ needsConfirmation, server, gate, other, systemId }: Facts): boolean {
   if (needsConfirmation !== true) return false;

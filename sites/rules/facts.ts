@@ -26,6 +26,7 @@ export type SiteState = {
   readonly requested: number;
   /** The last epoch in which this site streamed from the other site as a standby. */
   readonly followed: number;
+  /** The number of consecutive failed checks of the other site. */
   readonly failures: number;
 };
 
@@ -35,7 +36,7 @@ export type GateStatus = 'open' | 'closed' | 'absent';
 export type RegionFacts = {
   /** The name of this node. */
   readonly node: string;
-  /** Undefined if the CIB was not read, because the gate is open or Pacemaker does not answer. */
+  /** Undefined if Pacemaker does not answer or has no quorum. Also undefined while the gate is open, because the CIB is then not read. */
   readonly role: SiteRole | undefined;
   /** Whether Pacemaker has promoted this node. */
   readonly isPromoted: boolean;
@@ -64,9 +65,14 @@ export type Facts = {
   /** The voters' reports; undefined if the pair has no witnesses. */
   readonly reports: VoterReports | undefined;
   readonly gate: GateStatus;
-  /** `failover.failures`: the number of consecutive failed checks after which the second site is promoted. */
+  /**
+   * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a region adds its index
+   * in `nodes`.
+   */
   readonly limit: number;
-  /** True with `failover.automatic: false`: a gate opens without the other site only after `cfha sites confirm-off`. */
+  /**
+   * True with `failover.automatic: false`: while the other site does not answer, a closed gate opens only after `cfha sites confirm-off`.
+   */
   readonly needsConfirmation?: boolean;
   /** Undefined if this site is a single server. */
   readonly region?: RegionFacts;

@@ -87,8 +87,8 @@ const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
   );
 
 /**
- * Returns the only unit of a witness with its own file. The voter exchanges packets only with `addresses`. The unit has the name of every
- * voter's unit, so that no host runs two voters.
+ * Returns the only unit of a witness that is configured by witness.json. The voter exchanges packets only with `addresses`. The unit has
+ * the same name as the one from `buildVoterUnit`, so that no host runs two voters.
  */
 export const buildWitnessUnit = (cfha: string, addresses: readonly string[]): HostFile =>
   buildUnitFile(

@@ -95,8 +95,8 @@ export function decideCheckPromote(facts: Facts, passfile: string): Decision {
 }
 
 /**
- * Returns the lines that one look of the watch adds to the log of `check-promote`. `decided`: the watch's own lines. The job would exit
- * without a usable password file, but the watch continues, so the log then gets the lines of both.
+ * Returns the lines that one check by the watch adds to the log of `check-promote`. `decided`: the watch's own lines. Without a usable
+ * password file the job would log an error and exit, but the watch continues. The log then gets both that error and the watch's lines.
  */
 export function listPromotionCheckLines(
   facts: Facts,

@@ -23,7 +23,7 @@ export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, count
 
 /**
  * Returns when the next look starts (monotonic clock, ms). A standby looks once per `failover.interval`. A site that might hold the lease
- * looks at least six times per lease duration, so that one lost renewal request does not make the lease expire.
+ * looks at least six times per lease duration. One lost renewal request then does not make the lease expire.
  */
 export function calculateNextLookMs(
   failover: FailoverTiming,
@@ -36,7 +36,10 @@ export function calculateNextLookMs(
   return (last === undefined ? looks.beganMs : looks.countedMs) + interval;
 }
 
-/** Pacemaker may promote a node of a region at any time, unless the region follows the other site. */
+/**
+ * Whether this host holds the lease, or might need it soon. Pacemaker may promote a node of a region at any time, unless the region follows
+ * the other site.
+ */
 function mayHoldLease(last: LookResult | undefined): boolean {
   if (last?.facts.server !== 'standby') return true;
   const { facts, steps } = last;

@@ -1,4 +1,4 @@
-// What a pair without witnesses promises and does not promise. `cfha sites install` and `cfha sites status` print these texts.
+// The guarantees and the limits of a pair without witnesses. `cfha sites install` and `cfha sites status` print these texts.
 
 export type PairPromises = { readonly promised: readonly string[]; readonly notPromised: readonly string[] };
 

@@ -55,7 +55,7 @@ export type PairStatus = {
     /** The addresses of the witnesses that do not answer. */
     readonly silent?: readonly string[];
   };
-  /** Only in a pair with witnesses. `holder`: the host whose lease runs. `ownVoter`: whether this site's voter answers. */
+  /** Only in a pair with witnesses. `holder`: the host with a valid lease. `ownVoter`: whether this site's voter answers. */
   readonly lease?: { readonly holder: string | null; readonly ownVoter: boolean };
   /** `cron`: this site has a cron job instead of the watch. */
   readonly watch?: 'runs' | 'stopped' | 'cron';
@@ -65,11 +65,12 @@ export type PairStatus = {
   readonly outside?: PortReachability;
   /** The WAL that this site retains so that the other site can be rewound. */
   readonly kept?: RetentionStatus;
-  /** What the last inspection of the WAL archives has found to repair. These findings do not change `code`. */
+  /** The repairs that the last inspection of the WAL archives has recommended. These findings do not change `code`. */
   readonly archive?: readonly string[];
   /** Where clients can write: on this host, on another node of this region, on the other site, or nowhere. */
   readonly writable: 'here' | 'in this region' | 'there, if its gate is open' | 'nowhere';
   readonly todo: string;
+  /** The exit code. 0: healthy; 3: clients can write, but a failover is not possible; 4: clients cannot write. */
   readonly code: 0 | 3 | 4;
 };
 
@@ -144,7 +145,10 @@ function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNulla
 
 const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
 
-/** A standby within the primary site cannot measure the other site's lag. */
+/**
+ * Whether the pair has a standby site that could take over. A standby node of the primary site cannot measure the other site's lag, so
+ * there an answer of that site is enough.
+ */
 const hasStandbySite = (facts: Facts, lag: bigint | undefined): boolean =>
   isStandbyWithinRegion(facts) ? facts.other.answers : lag !== undefined && facts.region?.isPaused !== true;
 
@@ -212,13 +216,14 @@ function selectActionWithoutPrimary(facts: Facts): string {
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;
 
-/** Only the first site has a job that starts PostgreSQL. */
+/** Returns the command that starts PostgreSQL on a site. Only the first site has the job check-start. */
 const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): string =>
   `${hosts[site]}: ${site === 'first' ? 'cfha sites check-start' : 'systemctl start, with the service in postgres.service'}`;
 
 /**
- * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. A
- * start loses nothing, and works even if the witnesses disagree about the last epoch. A failover would then be refused.
+ * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. The
+ * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about the last
+ * epoch.
  */
 function selectActionBesideStandby(facts: Facts): string {
   const { reports, site, state, startsAs } = facts;

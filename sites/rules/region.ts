@@ -1,5 +1,5 @@
 // Decides what the watch does on a node of a region. Pacemaker chooses the region's primary. These rules decide only whether the region is
-// allowed to have a primary, and which epoch that primary renews. docs/sites-region.md.
+// allowed to have a primary, and which epoch that primary renews. See docs/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
 import {
   findRenewedEpoch,
@@ -36,8 +36,8 @@ export function findRegionSituation(facts: Facts): RegionSituation | 'primary' |
 }
 
 /**
- * Whether the other site is a region that has acquired a later epoch. This primary then requests no renewal. A node there that has missed
- * the epoch would grant every request, and could therefore never acquire an epoch itself.
+ * Whether the other site is a region that has acquired a later epoch. This primary then requests no renewal. The voter of a node there that
+ * has missed the epoch would grant every renewal. That voter's lease would never expire, so its node could never acquire an epoch.
  */
 function isBlockedByOtherRegion(facts: Facts): boolean {
   const { isOtherRegion, server, reports, site, state } = facts;
@@ -54,7 +54,8 @@ function findPrimarySituation(
   if (role === undefined) return 'primary';
   if (role !== 'leading' || !isPromoted) return 'not promoted by Pacemaker';
   if (findRenewedEpoch(reports, site) > state.epoch) return 'epoch of the region';
-  // Another node has requested that epoch, and might still cancel its request. So this node acquires an epoch of its own.
+  // Another node of this region may have acquired a later epoch without renewing it, and could still cancel that epoch. In that case this
+  // node acquires a new epoch.
   return isHolderByMajority(reports, site, state.epoch) ? 'unused epoch of the region' : undefined;
 }
 
@@ -65,7 +66,10 @@ function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterR
   return isTakeoverSuspended(facts, region) ? 'takeover suspended' : findTakeoverSituation(facts, reports);
 }
 
-/** A paused region could not use an epoch, and that epoch would block the other site. A switchover has stopped the other site on purpose. */
+/**
+ * Whether this node must not take over although the other site does not answer. In maintenance mode Pacemaker would promote no node, and
+ * the unused epoch would block the other site. During a switchover, the other site was stopped on purpose.
+ */
 function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
   return !other.answers && (isPaused === true || switchingNode !== undefined);
 }
@@ -76,7 +80,10 @@ function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSitua
   return reports.own.waitMs > 0 ? 'takeover of the region' : 'takeover interrupted';
 }
 
-/** Whether the voters that could renew this region's lease name no other holder. The first epoch belongs to the first site. */
+/**
+ * Whether this region is allowed to have a primary: a majority of the witnesses, or else the other site's voter, names it as the holder.
+ * Before any epoch exists, only the first site is allowed.
+ */
 function mayRegionLead({ site }: Facts, reports: VoterReports): boolean {
   if (isHolderByMajority(reports, findOtherSite(site))) return false;
   const holder = isHolderByMajority(reports, site) ? site : reports.other?.holder;
@@ -159,8 +166,9 @@ const hasOtherSiteLed = (site: Facts['site'], reports: VoterReports): boolean =>
   isHolderByMajority(reports, findOtherSite(site)) && findRenewedEpoch(reports, findOtherSite(site)) > 0;
 
 /**
- * Whether this primary cannot renew its epoch, while the other site is a region without a primary that has not acquired a later one. Such a
- * region waits for a rejoin, so only a new epoch of this site ends the outage.
+ * Whether only a new epoch of this primary can end an outage. That is the case if the voters refuse its renewal, and the other site is a
+ * region with only standbys. Also, no majority of the witnesses names that region as the holder, so the region waits for a rejoin and never
+ * takes over.
  */
 export function needsNewEpoch({ isOtherRegion, server, other, reports, site, state }: Facts): boolean {
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;

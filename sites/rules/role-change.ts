@@ -31,7 +31,7 @@ export function planRejoin(facts: Facts, { clone, interrupted }: RejoinOptions):
   return { way, stopFirst: server !== 'stopped' };
 }
 
-/** One streaming node does not show that a whole region streams. */
+/** Whether this site is a single server that streams from the other site. False for a region, whose other nodes might not stream. */
 const isStreamingServer = (facts: Facts): boolean =>
   facts.region === undefined && facts.streams && canFollowOtherSite(facts);
 
@@ -70,7 +70,7 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
 const isOtherSiteHolder = ({ reports, site }: Facts): boolean =>
   reports !== undefined && isHolderByMajority(reports, findOtherSite(site));
 
-/** A standby within a leading region is not the standby of the pair, and only Pacemaker promotes it. */
+/** Returns the obstacles that only a region has. If the region is the primary site already, only Pacemaker promotes its standbys. */
 const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
   [
     isStandbyWithinRegion(facts),
@@ -162,8 +162,8 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
 }
 
 /**
- * A site on a later timeline must be promoted instead of this site. The exception is a region that waits for a rejoin (`needsNewEpoch`):
- * that region cannot take over from a running primary, so an administrator may give up its timeline.
+ * Refuses the failover if the other site is on a later timeline, because that site must be promoted instead. The exception is a region that
+ * waits for a rejoin (`needsNewEpoch`). That region cannot take over from a running primary, so an administrator may give up its timeline.
  */
 function checkOtherTimeline(facts: Facts, acceptLoss: boolean): Obstacle {
   const here = facts.hosts[facts.site];
@@ -190,7 +190,7 @@ export function findOpeningObstacle({ needsConfirmation, other, hosts, site }: F
     : undefined;
 }
 
-/** What this site has found out about the other site's host, apart from `Facts`. */
+/** The results of the additional tests with which `cfha sites confirm-off` checks that the other site is off. */
 export type SignsOfLife = {
   readonly isPostgresPortOpen: boolean;
   readonly isSshPortOpen: boolean;

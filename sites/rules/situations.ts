@@ -75,7 +75,10 @@ export function planEpochAcquisition(epoch: number): readonly Step[] {
   ];
 }
 
-/** In a region Pacemaker may promote another node, so the gate opens only at a later look. */
+/**
+ * Returns the steps that promote this site and open its gate. In a region Pacemaker may promote another node, so the watch on the promoted
+ * node opens the gate later.
+ */
 function planPromotion({ reports, region }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };
   return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, ...(region === undefined ? [open] : [])];
@@ -164,7 +167,10 @@ function findStreamedEpoch(facts: Facts): number | undefined {
   return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
 }
 
-/** A region that fails over locally answers as a standby meanwhile, so that failover moves no site. */
+/**
+ * The rule for two standbys: no site is promoted. The other site may be a region in a local failover, and will then soon have a primary
+ * again.
+ */
 function reportTwoStandbys(facts: Facts): Decision {
   const there = getOtherHostName(facts);
   if (facts.isOtherRegion !== true) {

@@ -63,7 +63,10 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
     ...stopPrimarySteps,
   );
 
-/** After an administrator has confirmed the other site off, this site may have the newer data, despite its older timeline. */
+/**
+ * Returns advice on how to keep this site's data. After `cfha sites confirm-off`, this site may have the newer data despite its older
+ * timeline.
+ */
 function describeKeepingOwnData(facts: Facts): string {
   const there = getOtherHostName(facts);
   return facts.needsConfirmation === true

@@ -41,9 +41,7 @@ export const readStateChangedMs = (): number => readModifiedMs(stateFile);
 /** Returns when a job last called `wakeWatch`: the modification time of the wake file, in ms. */
 export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
 
-/**
- * Makes the watch start its next look at once. Jobs call this function when they finish, because the site may now have to renew a lease.
- */
+/** Makes the watch check both sites at once. Jobs call this function when they finish, because the site may now have to renew a lease. */
 export function wakeWatch(): void {
   makeDirectory(dirname(wakeFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(wakeFile, '', { uid: 0, gid: 0, mode: 0o644 });

@@ -104,8 +104,9 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
 }
 
 /**
- * Returns what only a node of a region has. The CIB is not read while the gate is open, so Pacemaker cannot delay a renewal. Each further
- * node waits for one more failed check, so that the nodes do not request the same epoch at the same time.
+ * Returns the facts that only a node of a region has. The CIB is not read while the gate is open, so Pacemaker cannot delay a renewal. Each
+ * node waits for one more failed check than the node before it in `nodes`. The nodes therefore do not request the same epoch at the same
+ * time.
  */
 async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<Partial<Facts>> {
   const { nodes } = site.spec[site.site];
@@ -149,8 +150,9 @@ export async function lookAtSite(site: Site): Promise<Facts> {
 }
 
 /**
- * Collects the facts for an administrator's command, and looks a second time if a voter or the other site has not answered. The timeouts are
- * as short as the watch's. On a busy host, a program that has just started can exceed them, and would then report healthy hosts as silent.
+ * Collects the facts for an administrator's command, and collects them again if a voter or the other site has not answered. The timeouts
+ * are as short as the watch's. On a busy host, a program that has just started can exceed them, and would then report healthy hosts as
+ * unreachable.
  */
 export async function lookAtSiteForCommand(site: Site): Promise<Facts> {
   const facts = await lookAtSite(site);

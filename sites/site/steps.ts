@@ -66,7 +66,10 @@ async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
   else if (step.do === 'start at boot') await systemctl(step.enabled ? 'enable' : 'disable', '--quiet');
 }
 
-/** `start at boot` does nothing here, because a region never starts with a primary before it has the ticket. */
+/**
+ * Takes a step through Pacemaker. `start at boot` does nothing, because a restarted region has no primary until the watch grants the
+ * ticket.
+ */
 async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
   if (step.do === 'promote') await promoteRegion(site);
   else if (step.do === 'grant ticket') await runClusterProgram(site, grantTicketArgv);

@@ -1,4 +1,5 @@
-// `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop.
+// `cfha sites watch`, the service that runs on each site: it collects facts, decides, and takes steps, in a loop. One iteration is called a
+// look.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';

@@ -1,4 +1,4 @@
-// Combines the statuses of both sites into one report. Each site knows only its own gate, watch and voters, so only this report is
+// Combines the statuses of both sites into one report. Each site reports only its own gate, watch and voters, so only this report is
 // complete. Pure.
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
@@ -42,11 +42,11 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
 
 /**
  * Whether a site that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check by the other
- * site. Only the other site's report of a standby there, or of an expired lease, proves the opposite.
+ * site. The result is false only if another host reports that this site is a standby, or has no valid lease.
  */
 function maySilentSiteServe(site: SiteReport, statuses: readonly PairStatus[]): boolean {
   const holder = site.region ?? site.host;
-  // A report of a standby never names a node, because the other site sees a region as one site.
+  // `there.host` names a whole site. So for a node of a region, only the lease can prove that its gate is closed.
   const provesClosed = ({ there, lease, witnesses }: PairStatus): boolean =>
     (there.host === site.host && there.server === 'standby') ||
     (lease !== undefined && lease.holder !== holder && witnesses?.answer === witnesses?.of);
@@ -77,7 +77,7 @@ function formatSite(site: SiteReport): string {
 export function formatPairReport({ writable, serving, problems, todo, sites }: PairReport): string {
   const statuses = listStatuses(sites);
   const nowhere = writable === null ? 'unknown' : 'nowhere';
-  // Only the standby knows its lag in seconds.
+  // Only the standby reports its lag in seconds.
   const measured = statuses.find(({ lag }) => lag?.seconds !== undefined) ?? statuses.find(({ lag }) => lag);
   const lines = [
     `writable   ${serving.length > 0 ? serving.join(' and ') : nowhere}`,

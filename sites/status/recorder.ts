@@ -1,5 +1,5 @@
-// `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. The recorder
-// is a process of its own, so it cannot delay the renewal of the lease, and it can report a watch that has stopped.
+// `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. The recorder is
+// a separate process, so it cannot delay the renewal of the lease. The recorder can also report a watch that has stopped.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
@@ -29,7 +29,7 @@ export function isSiteHost(): boolean {
   return 'site' in found && found.site !== undefined;
 }
 
-/** Replaces the record every five seconds, until a signal ends the process. Returns the exit code. */
+/** Rewrites the status file every five seconds, until a signal ends the process. Returns the exit code. */
 export async function recordStatusCommand(output: Output): Promise<0 | 2> {
   if (getOwnIdentity().uid !== 0) return printRefusal(output, '--record needs root: run sudo cfha serve --install');
   const stop = new AbortController();
@@ -53,7 +53,7 @@ async function recordStatus(log: (text: string) => void): Promise<void> {
     const site = await readSiteSummary(log);
     save({ at: monotonicMs(), site });
   } catch (error) {
-    // Any client of the endpoint can read the record, and a message about global.yaml could quote that file.
+    // The error's text is not saved: it could quote global.yaml, and any client of the endpoint can read the record.
     save({ at: monotonicMs(), problem: 'the status of the pair cannot be read' });
     throw error;
   }

@@ -61,7 +61,8 @@ function decideSlotAdvance(
 }
 
 /**
- * Returns a log line if no WAL is retained for the other site, the limit is too small, or the slot was just created; otherwise undefined.
+ * Returns a log line if no WAL is retained for the other site, the limit is too small, or the slot was just created. Otherwise returns
+ * undefined.
  */
 export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefined): LogLine | undefined {
   const { limit, slot } = wal;

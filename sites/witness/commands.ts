@@ -1,4 +1,4 @@
-// `cfha sites witness`: installs, runs or removes a witness that has one file and one unit.
+// `cfha sites witness`: installs, runs or removes a witness. Such a witness needs only witness.json and one systemd unit.
 import { dirname } from 'node:path';
 import { deleteFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { readShortInput } from '../../lib/host/files/open-file.ts';
@@ -103,7 +103,9 @@ export function runWitnessCommand(terminal: CommandTerminal): Promise<number> {
   });
 }
 
-/** Removes the unit and the file of a witness. The voter's record stays, so that a later installation knows the granted epochs. */
+/**
+ * Removes the unit and the file of a witness. The voter's record stays, so that a later installation continues with the last granted epoch.
+ */
 export async function removeWitnessCommand(yes: boolean, terminal: CommandTerminal & Terminal): Promise<number> {
   if (!terminal.root) return printRefusal(terminal, 'witness remove needs root: run it with sudo');
   if (!exists(witnessFile)) {

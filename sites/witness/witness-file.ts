@@ -1,4 +1,5 @@
-// The one file of a witness: its address, its own key, and the addresses of the sites. The file has nothing else from global.yaml.
+// The format of witness.json, a witness's only configuration: its address, its secret key, and the addresses of the sites. The file has
+// nothing else from global.yaml.
 import * as z from 'zod';
 import { ipv4Address } from '../../lib/config-file/network-values.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -39,7 +40,10 @@ export function buildWitnessSpec(spec: PairSpec, secret: string, address: string
 
 export const formatWitnessFile = (witness: WitnessSpec): string => `${JSON.stringify(witness, undefined, 2)}\n`;
 
-/** Returns the settings in a witness's file; undefined if the text is invalid. No detail is returned, because the text has a key. */
+/**
+ * Returns the settings in a witness's file; undefined if the text is invalid. No detail is returned, because the text contains a secret
+ * key.
+ */
 export function parseWitnessFile(text: string | undefined): WitnessSpec | undefined {
   return witnessSchema.safeParse(parseJson(text)).data;
 }

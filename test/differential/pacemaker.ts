@@ -1,5 +1,5 @@
-// What Pacemaker does around an agent: keeps the history of operations, works out roles, and says what it knows in the
-// environment of the next call. Only as much as an agent can see. https://clusterlabs.org/projects/pacemaker/doc/
+// Imitates Pacemaker, as far as an agent can see it. Keeps the history of operations, derives the roles, and passes them in the environment
+// of the next call. https://clusterlabs.org/projects/pacemaker/doc/
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { emptyHistory, type Entry } from './history.ts';

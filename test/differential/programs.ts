@@ -35,8 +35,8 @@ export function ourAgent(): string {
 }
 
 /**
- * A copy of resource-agents' shell functions with one line corrected: `crm_attribute -p -v -INFINITY` is read by
- * Pacemaker 2.1.5 as other options than those meant, and start never ends.
+ * Copies resource-agents' shell functions, and corrects one line. Pacemaker 2.1.5 reads the value in `crm_attribute -p -v -INFINITY` as
+ * options, so start would never end.
  */
 export function correctedFunctions(root: string): string {
   const copy = join(root, 'functions');

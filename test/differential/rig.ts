@@ -16,10 +16,9 @@ export function makeRig(root: string, programs = postgresPrograms()): Rig {
 }
 
 /**
- * Runs everything again in namespaces of processes and of System V IPC: whatever the servers leave behind ends with them
- * (a killed postmaster leaves a shared memory segment, and when a machine has 4096 of them no server starts any more),
- * and the first process, bash, takes note of ended processes at once, which the first process of a sandbox may do only
- * after seconds. Before that, `prepare` is called outside.
+ * Calls `prepare`, then runs the program again in new PID and System V IPC namespaces. The servers' leftovers end with the namespaces. A
+ * killed postmaster leaves a shared memory segment, and with 4096 of them no server starts. The namespace's first process, bash, reaps
+ * ended processes at once; the first process of a sandbox may take seconds.
  */
 export async function enclosed(prepare: () => void, main: () => Promise<void>): Promise<void> {
   if (isEnclosed()) return main();

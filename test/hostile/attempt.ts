@@ -1,4 +1,5 @@
-// One call of the agent as root, with one path in a hostile shape: what it did to root's files, what it let be seen, what it took.
+// Calls the agent once as root, with one path in a hostile shape. Reports what the call did to root's files, what it revealed, and what it
+// consumed.
 import { spawn } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -33,8 +33,8 @@ function prepare({ nodes, paths, testbed }: Stage): string {
 }
 
 /**
- * Section 3.2: the database on the first node. The settings for replication are the reference’s, in today’s names, but for
- * wal_keep_size: it stands in for the reference’s archive, an NFS directory that both nodes see, and here each has its own.
+ * Section 3.2: the database on the first node. The settings for replication are the reference’s, in today’s names, except wal_keep_size.
+ * That setting replaces the reference’s shared NFS archive, because here each node has its own directory.
  */
 function makeDatabase({ region: { passwords }, paths: { programs, data } }: Stage): string {
   const network = `${switchAddress.replace(/\.\d+$/, '.0')}/${prefixLength}`;

@@ -1,5 +1,5 @@
-// A mixed pair: one node runs ours, the other upstream's, under one name in the configuration. This is what a region is
-// between two nodes' updates, when it is changed node by node: the file of ocf:heartbeat:pgsql is ours on one of them.
+// A mixed pair: one node runs our agent, the other upstream's, under one name in the configuration. A region is in this state during a
+// node-by-node migration. On one node, the file of ocf:heartbeat:pgsql runs our agent.
 import { expectKept, survive } from '../scenarios/survived.ts';
 import { untilHealthy, type Stage } from '../scenarios/stage.ts';
 import { expect } from '../scenarios/waiting.ts';

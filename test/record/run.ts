@@ -1,5 +1,5 @@
-// Records what the real pcs of a Debian release makes of our commands:  scripts/with-node test/record/run.ts SUITE…
-// In a copy of the testbed's root filesystem, without a cluster: a region is built in a file, spoiled, and repaired.
+// Records what the real pcs of a Debian release makes of our commands. Usage: scripts/with-node test/record/run.ts SUITE…
+// A region is built in a file, spoiled, and repaired. That happens in a copy of the testbed's root filesystem, without a cluster.
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

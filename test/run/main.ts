@@ -1,5 +1,5 @@
-// scripts/test: which parts, in which extent. Runs the quick checks two at a time, then the other fast parts one after the other, then the
-// suites on the testbed beside those on local servers, and counts.
+// scripts/test: selects the parts and their extent, and counts the results. Runs the quick checks two at a time, then the other fast parts
+// one after the other. Last, the suites on the testbed run beside those on local servers.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { countsLine, sum, type Counts } from './counts.ts';

@@ -1,5 +1,5 @@
-// Where connections land that come through the traffic manager: at a primary, or at a standby, whose clients get errors that
-// they do not try again after.
+// Finds whether connections through the traffic manager reach a primary or a standby. A standby's clients get errors after which they do
+// not retry.
 import { text } from 'node:stream/consumers';
 import { clientPassfile, gtm, type Pair } from './pair.ts';
 

@@ -1,5 +1,6 @@
-// The pair of sites on a testbed. The names of the tests begin with compare (the reference's rules and ours, side by side), cases,
-// faults, archive, verify, migration, large (5 GB), anywhere, bootstrap or region. Only compare and migration run on a hand-made pair.
+// The pair of sites on a testbed. Test names begin with compare, cases, faults, archive, verify, migration, large (5 GB), anywhere,
+// bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare and migration run on a hand-made
+// pair.
 import { none, sum, type Counts } from '../run/counts.ts';
 import { say, playAll } from '../suite/case.ts';
 import { onNewTestbeds, withTestbed } from '../suite/on-testbed.ts';

@@ -19,8 +19,8 @@ export async function queryValue(stage: Stage, node: string, sql: string): Promi
 }
 
 /**
- * Separates the servers from each other and from the fence device. After the primary has closed the standby's connection and
- * `meanwhile` has ended, the standby alone reaches the fence device: it fences the primary, and is promoted.
+ * Separates the servers from each other and from the fence device. After the primary has closed the standby's connection and `meanwhile`
+ * has ended, the standby alone reaches the fence device. The standby then fences the primary, and is promoted.
  */
 export async function partitionWithLateFencing(
   stage: Stage,

@@ -43,7 +43,7 @@ export async function save(layout: Layout, name: string, options: { plug?: boole
   await Promise.all(nodesOf(layout).map((node) => waitUntilUp(layout, node)));
 }
 
-/** Gives every node the disk it had at the save, with its cable in, and boots it; a node the save does not know stays off. */
+/** Restores each node's saved disk, connects its cable, and boots it. A node that is not in the save stays off. */
 export async function load(layout: Layout, name: string): Promise<void> {
   mustBeUp(layout);
   const disks = readJson(fileOf(layout, name)) as Save | undefined;

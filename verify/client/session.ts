@@ -1,4 +1,4 @@
-// Opens the database connections that the clients of a drill use.
+// Opens the database connections for the test clients of a drill, which is a failure that `cfha verify` causes on purpose.
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { PasswordMethod } from '../../lib/postgres/client/authentication.ts';
 import { openSession as openGuardedSession, type Session } from '../../lib/postgres/client/session.ts';

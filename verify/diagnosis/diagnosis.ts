@@ -15,7 +15,7 @@ export type DiagnosedProblem = {
 
 /** A diagnosis step with its verdict and the problems found. */
 export type JudgedStep = Pick<DiagnosisStep, 'section' | 'says'> & {
-  /** `unknown`: none of the step's checks could be evaluated. */
+  /** `held`: passed. `broken`: failed. `unknown`: none of the step's checks could be evaluated. */
   readonly verdict: 'held' | 'broken' | 'unknown';
   readonly found: readonly DiagnosedProblem[];
   /** The command that an administrator should run; undefined unless the step has failed. */

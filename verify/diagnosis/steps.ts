@@ -1,5 +1,5 @@
-// The steps of `cfha diagnose`, as data, in the order of the reference architecture's Appendix C. Each step lists problem codes of `cfha
-// status` and `cfha verify`. The step fails if one of these codes is reported.
+// The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in the CloudForms reference architecture (Appendix C).
+// Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is reported.
 
 export type DiagnosisStep = {
   /** The section of the reference architecture's Appendix C; `-` if the appendix has no such step. */

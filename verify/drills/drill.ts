@@ -1,5 +1,6 @@
-// A drill, as data: the failure to cause, the script that undoes the failure, and the expected outcome. player.ts runs drills on a region
-// or on a pair of sites. In this directory, "the system" means that region or pair.
+// A drill is a test that causes a failure on purpose. This file declares a drill as data: the failure to cause, the script that undoes the
+// failure, and the expected outcome. player.ts runs drills on a region or on a pair of sites. In this directory, "the system" means that
+// region or pair.
 
 /** The roles and the replication mode before a drill. `RegionBaseline` and `PairBaseline` have these fields and more. */
 export type DrillBaseline = {
@@ -79,16 +80,22 @@ export type ExpectedOutcome<Baseline> = {
 export type Drill<Baseline, State> = {
   readonly name: string;
   readonly says: string;
+  /** A text for the administrator that describes the failure that the drill causes. */
   readonly breaks: string;
   /** A text for the administrator that describes how long clients wait during the drill. */
   readonly clients: string;
+  /** A text for the administrator that describes how the failure is undone. */
   readonly undone: string;
+  /** The document, tool or bug report on which the drill is based. */
   readonly source: string;
   /** Returns why the drill cannot run on a system with this baseline; undefined if the drill can run. */
   readonly refuse?: (baseline: Baseline) => string | undefined;
   /** The name of an earlier drill that must have passed, because this drill is not safe otherwise. */
   readonly needs?: string;
-  /** True if the administrator has selected this drill by name. If `refuse` rejects such a drill, the whole verification fails. */
+  /**
+   * True if the administrator has selected this drill by name. If such a drill cannot run, the whole verification fails; any other refused
+   * drill is only skipped.
+   */
   readonly isRequired?: boolean;
   readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];
   readonly undo: (baseline: Baseline) => readonly UndoScript[];

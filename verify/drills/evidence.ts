@@ -38,7 +38,10 @@ type DrillEvidence = {
   readonly lines: readonly LogLine[];
   readonly breaksMs: readonly number[];
   readonly journal: JournalSource;
-  /** The start of the failback, in ms since 1970. Write gaps that start after this time do not count as part of the failover. */
+  /**
+   * The start of the failback, in ms since 1970. Interruptions of the client's writes that start after this time do not count as part of
+   * the failover.
+   */
   readonly untilMs: number | undefined;
 };
 

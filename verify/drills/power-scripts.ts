@@ -1,4 +1,5 @@
-// The scripts with which a drill follows the power state of a machine. The arguments are shell commands that call a fence agent.
+// Builds the shell scripts with which a drill waits until a machine is off, or switches it on. The parameters `status`, `ownStatus` and
+// `on` are shell commands that call a fence agent.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 
@@ -14,8 +15,9 @@ export function buildAgentCommand(device: FenceDevice, plug: string, action: Pow
 const powerOffExitCode = 2;
 
 /**
- * Returns a script that waits up to a minute until the fence device reports a machine as off. The script fails at once if the device
- * reports the script's own node as off, because the machines are then swapped. `map`: the setting that names the machines.
+ * Returns a script that waits up to a minute until the fence device reports a machine as off. `map`: the name of the setting that maps
+ * nodes to machines, such as `pcmk_host_map`. The script fails at once if the device reports the script's own node as off. That node is
+ * evidently running, so the setting must have swapped the two machines.
  */
 export function buildWaitForPowerOffScript(status: string, ownStatus: string, map: string): string {
   return `n=0

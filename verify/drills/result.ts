@@ -33,12 +33,17 @@ export type GapAndLossLimits = { readonly maxGapSeconds: number | undefined; rea
 export type DrillResult = {
   readonly name: string;
   readonly says: string;
+  /**
+   * `held`: passed. `broken`: failed. `refused`: skipped, because the drill does not suit this system. `not played`: the drill should have
+   * run but could not, which fails the verification.
+   */
   readonly verdict: 'held' | 'broken' | 'refused' | 'not played';
   /** The reasons for the verdict; empty if the drill has passed (`held`). */
   readonly because: readonly string[];
   /** Remarks for the administrator that do not make the drill fail. */
   readonly notes: readonly string[];
   readonly primaryBefore: string;
+  /** The measurements; undefined if the drill did not run. */
   readonly played: DrillMeasurements | undefined;
 };
 
@@ -79,7 +84,7 @@ function findGapLimit<S>(
   return limits.maxGapSeconds ?? (typeof gapSeconds === 'number' ? gapSeconds : gapSeconds(baseline));
 }
 
-/** Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a write gap. */
+/** Returns the violations that affect clients: two writable servers, lost or duplicated writes, or too long a time without writes. */
 function findDataProblems<S extends DrillBaseline>(
   drill: DrillToJudge<S>,
   { measure, overlap }: DrillMeasurements,

@@ -1,4 +1,4 @@
-// Compares the lines that describe a system before and after its drills.
+// Finds what the drills have left changed. The state of the region or pair is given as lines of text, from before and after the drills.
 
 const maxLineChars = 300;
 

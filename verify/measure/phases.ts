@@ -34,8 +34,9 @@ export const clusterLogPatterns: PhaseLogPatterns = [
 
 type FailoverEvidence = {
   readonly lines: readonly LogLine[];
+  /** When the drill caused the failure, in ms since 1970. */
   readonly brokenMs: number;
-  /** When a write succeeded after the client's longest gap; undefined: there was no gap. */
+  /** When the client's longest wait for an acknowledged write ended; undefined if the client never had to wait. */
   readonly firstWriteMs: number | undefined;
   /** The ID of the virtual IP's resource. */
   readonly vip: string | undefined;
@@ -43,8 +44,8 @@ type FailoverEvidence = {
 };
 
 /**
- * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the failure and the end
- * of the write gap.
+ * Returns the phases of a failover in order of time. A phase's time is that of the first matching log line between the failure and
+ * `firstWriteMs`.
  */
 export function findFailoverPhases({
   lines,

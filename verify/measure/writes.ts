@@ -32,6 +32,7 @@ export type WriteSummary = {
   readonly lostNumbers: readonly number[];
   readonly duplicated: number;
   readonly gaps: readonly WriteGap[];
+  /** The longest time without an acknowledged write, in seconds. */
   readonly longestGap: number;
 };
 
@@ -54,6 +55,7 @@ export function summarizeWrites({ writes, present, beganMs, endedMs }: WriteHist
   };
 }
 
+/** Matches every SQLSTATE except connection errors (08), shutdowns (57P), system errors (58) and internal errors (XX). */
 const rollbackSqlStates = /^(?!08|57P|58|XX)[0-9A-Z]{5}$/;
 
 /**

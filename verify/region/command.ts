@@ -96,7 +96,9 @@ function selectRegionHosts(spec: RegionSpec, { run }: Hosts): ReachableHosts {
   return { names: spec.nodes.map(({ name }) => name), run };
 }
 
-/** Returns the limits for write gaps and data loss. A limit on the command line overrides the limit in the region file. */
+/**
+ * Returns the limits for the clients' waiting time and for data loss. A limit on the command line overrides the limit in the region file.
+ */
 function selectGapAndLossLimits(
   { maxGapSeconds, noLoss }: DrillOptions,
   { verify: file }: RegionSpec,
@@ -104,6 +106,7 @@ function selectGapAndLossLimits(
   return { maxGapSeconds: maxGapSeconds ?? file.max_gap, noLoss: noLoss || file.no_loss === 'always' };
 }
 
+/** Returns the differences between the region and its region file; undefined if the two could not be compared. */
 async function readDrift({
   spec,
   passwords,

@@ -13,6 +13,7 @@ export type RegionBaseline = {
   readonly nodes: readonly string[];
   readonly cib: CibFacts;
   readonly database: string;
+  /** PostgreSQL's directories, service user and port. `socket`: psql's option `-h` with the socket directory, or empty. */
   readonly place: Readonly<Record<'pgdata' | 'bindir' | 'pgdba' | 'port' | 'socket', string>>;
   readonly mode: 'async' | 'sync';
   readonly gapLimits: GapLimits;

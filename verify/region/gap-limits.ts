@@ -1,5 +1,5 @@
-// The longest time that clients may wait in a drill. A region with the watcher must be as fast as its profile promises (docs/tuning.md).
-// Other regions, such as those with the pgsql agent, have wider limits.
+// The longest time that clients may wait in a drill. If every node runs the watcher (cfha-watcher.service), which shortens failovers, the
+// limits follow from the region's timeouts (docs/tuning.md). Other regions, such as those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fence-device.ts';
 import { readFencingProperty } from '../static/cib-queries.ts';
@@ -10,7 +10,10 @@ export type GapLimits = Readonly<Record<'switchover' | 'crash' | 'freeze' | 'nod
 
 const limitsWithoutWatcher: GapLimits = { switchover: 30, crash: 60, freeze: 300, nodeLoss: 60 };
 
-/** Seconds for demotion, election, promotion and virtual IP. An idle testbed needs two; the rest is for busy machines. */
+/**
+ * Seconds allowed for the demotion, the election, the promotion and the move of the virtual IP. Idle test machines need two seconds; the
+ * rest is a margin for busy machines.
+ */
 const takeoverSeconds = 20;
 /** Seconds that a fence device may need to switch a machine off and on. */
 const fencingSeconds = 15;
@@ -39,7 +42,10 @@ function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
   return (tokenMs + Number(corosync['runtime.config.totem.consensus'] ?? 1.2 * tokenMs)) / 1000;
 }
 
-/** Returns the longest time of a fencing by sbd; 0 without sbd. The agent's `power_timeout`, 30 s by default, exceeds sbd's `msgwait`. */
+/**
+ * Returns the longest time of a fencing by sbd; 0 without sbd. With a disk, a fencing takes sbd's `msgwait`, which is not in the CIB. The
+ * fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so serves as an upper limit.
+ */
 function calculateSbdSeconds(cib: CibFacts): number {
   const { primitives } = cib;
   const all = primitives

@@ -66,7 +66,8 @@ async function readDrillBaseline({
   const { view } = facts.cib;
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
-  // The baseline is older than the states, and must itself show a healthy region.
+  // The baseline is built from `view`, which was read before `states`. The region might have recovered in between, so `view` is checked
+  // too.
   const problems = [...new Set([...findRegionProblems(states, names), ...findViewProblems(view)])];
   const baseline = buildRegionBaseline({ ...facts, database, onNode });
   return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;

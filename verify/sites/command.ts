@@ -1,5 +1,5 @@
-// cfha sites verify. Each site's gate (its packet filter) always admits both sites, so only a third host is treated like a client. On a
-// site, the drills that depend on a closed gate are refused.
+// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. A gate always admits
+// both sites, so only a third host is treated like a client. If cfha runs on a site, it refuses the drills that depend on a closed gate.
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { PairHost } from '../../sites/config/site.ts';

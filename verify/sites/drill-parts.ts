@@ -2,7 +2,10 @@
 import type { Drill, DrillStep } from '../drills/drill.ts';
 import { acceptsWrites, type ObservedSite } from './observation.ts';
 
-/** `attributes`: the agent's options, with the password. `hosts`: the name of each site's machine in the device. */
+/**
+ * The fence device that switches the sites' machines off and on. `attributes`: the fence agent's options, including the password. `hosts`:
+ * the name of each site's machine in the device.
+ */
 export type PairFenceDevice = {
   readonly agent: string;
   readonly attributes: Readonly<Record<string, string>>;
@@ -42,9 +45,13 @@ export const buildPromotionWaitStep = ({ standby, failoverSeconds }: PairBaselin
 export const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseline): string | undefined =>
   needsConfirmation === true ? 'failover.automatic is false, so the standby would not be promoted' : undefined;
 
+/** The name of the nftables table in which a drill blocks traffic. */
 export const firewallTable = 'cfha_verify';
 
-/** Refuses a drill that needs a client on a third host. The gates always admit both sites, and a site's own client fails with that site. */
+/**
+ * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' packet filters (gates) never block such a client,
+ * so the client cannot test them. The client would also go down together with its site.
+ */
 export const refuseOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
   runsOnSite
     ? 'a client on a site passes both gates, so it cannot measure this drill: run cfha on a third host'

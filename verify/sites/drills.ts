@@ -18,7 +18,7 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
   while: ({ states }) => acceptsWrites(states[primary]),
 });
 
-/** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
+/** Returns a command that drops all TCP packets between the sites, except those of ssh on port 22. Both sites still reach the witnesses. */
 const buildCutLinkCommand = (address: string): string => `nft -f - <<'E'
 table ip ${firewallTable} {
   chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != 22 tcp sport != 22 drop; }
@@ -116,7 +116,7 @@ export const pairDrills: readonly PairDrill[] = [
   ...siteLossDrills,
 ];
 
-/** Returns the drills with these names and the drills that those need, in the order in which they run; all drills if there are no names. */
+/** Returns the named drills and their prerequisites, in the order in which they run. Returns all drills if `names` is empty. */
 export function selectPairDrills(names: readonly string[]): readonly PairDrill[] | { readonly unknown: string } {
   const unknown = names.find((name) => !pairDrills.some((drill) => drill.name === name));
   if (unknown !== undefined) return { unknown };

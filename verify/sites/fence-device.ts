@@ -6,7 +6,10 @@ import type { SecretInput } from '../../lib/host/secret-input.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairFenceDevice } from './drill-parts.ts';
 
-/** Returns the device with its password; no device if the file has none. A relative path of the password starts at `folder`. */
+/**
+ * Returns the fence device with its password; `device` is undefined if global.yaml configures none. A relative path of the password file is
+ * resolved against `folder`.
+ */
 export function readFenceDevice(
   { fencing }: Pick<PairSpec, 'fencing'>,
   folder: string,

@@ -45,13 +45,13 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
   },
 ];
 
-/** Switches both machines on, because the file may have their names swapped. */
+/** Returns the undo script. The script switches both machines on, because `fencing.hosts` in global.yaml might have swapped their names. */
 function listPowerOnScripts(s: PairBaseline) {
   const commands = [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'on')} >/dev/null 2>&1 || true`);
   return [{ on: s.standby, script: commands.join('\n') }];
 }
 
-/** Returns a command that drops all packets of a host, except those of ssh logins to it and those that stay on the host. */
+/** Returns a command that drops all packets of a host, except loopback traffic and incoming ssh connections. */
 const buildIsolationCommand = (sshPort: number): string => `nft -f - <<'E'
 table inet ${firewallTable} {
   chain in { type filter hook input priority -300; policy drop; iif lo accept; tcp dport ${sshPort} accept; }

@@ -91,11 +91,13 @@ export type NodeFacts = {
   readonly clockErrorMs: number;
   readonly synchronised: boolean | undefined;
   readonly server: ServerFacts | undefined;
+  /** True if PGSQL.lock exists on the node. */
   readonly lock: boolean;
   readonly ports: readonly ConnectionTest[];
   readonly logins: readonly ConnectionTest[];
   readonly fencing: readonly ConnectionTest[];
   readonly addresses: readonly { readonly device: string; readonly address: string }[];
+  /** The IP addresses to which each node's name resolves on this node. */
   readonly names: Readonly<Record<string, readonly string[]>>;
   /** MAC addresses by device. */
   readonly macs: Values;
@@ -117,7 +119,9 @@ export type NodeFacts = {
   readonly container: string | undefined;
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
-  /** `report-only`: the watcher neither kills a frozen primary nor fences. Undefined if no watcher runs. */
+  /**
+   * The mode of cfha-watcher.service. `report-only`: the watcher neither kills a frozen primary nor fences. Undefined if no watcher runs.
+   */
   readonly watcher: 'full' | 'report-only' | undefined;
   readonly platform: PlatformFacts;
 };

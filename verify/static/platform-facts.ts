@@ -21,6 +21,7 @@ export type PlatformFacts = AutomaticUpdates & {
   readonly collations: readonly CollationDifference[];
   /** The state of the primary's tablespace directories on this node. */
   readonly tablespaces: readonly Tablespace[];
+  /** The systemd units, Debian clusters and cron jobs that start PostgreSQL without Pacemaker. */
   readonly starters: readonly PostgresStarter[];
 };
 

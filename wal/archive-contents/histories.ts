@@ -26,8 +26,9 @@ export type RequestingServer = {
    */
   readonly controlPositions: ControlPositions | undefined;
   /**
-   * True if the server has finished starting. restore_command withholds fewer history files from a started server than from a starting one.
-   * A started server ignores a timeline that it cannot switch to. Also, its promotion must find every timeline number that is in use.
+   * True if the server has finished starting. restore_command withholds fewer history files from a started server, for two reasons. A
+   * started server ignores a timeline that it cannot switch to, instead of failing. A promotion must also find every timeline number that
+   * is in use, to choose an unused number.
    */
   readonly hasStarted: boolean;
   /** The primary's timeline history at the time when the requesting server started. */
@@ -35,8 +36,8 @@ export type RequestingServer = {
 };
 
 /**
- * Returns the server that requests a file. `line`: the value of the environment variable CFHA_PRIMARY. The current directory must be the
- * data directory.
+ * Returns the server that requests a file. `line`: the value of the environment variable CFHA_PRIMARY, in which the agent passes the
+ * primary's timeline history. The current directory must be the data directory.
  */
 export function readRequestingServer(disk: FileSystem, line: string | undefined): RequestingServer {
   const pidFile = readOptionalText(disk, 'postmaster.pid');
@@ -59,7 +60,8 @@ export function findReasonToWithhold(
   archive: ArchiveAccess,
 ): string | undefined {
   const objection = findTimelineProblem(timeline, requester, archive);
-  // If the standby can switch to a later timeline, PostgreSQL must get all history files up to that timeline.
+  // An unusable history file is still restored if the standby can switch to a later timeline. PostgreSQL stops searching at the first
+  // missing file, and would not find that later timeline.
   for (let next = timeline + 1; objection !== undefined && next < timeline + maxCheckedTimelines; next++) {
     if (readHistoryText(next, archive) === undefined) break;
     if (findTimelineProblem(next, requester, archive) === undefined) return undefined;

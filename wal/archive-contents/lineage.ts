@@ -1,4 +1,4 @@
-// Tells the WAL of a server's own timeline history from WAL that a failover has abandoned.
+// Distinguishes the WAL of a server's own timeline history from WAL that a failover has abandoned.
 import { join } from 'node:path';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildHistoryFileName, buildSegmentName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
@@ -26,7 +26,10 @@ export function readHistory(disk: FileSystem, directory: string, timeline: numbe
   return disk.existsSync(file) ? { timeline, ancestors: parseHistoryFile(disk.readFileSync(file, 'utf8')) } : undefined;
 }
 
-/** Returns true if `other` is the server's timeline or an ancestor. Two promotions can choose the same number, so the forks must agree. */
+/**
+ * Returns true if the second history is that of the server's timeline (`own`) or of an ancestor. Two promotions can choose the same
+ * timeline number, so the function also compares the LSNs at which the timelines branched off.
+ */
 export function isOwnTimeline(own: HistoryFile, { timeline, ancestors }: HistoryFile): boolean {
   return (
     (own.ancestors[ancestors.length] ?? own).timeline === timeline &&

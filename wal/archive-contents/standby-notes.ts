@@ -7,6 +7,7 @@ import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, replaceTextFile } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
 
+/** `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970. */
 export type StandbyNote = { readonly node: string; readonly from: Lsn; readonly at: number };
 
 const buildNoteName = (node: string): string => `cfha-standby.${node}.json`;

@@ -7,7 +7,7 @@ import type { ServerWalState } from '../required-wal.ts';
 import type { StandbyNote } from '../archive-contents/standby-notes.ts';
 import type { BackupCatalog } from '../archive-contents/backups.ts';
 
-/** A reason to retain all WAL from the position `place` on. */
+/** A reason to retain all WAL from the position `place` on. `place`: a segment's name without its timeline, 16 hexadecimal digits. */
 export type RetentionReason = {
   readonly by: 'age' | 'backup' | 'running backup' | 'standby' | 'restart' | 'slot' | 'server';
   readonly why: string;
@@ -19,7 +19,7 @@ export type PruningFacts = {
   readonly catalog: BackupCatalog;
   readonly server: ServerWalState;
   readonly notes: readonly StandbyNote[];
-  /** The name of this node. This node's note file is ignored, because the node wrote it while it was a standby. */
+  /** The name of this node. This node's entry in `notes` is ignored, because the entry dates from the time when this node was a standby. */
   readonly node: string;
   readonly nowMs: number;
 };

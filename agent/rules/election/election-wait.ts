@@ -1,5 +1,5 @@
-// With election=published, one action holds the whole election: it waits for the other nodes' positions instead of leaving the decision to
-// the next monitor. See docs/decisions/0031.
+// With election=published, an election can finish within one action. That action waits until the other nodes have published their end of
+// WAL (position), instead of leaving the decision to the next monitor. See docs/decisions/0031.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { calculateElapsedMs, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -8,9 +8,15 @@ import { hasPromotableNode } from '../promotion-score.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
 
-/** A monitor waits longer than the default interval of a standby's monitor, so that every running standby publishes meanwhile. */
+/**
+ * How long a monitor waits for the other nodes' positions. The wait exceeds the default interval of a standby's monitor, so every running
+ * standby publishes meanwhile.
+ */
 const monitorWaitMs = 5000;
-/** Pacemaker notifies all nodes at once. Under high load it notifies them in turn, and a longer wait would only delay the next node. */
+/**
+ * How long a notification waits for the other nodes' positions. A short wait is enough, because Pacemaker usually notifies all nodes at
+ * once. Under high load Pacemaker notifies one node after the other, and a longer wait would only delay the next node.
+ */
 const notificationWaitMs = 2000;
 const pollMs = 100;
 
@@ -37,8 +43,9 @@ export function isLeaving(node: string, { notification }: AgentCall): boolean {
 }
 
 /**
- * Returns why an election must not start; undefined if it may start. A lost node may be a primary that still sends WAL. A former primary
- * whose server is starting has every commit, and Pacemaker's timeout limits that start.
+ * Returns why an election must not start; undefined if it may start. The election waits until a lost node is fenced, because that node may
+ * be a primary that still sends WAL. The election also waits while the last primary's server is starting, because that server has every
+ * commit. Pacemaker's start timeout limits the second wait.
  */
 export function findElectionObstacle(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
@@ -53,7 +60,10 @@ export function findElectionObstacle(context: RuleArguments): Reason | undefined
   return starting === undefined ? undefined : { code: 'PRIMARY_STARTING', node: starting };
 }
 
-/** Returns true if Pacemaker fences the node before any promotion, so that a wait for that fencing costs no time. */
+/**
+ * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing costs no time, because Pacemaker promotes no
+ * node before the fencing.
+ */
 function awaitsFencing(peer: string, { snapshot }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
   return snapshot.cluster?.fencing === true && node?.inMembership === false && node.expected === 'member';
@@ -66,7 +76,8 @@ function runsServer(node: string, { snapshot, call }: RuleArguments): boolean {
 
 /**
  * Returns the decision to wait briefly and read the CIB again; undefined if a wait would not help. Pacemaker cannot run another action on
- * this node meanwhile. So the action never waits if a node can be promoted already, or for a node whose server does not run.
+ * this node meanwhile. A wait could therefore delay a promotion, or the start of another node's server. So the action does not wait if a
+ * node is already promotable, or if an awaited node's server does not run.
  */
 export function awaitPositions(context: RuleArguments): Decision | undefined {
   const { call } = context;

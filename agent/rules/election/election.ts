@@ -37,7 +37,10 @@ export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: Age
   return { ...decision, steps: [...compare, ...publish, ...decision.steps] };
 }
 
-/** Returns the decision to publish no position, because a position may still grow; undefined if this node can publish its position. */
+/**
+ * Returns the decision to postpone the election while this node's end of WAL may still grow, or the last primary is starting. Returns
+ * undefined if this node can publish its end of WAL.
+ */
 function postponeElection(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const steps = deletePublishedPosition(context.snapshot, context.call);
   const peer = findPossiblePrimary(context);
@@ -50,9 +53,10 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
 }
 
 /**
- * Returns true if this voter has not replayed all of its own WAL since its start. The replay position may then be below a commit that only
- * this voter has confirmed. PostgreSQL reports a received position from its first request for a stream, which follows that replay. A
- * server with PGSQL.lock makes no such request, and has replayed its WAL in a crash recovery.
+ * With quorum commit (`synchronous_standbys`), returns true if this standby has not replayed all of its local WAL since its start. The
+ * replay position may then be below a commit that only this standby has confirmed. PostgreSQL tries to stream only after that replay, and
+ * reports no received position until then. A server with PGSQL.lock is exempt: it never tries to stream, and has replayed its WAL in a
+ * crash recovery.
  */
 function isReplayingVoter({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
@@ -63,7 +67,10 @@ function findPromotionLossReason(context: RuleArguments): Reason | undefined {
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
 }
 
-/** This node as a candidate in the election. `published`: its position at an earlier look. `isReceiving`: a WAL receiver runs. */
+/**
+ * This node as a candidate in the election. `position`: its end of WAL now. `history`: its timeline and system identifier. `published`: the
+ * end of WAL that this node has published earlier. `isReceiving`: a WAL receiver runs.
+ */
 type Candidate = {
   readonly position: string;
   readonly history: string;

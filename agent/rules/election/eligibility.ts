@@ -25,7 +25,8 @@ export function findPromotionRefusal(answer: ServerStatus, context: RuleArgument
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllMemberWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent to an unlimited loss overrides every record, except a mismatch of the system identifier.
+  // The administrator's consent to an unlimited loss (`--accept-loss all`) overrides every record, except a mismatch of the system
+  // identifier.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   if (!isEligibleDataStatus(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
@@ -47,7 +48,7 @@ export function findMissingVoters(context: RuleArguments): Reason | undefined {
 function listMissingVoters(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
   // An unfinished promotion of another node may have recorded some synchronous standbys as out of date. The remaining records then do not
-  // show which standbys have confirmed commits.
+  // show which standbys have confirmed commits. So the election waits for that node.
   const promoting = listPeers(call).filter(
     (node) => readAttribute(snapshot, call, { node, key: 'promoting' }) !== undefined,
   );

@@ -15,7 +15,7 @@ import { banThisNode, electPeer } from '../promotion-score.ts';
  */
 const maxWalWaitMs = 5000;
 const pollMs = 50;
-/** The time, in ms, that the wait for WAL leaves before the deadline, so that the agent can still record a refused promotion. */
+/** The wait for WAL ends this many ms before the deadline, so that the agent can still record a refused promotion. */
 const refusalReserveMs = 3000;
 
 /**

@@ -67,8 +67,8 @@ export function hasLastWalRecord({ received, replayed }: ServerStatus, at: strin
 }
 
 /**
- * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has its last record. A standby without that
- * record may be promoted too: if the former primary is offline, or with an administrator's consent.
+ * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has its last record. The result can be
+ * false during a promotion: if the former primary is offline, or if an administrator has accepted the loss.
  */
 function hasWalOfLastPrimary(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
   return listPeers(call).some((node) => {

@@ -67,9 +67,9 @@ export type PromotionConclusion = { readonly steps: readonly Step[]; readonly be
 
 /**
  * For a promotion whose result is not recorded yet, returns the steps that record its success or undo its records. The promotion has
- * succeeded if the server was ordered to promote and its data are on a later timeline. Otherwise the promotion counts as failed once the
- * server is stopped, because only then can it no longer succeed. After a failed promotion the other nodes get their earlier records back,
- * unless another node has been promoted since.
+ * succeeded if the server was ordered to promote and its data are on a later timeline. Otherwise the promotion counts as failed, but only
+ * after the server has stopped, because a running server could still complete the promotion. After a failed promotion the other nodes get
+ * their earlier records back, unless another node has been promoted since.
  */
 export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const { snapshot, call } = context;
@@ -114,8 +114,8 @@ function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleA
 }
 
 /**
- * Restores the earlier records of the other nodes. With restart_on_promote the function changes nothing, because the timeline does not show
- * whether the promotion happened.
+ * Restores the earlier records of the other nodes. With restart_on_promote the function changes nothing, because a promotion by a restart
+ * keeps the timeline. An unchanged timeline then does not prove that the promotion has failed.
  */
 function undoPromotionRecords(
   { before }: PromotionIntent,

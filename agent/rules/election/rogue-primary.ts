@@ -1,5 +1,5 @@
 // Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if the cluster has
-// recorded its promotion. docs/decisions/0013.
+// recorded its promotion. Any other primary, such as one that was promoted by hand, is a rogue. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -25,7 +25,8 @@ function describeRogueCause(answer: ServerStatus, context: RuleArguments): strin
   const { snapshot, call } = context;
   const later = findNodePromotedAfterServer(answer, context);
   if (later !== undefined) return `${later} was promoted after this node`;
-  // Pacemaker counts a node as promoted even after a failed promotion, so the role must not overrule an earlier finding.
+  // The lock shows that an earlier action has found a rogue. The lock is checked before Pacemaker's role, because Pacemaker counts a node
+  // as promoted even after a failed promotion.
   if (snapshot.rogueLock === true) return 'PGSQL.lock records a promotion outside the cluster';
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : findMissingPromotionRecord(answer, context);
 }
@@ -60,7 +61,9 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
   );
 }
 
-/** Returns why a primary that cannot be queried is a rogue, judged by the CIB alone; undefined if the CIB shows no sign of a rogue. */
+/**
+ * Returns why a primary that cannot be queried is a rogue, judged by the CIB alone. Returns undefined if the CIB shows no sign of a rogue.
+ */
 export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
   const promoted = findPromotedPeer(context);
   const { snapshot, call } = context;
@@ -75,8 +78,8 @@ export function findRogueReasonInCib(context: RuleArguments): Reason | undefined
 }
 
 /**
- * Returns the steps that ban a rogue primary and lock its data, so that the next start compares these data with those of the region's
- * primary.
+ * Returns the steps that ban a rogue primary from promotion and write PGSQL.lock. The lock makes the next start compare this node's data
+ * with those of the region's primary.
  */
 export function banRoguePrimary({ snapshot, call }: RuleArguments): readonly Step[] {
   return [...banThisNode({ snapshot, call }), ...lockRoguePrimary(snapshot)];

@@ -1,5 +1,5 @@
 // Records and compares the promotions of all nodes. A record consists of the timeline that the promotion has started, and the system
-// identifier of the data.
+// identifier of the data. A rogue primary is a server that runs as a primary without a recorded promotion.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -100,8 +100,8 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if the data of this node may have changes of a rogue primary. The function also works for a stopped server. The result is
- * true if the node was found to be a rogue before, if it ran as a primary without a record, or if its timeline is higher than every
+ * Returns true if the data of this node may have changes of a rogue primary. The function also works for a stopped server. Any of three
+ * signs is enough. PGSQL.lock marks the node as a rogue; the node ran as a primary without a record; or its timeline is higher than every
  * recorded one.
  */
 export function hasRogueData(context: RuleArguments): boolean {
@@ -114,8 +114,8 @@ export function hasRogueData(context: RuleArguments): boolean {
 }
 
 /**
- * Returns true if the cluster last knew this node as a standby. Before the first promotion, and in a partition that has missed that
- * promotion, the CIB has no records. Then only the agent's own files show the node's role.
+ * Returns true if this node's last role in the cluster was that of a standby. Before the first promotion, and in a partition that has
+ * missed that promotion, the CIB has no records. Then only the agent's own files show the node's role.
  */
 function isExpectedToBeStandby(hasRecords: boolean, { snapshot, call }: RuleArguments): boolean {
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
@@ -123,8 +123,8 @@ function isExpectedToBeStandby(hasRecords: boolean, { snapshot, call }: RuleArgu
 }
 
 /**
- * Returns the step that records the timeline of a stopped server, if a promotion of this node has started and that timeline is not recorded
- * yet.
+ * Returns the step that records the timeline of a stopped server after a promotion of this node has started. Returns no step if that
+ * timeline is already recorded.
  */
 export function recordStartedPromotionTimeline(context: RuleArguments): readonly Step[] {
   const { walTimeline: timeline } = context.snapshot;

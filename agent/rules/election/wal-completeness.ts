@@ -1,5 +1,6 @@
-// Compares the WAL of all nodes if the node attributes forbid a promotion. When all members run as standbys, one member might have the WAL
-// of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
+// Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list (members) run as standbys, one
+// member might have the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is.
+// docs/decisions/0013.
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import { listPeers } from '../../invocation.ts';
@@ -11,8 +12,8 @@ import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 
 /**
- * Returns true if the WAL of all members must be compared: all members are standbys without a primary, and a record forbids
- * the promotion of at least one member.
+ * Returns true if the WAL of all members must be compared. The comparison is needed if all members are standbys without a primary, and a
+ * record forbids the promotion of at least one member.
  */
 export function needsWalComparison(action: string, context: RuleArguments): boolean {
   const { call } = context;

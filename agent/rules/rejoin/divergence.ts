@@ -8,7 +8,10 @@ import {
 } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 
-/** The result of comparing local WAL with the primary's, byte by byte. */
+/**
+ * The result of comparing local WAL with the primary's, byte by byte. `other`: the bytes differ. `not there`: no WAL was available to
+ * compare.
+ */
 export type ByteComparison = 'same' | 'other' | 'not there';
 
 /** The result of comparing this node's timelines and WAL with the primary's: a verdict, and the positions that support the verdict. */
@@ -65,7 +68,8 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 
 /**
  * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both servers really share the
- * timeline. `written`: the end of the WAL in pg_wal. After a rewind or a base backup the data need WAL after that LSN to become consistent.
+ * timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`, although `local.end` can be later after a rewind or
+ * a base backup.
  */
 export function findRangeToCompare(
   { local, other }: HistoriesToCompare,
@@ -80,6 +84,7 @@ export function findRangeToCompare(
   return { file, begin, from: both.from > begin ? both.from : begin, to };
 }
 
+/** The LSNs from `from` to `to` within one segment. `file`: the name of that segment. `begin`: the first LSN of that segment. */
 export type WalRange = { readonly file: string; readonly begin: Lsn; readonly from: Lsn; readonly to: Lsn };
 
 /**
@@ -118,7 +123,7 @@ function judgeSharedTimeline(
       forkUnknown: describeUnknownFork(both.timeline, restartOnPromote),
       rewindable: false,
     });
-  // pg_rewind assumes that equal timeline numbers mean the same timeline, so it would find nothing to do.
+  // A rewind needs different timeline numbers. With equal numbers, pg_rewind assumes that the servers have not diverged, and does nothing.
   const rewindable = relation === 'diverged' && pair.local.timeline !== pair.primary.timeline;
   return relation === 'within'
     ? buildSameHistoryEvidence(pair, bytes, restartOnPromote)
@@ -170,7 +175,7 @@ function buildDivergedEvidence({ local, primary }: HistoryPair, { fork, ...parte
   };
 }
 
-/** Returns the name of the folder for preserved WAL. Each divergence has its own folder. */
+/** Returns the name of the folder in which the diverged WAL is saved before a rewind or clone. Each divergence has its own folder. */
 export function buildPreservedWalName({
   timeline,
   fork,

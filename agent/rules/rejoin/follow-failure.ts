@@ -27,8 +27,8 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, an earlier monitor has set this node's status to HS:alone, and the
- * standby still has no WAL receiver.
+ * Returns true if the primary has recorded this standby as disconnected, and the standby still has no WAL receiver. An earlier monitor must
+ * also have set this node's status to HS:alone.
  */
 function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

@@ -38,9 +38,10 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
 }
 
 /**
- * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. With PGSQL.lock or a
- * rogue's data the agent always compares; in other cases the agent compares only if a rejoin is allowed, and a primary is expected.
- * With an administrator's consent the agent always expects one, because master_ip may be the primary of another site.
+ * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. The agent always
+ * compares the data of a former primary (PGSQL.lock) or of a rogue primary. Other data are compared only if a rejoin is allowed and
+ * Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed, because master_ip may be the
+ * primary of another site.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
@@ -170,7 +171,10 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
   return { do: 'preserve diverged WAL', folder: buildPreservedWalName(evidence), before, timeline, fork, end };
 }
 
-/** Prepares a rewind. Once the file `rejoin` is written, pg_rewind may have changed a part of the data directory. */
+/**
+ * Prepares a rewind. The last preparation writes the file `rejoin`. While that file exists, the data count as partly rewound, and the
+ * server must not start.
+ */
 function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
   const name = buildPreservedWalName(evidence);
@@ -189,8 +193,9 @@ function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }:
 }
 
 /**
- * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. So the
- * administrator's consent to a number of bytes remains valid.
+ * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. The
+ * administrator's consent therefore remains valid, but its number of bytes would no longer match. So the first step removes that number
+ * from the consent.
  */
 function buildStepsBeforeRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
   if (evidence.crashed !== true) return [buildPreserveStep(evidence, 'rewind')];

@@ -1,6 +1,6 @@
-// Decides which standbys logical replication waits for: every standby whose record allows a promotion. So no subscriber has rows that the
-// next primary lacks. The wait for a lost standby ends only with the proof that this standby cannot be promoted. docs/decisions/0024 has
-// the order of the steps.
+// Decides which standbys logical replication waits for: every standby whose attribute `data-status` allows a promotion. So no subscriber
+// has rows that the next primary lacks. The wait for a lost standby ends only with the proof that this standby cannot be promoted.
+// docs/decisions/0024 has the order of the steps.
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -65,7 +65,8 @@ function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): 
  */
 function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): AdmissionResult | undefined {
   if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: reloadAwaitedSlotsSteps, again: 'settling' };
-  // In synchronous mode no wait is needed here: the standby must reach a later sync-point anyway before it is recorded as synchronous.
+  // In synchronous mode no wait is needed here. Before the standby is recorded as synchronous, it must flush the WAL up to an even later
+  // LSN (sync-point.ts).
   if (seen.call.parameters.rep_mode === 'sync') return undefined;
   const caughtUp = checkSyncPoint(peer, { flushed: [flushed], needed: 1 }, seen);
   return caughtUp === true ? undefined : { steps: caughtUp, again: 'settling' };

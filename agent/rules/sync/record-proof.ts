@@ -1,6 +1,7 @@
-// Proves that a node's out-of-date record is durable, so that every later election will read the record. A primary needs this proof before
-// its commits stop waiting for a lost standby. A standby needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has
-// the argument.
+// A node's out-of-date record is a value of its attribute `data-status` that forbids its promotion. This file proves that such a record is
+// durable, so that every later election will read the record. The proof: every online node (member) has the record in its own CIB copy, and
+// the recorded node is online, fenced or shut down. A primary needs this proof before its commits stop waiting for a lost standby. A
+// standby needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has the argument.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
@@ -32,9 +33,9 @@ export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArgume
 }
 
 /**
- * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted. Without quorum Pacemaker
- * promotes only if it is configured to do so, and only after it has fenced the other nodes. But an action that Pacemaker ordered with
- * quorum may start after the quorum is lost.
+ * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted, or no proof is required.
+ * Without quorum Pacemaker promotes only if it is configured to do so, and only after it has fenced the other nodes. The agent still checks
+ * the quorum itself, because an action that Pacemaker ordered with quorum may start after the quorum is lost.
  */
 export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
@@ -70,8 +71,8 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the cluster membership again. That is so while a promotion waits until all members have its
- * node attributes, and while a probe that has found a primary waits for quorum.
+ * Returns true if the agent must read the cluster membership again. Two actions need that: a promotion that waits until all members have
+ * its node attributes, and a primary's probe that waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -152,8 +153,8 @@ function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArgume
 }
 
 /**
- * Returns a member whose CIB does not yet record the standby on `peer` as synchronous. Commits may wait for that standby instead of another
- * standby only when every member has that record.
+ * Returns a member whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that standby's confirmation can
+ * replace another standby's. So the standby may join synchronous_standby_names only when every member has the record.
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
@@ -203,7 +204,7 @@ function canEndLogicalWait(action: string, context: RuleArguments): boolean {
 }
 
 /**
- * Returns the nodes whose standbys stream. Nodes that Pacemaker knows to be down are left out, because PostgreSQL notices a lost standby
+ * Returns the nodes whose standbys stream. Nodes that Pacemaker reports as down are left out, because PostgreSQL notices a lost standby
  * later than Pacemaker.
  */
 export function listStreamingPeers(context: RuleArguments): readonly string[] {

@@ -132,7 +132,8 @@ export function recordLogicalSlots(answer: ServerStatus, context: RuleArguments)
 
 /**
  * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is transient, because
- * a standby must not raise the version of its CIB (docs/safety.md, "Going alone").
+ * a permanent attribute would raise the version of this standby's CIB. After a partition, that old copy could then replace the primary's
+ * records (docs/safety.md, "Going alone").
  */
 export function recordSynchronisedSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('synchronisedSlots', answer, context);
@@ -152,8 +153,8 @@ function recordFailoverSlots(
 }
 
 /**
- * Returns the steps by which a new primary takes over the record of logical slots, and a warning if the new primary lacks some of the
- * slots. The subscribers of missing slots have stopped.
+ * Returns the steps by which a new primary takes over the record of logical slots. Also returns a warning if the new primary lacks some of
+ * the slots. The subscribers of missing slots have stopped.
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };

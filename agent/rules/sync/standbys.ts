@@ -18,11 +18,11 @@
 // The inequality determines whether synchronous_standby_names or a standby's record changes first.
 // A record may show a current standby as out of date, but never an out-of-date standby as current:
 //
-//   standby   needed(n)      order
-//   joins     rises          name it, in force, it has flushed the sync-point, record it
-//   joins     stays          all named ones are recorded: record it, proven, name it
-//   leaves    falls          every recorded one is named: record it as out, proven, remove its name
-//   leaves    stays          remove its name, in force, enough others have flushed the sync-point, record it as out
+//     standby   needed(n)      order
+//     joins     rises          name it, in force, it has flushed the sync-point, record it
+//     joins     stays          all named ones are recorded: record it, proven, name it
+//     leaves    falls          every recorded one is named: record it as out, proven, remove its name
+//     leaves    stays          remove its name, in force, enough others have flushed the sync-point, record it as out
 //
 // The agent may be killed between any two of these steps. docs/safety.md has the argument for each.
 import type { ExitCodeName } from '../../../meta/exit-codes.ts';
@@ -66,8 +66,8 @@ export function hasUnreadableStandbys(answer: ServerStatus): boolean {
 }
 
 /**
- * The steps that record each standby's data status and promotion score, and whether another look must follow: at once, or while a standby
- * catches up.
+ * The steps that record each standby's data status and promotion score, and whether the action needs another snapshot. `again` is
+ * `at once`, or `settling` while a standby catches up.
  */
 export type StandbyRecording = {
   readonly steps: readonly Step[];
@@ -77,8 +77,8 @@ export type StandbyRecording = {
 };
 
 /**
- * How long a monitor waits for a standby to catch up, that is, to receive the WAL that was written before commits started to wait for that
- * standby. After this time, the next monitor continues the wait.
+ * How long a monitor waits for a standby to catch up. The standby must receive the WAL that was written before commits started to wait for
+ * that standby. After this time, the next monitor continues the wait.
  */
 const maxCatchUpWaitMs = 10_000;
 const pollMs = 200;
@@ -198,9 +198,9 @@ function keepCommitsWaitingForLostStandby(
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 
 /**
- * Returns the steps that make a streaming standby synchronous. If commits then need more confirmations, the standby is first added to
- * synchronous_standby_names, and is recorded when it has caught up. If commits need as many confirmations as before, the standby is
- * recorded first, because its confirmation alone may complete a commit.
+ * Returns the steps that make a streaming standby synchronous. The order depends on how many confirmations a commit will need. If that
+ * number rises, the standby is first added to synchronous_standby_names, and is recorded as synchronous when it has caught up. If the
+ * number stays the same, the standby is recorded first, because its confirmation alone may complete a commit.
  */
 function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
@@ -210,8 +210,8 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
   const all = [...names, peer];
   const nameChangeSteps = changeSyncNames(all, call);
   if (countNeededConfirmations(all.length, call) === countNeededConfirmations(names.length, call)) {
-    // The standbys that are already in synchronous_standby_names must first have all earlier commits. Until then, adding a standby whose
-    // confirmation counts would prove nothing.
+    // The standbys that are already in synchronous_standby_names must first have all earlier commits. The new standby is recorded without
+    // catching up, so an election relies on those standbys for the earlier commits.
     const areNamedCaughtUp = names.every((node) => isSynchronousNode(node, context));
     if (!areNamedCaughtUp) return { steps: recordStandby(peer, 'STREAMING|ASYNC', context) };
     return admitQuorumStandby(peer, nameChangeSteps, context);
@@ -315,11 +315,14 @@ function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContex
   return { steps: recording, waits: { peer, why }, ...(recording.length > 0 ? { again: 'at once' } : {}) };
 }
 
-/** Returns the snapshot as it will be after these steps, so that only one standby becomes synchronous in one look. */
+/**
+ * Returns the snapshot as it will be after these steps, so that the decision for the next standby includes the changes for the previous
+ * ones.
+ */
 function simulateSteps(steps: readonly Step[], { snapshot, call }: RuleArguments): Snapshot {
   return steps.reduce((seen, step) => {
     if (step.do === 'set attribute') return applyAttributeChange(seen, call, step);
-    // A change of logical_wait.conf ends the look, so no later step depends on it.
+    // logical_wait.conf is not simulated: after a change of that file, the agent takes a new snapshot before it decides further steps.
     return step.do === 'write file' && step.file === 'rep_mode.conf'
       ? { ...seen, syncNames: parseRepModeConf(step.content) }
       : seen;

@@ -1,5 +1,6 @@
 // The sync-point of a standby is the primary's end of WAL at the time when commits or subscribers started to wait for that standby. All WAL
-// that was sent or acknowledged before that wait started is older than the sync-point.
+// that was sent or acknowledged before that wait started lies before the sync-point. So a standby that has flushed the WAL up to its
+// sync-point has caught up.
 import { formatLsnDigits, type Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';

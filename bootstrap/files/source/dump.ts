@@ -13,8 +13,8 @@ import { tarFunctions, tarVariables } from './tar.ts';
 export type PrivateServer = { readonly bindir: string; readonly data: string; readonly port: number };
 
 // The shell function `there` runs a client program against the source server, and `here` against the new instance. Both functions pass the
-// database name in PGDATABASE, because a name can look like a connection string. The password comes on standard input. PGOPTIONS sets only
-// statement_timeout and search_path, because an old source server lacks some of cfha's other session settings.
+// database name in PGDATABASE, because the option -d would take a name with `=` for a connection string. The password comes on standard
+// input. PGOPTIONS sets only statement_timeout and search_path, because an old source server lacks some of cfha's other session settings.
 const clientShellFunctions = `umask 077
 IFS= read -r password
 bindir=$1 data=$2 port=$3 source=$4
@@ -97,7 +97,7 @@ while IFS= read -r name; do
 done <"$work/databases"`;
 
 // Counts the rows of each table. Tables of extensions are left out, because their rows may differ between versions of an extension. psql
-// sends the generated queries to the server as they are, and does not scan them for its own commands.
+// sends the generated queries to the server as they are, so a table name cannot inject a backslash command of psql.
 const countRowsSql = `SELECT format('SELECT %L::text || count(*) FROM ONLY %I.%I', format('%I.%I: ', nspname, relname), nspname, relname)
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind = 'r' AND nspname !~ '^pg_' AND nspname <> 'information_schema'
@@ -146,8 +146,9 @@ export function listDumpPrograms(from: DumpEndpoints): readonly { readonly summa
   ];
 }
 
-// The database owner is a superuser during the restore, because a dump may contain extensions that only a superuser is allowed to create or
-// comment on. The entry for the schema public is left out: pg_dump before version 11 creates that schema, which exists already.
+// The database owner is a superuser during the restore. This privilege is needed because a dump may contain extensions that only a
+// superuser is allowed to create or comment on. The dump's entry for the schema public is skipped. A dump from before version 11 would try
+// to create that schema, which exists already.
 const restoreFileProgram = `${tarFunctions}opener=$1; file=$2; user=$3; bindir=$4; data=$5; port=$6; database=$7; owner=$8
 role() { as_user "$user" env PGOPTIONS='-c search_path=pg_catalog' "$bindir/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$data" -p "$port" -d postgres -c "ALTER ROLE \\"$owner\\" $1"; }
 entries=$(open_tar "$file" "$user" "$bindir/pg_restore" --list)

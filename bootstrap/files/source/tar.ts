@@ -4,8 +4,8 @@ import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
 import { serviceUser } from '../data-directory.ts';
 
-// Opens the tar file, tests that it is a regular file owned by root or the service user, and starts tar with the file as standard input.
-// The program passes the compression type as an option, because tar cannot detect the type on standard input.
+// Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the file as standard
+// input. The program passes the compression type as an option, because tar cannot detect the type on standard input.
 const openTarProgram = `import os, pwd, stat, sys
 path, user, *argv = sys.argv[1:]
 try:

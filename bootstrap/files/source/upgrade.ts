@@ -13,7 +13,7 @@ export type UpgradeSource = {
 type UpgradeTarget = {
   readonly bindir: string;
   readonly data: string;
-  /** A command that runs while the old server is started. PGHOST and PGPORT lead to that server. */
+  /** A command that runs against the old server before the upgrade. PGHOST and PGPORT point to that server. */
   readonly inspection?: Argv;
 };
 

@@ -78,7 +78,8 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
 
 /**
  * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s for an existing controller (DC) before it
- * elects one. With three nodes that wait also protects a late node from fencing. Two nodes have no quorum until both are present.
+ * elects one. With three nodes that wait also protects a node that starts late from being fenced. Two nodes do not need this protection,
+ * because they have no quorum until both are present.
  */
 function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
   const hasTwoVotes = nodes.length === 2 && quorum === undefined;

@@ -40,8 +40,8 @@ export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * The goal that the data directories have the region's cfha.conf. cfha.conf is written last, so that an interrupted run repeats all
- * commands.
+ * The goal that the data directories have the region's cfha.conf. cfha.conf marks a directory as adopted, so the file is written after the
+ * change to postgresql.conf. If a run is interrupted before that, the next run repeats all commands.
  */
 export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -123,7 +123,7 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
 }
 
 // Tests whether the changes of `cfha adopt` can be reverted in the present CIB. crm_diff exits with 1 both for a difference and for a patch
-// that cannot be applied.
+// that cannot be applied. The script therefore accepts exit code 1 only from the call that creates the patch.
 const checkReleaseProgram = `cd "$1"
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]

@@ -46,7 +46,10 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
   };
 }
 
-/** The agent's reasons come first, because `pcs status` may not show a failed probe. */
+/**
+ * Returns the problems of a region without a primary. The agent's exit reasons come first, because `pcs status` may not show a failed
+ * probe.
+ */
 function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
   const reasons = findClusterFacts(facts)?.exitReasons ?? [];
   return [

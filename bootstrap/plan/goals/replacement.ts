@@ -53,8 +53,8 @@ const removeCibScript =
   'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
 
 /**
- * The goal that the new machine has the cluster's keys and corosync.conf. corosync.conf is copied last, so that an interrupted run repeats
- * all commands.
+ * The goal that the new machine has the cluster's keys and corosync.conf. corosync.conf marks the goal as reached, so the file is copied
+ * last. After an interruption, the next run repeats all commands.
  */
 export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;

@@ -61,8 +61,8 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
 }
 
 /**
- * The goal that each node has its TLS files. The goal reloads a running server itself. `unloadedFiles` can miss the new files, because
- * pg_stat_file() reports whole seconds.
+ * The goal that each node has its TLS files. This goal also reloads a running server. The later check for files changed since the last
+ * reload (`unloadedFiles`) can miss the new files, because pg_stat_file() reports whole seconds.
  */
 export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
@@ -89,7 +89,10 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
   ];
 }
 
-/** The goal that the directory for `postgres.log.group` exists. Without that directory, no server with the region's settings starts. */
+/**
+ * The goal that the directory for `postgres.log.group` exists. cfha.conf names that directory as log_directory, so PostgreSQL does not
+ * start without it.
+ */
 export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
   const { group } = context.spec.postgres.log;
   if (group === undefined) return [];

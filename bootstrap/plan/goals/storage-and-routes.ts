@@ -52,7 +52,10 @@ export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveRoomCommands(context)] }];
 }
 
-/** Returns the goal that the sites of a pair have mounted one of their archives; none if no site has that key in `mounts`. */
+/**
+ * Returns the goal that the sites of a pair have mounted a WAL archive: their own (`write`) or the other site's (`read`). Returns no goal
+ * if no site lists that archive in `mounts`.
+ */
 export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'write' | 'read'): Goal[] {
   const findMount = (site: string) => findSiteMount(context.spec, site, archive);
   const sites = listNodeNames(context).filter((site) => findMount(site) !== undefined);
@@ -61,7 +64,10 @@ export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'w
   return [{ ...buildFileSystemMountedGoal(context, `archive/${archive}-mounted`, findMount), title }];
 }
 
-/** The preflight cannot measure an archive that is not mounted yet, so bootstrap measures the archive after the mount. */
+/**
+ * Returns the command that compares the capacity of the WAL archive with `postgres.archive.space`. The command runs after the mount,
+ * because the preflight cannot measure an archive that is not mounted yet.
+ */
 function listArchiveRoomCommands({ spec, layout: { first } }: RegionContext): Command[] {
   if (spec.postgres.archive?.space === undefined) return [];
   return [
@@ -82,7 +88,7 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
     const mount = of(name);
     return mount === undefined ? [] : findMountProblems(mount, host);
   };
-  // Any command on a mount whose server does not answer could block forever.
+  // A mount whose file server does not answer is not repaired, because any command on it could block forever.
   const isRepairable = (host: HostFacts, name: string) =>
     lacking(host, name).length > 0 && host.folders?.[of(name)?.at ?? '']?.fault !== 'silent';
   const open = (facts: Facts) => all.filter((name) => isRepairable(getHostFacts(facts, name), name));

@@ -43,8 +43,8 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
 }
 
 /**
- * Returns ADOPT_MAINTENANCE with a `cfha migrate` command that keeps the present agent. That command completes the Pacemaker probes that an
- * interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
+ * Returns ADOPT_MAINTENANCE with a `cfha migrate` command whose target is the agent that the resource has now. That command completes the
+ * Pacemaker probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };

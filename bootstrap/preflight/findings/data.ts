@@ -67,7 +67,8 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
 
 /**
  * Whether bootstrap is allowed to create a missing data directory. False in a region that is in use. Also false for the first node if a
- * standby has data, because the standby's data were copied from the first node.
+ * standby has data, because the standby's data were copied from the first node. The first node has then lost its instance, and a new
+ * instance would not match the standby.
  */
 function canCreateDataDirectory(
   layout: NodeLayout,

@@ -55,7 +55,7 @@ export function listNewVirtualIps(spec: RegionSpec, facts: Facts): readonly stri
     .filter((address) => !present.some((one) => isSameAddress(one, address)));
 }
 
-/** Returns a finding for each of these virtual IPs that another host uses, or that this host cannot hold. */
+/** Returns a finding for each of these virtual IPs that another host uses, or that is in none of this host's networks. */
 export function listVirtualIpFindings(host: string, addresses: readonly string[], probe: HostProbe): Message[] {
   return [
     ...addresses

@@ -29,10 +29,7 @@ function listStorageFindings(device: string | undefined, host: string, { storage
   }
 }
 
-/**
- * Returns MOUNT_TAKEN if another file system is mounted at a mount point of the region, or if /etc/fstab lists another file system for that
- * mount point.
- */
+/** Returns MOUNT_TAKEN if a mount point of the region has another file system, either mounted now or listed in /etc/fstab. */
 function listMountFindings(
   { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
   host: string,

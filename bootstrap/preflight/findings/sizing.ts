@@ -1,4 +1,5 @@
-// Findings about the size of the nodes. A finding is a warning only if a node cannot meet what the region file states; all others are notes.
+// Findings about the size of the nodes. A finding is a warning only if a node has less memory or disk space than the region file requires.
+// All other findings are notes.
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import type { Capacity } from '../../inventory/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
@@ -7,10 +8,13 @@ import { formatSize, parseSize, type RegionSpec } from '../../region-file/schema
 
 type CapacitiesByHost = Readonly<Record<string, Capacity>>;
 
-/** The free space that the logs and Pacemaker's records should have, in bytes. */
+/** The advised free space in /var/log and /var/lib, where Pacemaker writes its log and its configuration, in bytes. */
 const advisedSystemSpace = 2 ** 30;
 
-/** Machines of one size report slightly different memory, so only a node below this fraction of the largest counts as smaller. */
+/**
+ * A node counts as smaller only if its memory is below this fraction of the largest node's. Machines of the same size report slightly
+ * different amounts.
+ */
 const sameMemoryFraction = 0.9;
 
 /** Returns the findings about the processors, memory and disks of all nodes. */
@@ -42,7 +46,10 @@ function listSystemSpaceNotes(host: string, { systemSpace }: Capacity): Message[
     .map(([at, free]) => ({ code: 'SYSTEM_SPACE_SHORT', host, at, free: formatSize(free) }));
 }
 
-/** Compares `postgres.space` with a blank `storage.device`, which has no file system whose free space the probe could measure. */
+/**
+ * Compares `postgres.space` with a blank `storage.device`. The size of the device counts, because the device has no file system yet whose
+ * free space could be measured.
+ */
 function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string, { device }: Capacity): Message[] {
   if (storage === undefined || postgres.space === undefined || device === undefined) return [];
   const wanted = parseSize(postgres.space);

@@ -31,8 +31,9 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
 };
 
 /**
- * All standbys may be cloned at once. Each base backup needs two WAL senders, and a temporary slot beside the standby's own slot.
- * Three nodes have the limits of two, which release 0.9.0 accepts.
+ * Returns the lower limits of max_wal_senders and max_replication_slots. All standbys may be cloned at once. Each base backup needs two WAL
+ * senders, and a temporary slot beside the standby's own slot. Three nodes get the same limits as two nodes, so that region files that cfha
+ * 0.9.0 accepts stay valid.
  */
 function buildStandbyRules(nodes: number): Readonly<Record<string, SettingRule>> {
   const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];

@@ -40,7 +40,8 @@ export function deriveFencingKeys(
   return {
     devices: devices.map((one, i) => {
       const level = levels.find((other) => other.devices.split(',').includes(one.name))?.index;
-      // Without fencing levels, Pacemaker tries the devices of a node one after the other.
+      // Without fencing levels, Pacemaker tries the devices of a node one after the other. Each further device of a node therefore gets the
+      // next level.
       const earlier = devices.slice(0, i).filter(({ hosts }) => Object.keys(hosts).some((node) => node in one.hosts));
       return { ...one, level: level === undefined ? earlier.length + 1 : Number(level) };
     }),

@@ -1,4 +1,4 @@
-// cfha feed
+// cfha feed. A feed is the logical replication from one region into the global database, which merges the data of all regions.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { addPauseCommand, addRemoveCommand, addResumeCommand, addSkipCommand } from './changes.ts';

@@ -23,8 +23,9 @@ const loadPercentOption = {
 } as const;
 
 /**
- * The option --max-deletions protects the rows of the global database. A failover loses only seconds of writes. If a region lacks more than
- * 10,000 rows that the global database has, the region was probably restored from a backup.
+ * The option --max-deletions limits a repair, which deletes the rows of the global database that the region no longer has. A failover loses
+ * only seconds of writes. If a region lacks more than 10,000 rows that the global database has, the region was probably restored from a
+ * backup.
  */
 const maxDeletionsOption = {
   type: 'number',

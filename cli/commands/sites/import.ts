@@ -1,4 +1,4 @@
-// cfha sites import and cfha sites migrate: the way out of the reference architecture's scripts.
+// cfha sites import and cfha sites migrate. These commands replace the failover scripts of CloudForms' reference architecture by cfha.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';

@@ -1,4 +1,4 @@
-// cfha sites witness, and cfha sites witness-secret
+// cfha sites witness, and cfha sites witness-secret. A witness is a host without PostgreSQL that votes on which site may accept clients.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';

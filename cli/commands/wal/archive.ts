@@ -1,4 +1,5 @@
-// cfha wal archive. If the arguments are valid, the executable runs this command directly from cli/entry.ts, without this file.
+// cfha wal archive. To start faster, the executable runs a valid call directly from cli/entry.ts. This file provides the help and the usage
+// errors.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';

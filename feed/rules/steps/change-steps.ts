@@ -44,7 +44,7 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
 
 /**
  * Returns a DO block that advances the subscription's replication origin to `position`. The block first waits until it can acquire the
- * origin, because the apply worker may hold the origin for a moment after the subscription is disabled.
+ * origin. The apply worker may hold the origin for a moment after the subscription is disabled.
  */
 function formatSkipSql(name: string, position: string): string {
   const target = quoteLiteral(position);

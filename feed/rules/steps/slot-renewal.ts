@@ -28,7 +28,8 @@ export function planSlotRemoval(region: CandidateRegion, global: GlobalFacts, co
     `drop subscription ${temporary}`,
   ];
   const [exists, isInterrupted] = [name, temporary].map((one) => findSubscription(global, one) !== undefined);
-  // Without the feed's subscription or the temporary one, the slot is not dropped: it may belong to another global database.
+  // The slot is dropped only if the feed's subscription or the temporary one exists. Otherwise the slot may belong to another global
+  // database.
   const hasOwnSlot = (exists === true || isInterrupted === true) && facts.slots.some((one) => one.name === slot);
   return {
     ...{ on: 'global', region: number, summary: `stop the feed of region ${number}, and drop its slot` },

@@ -1,4 +1,4 @@
-// Accesses files below a directory that another user can write. docs/decisions/0019. That user can change the directory between any two
+// Accesses files below a directory that another user can write (docs/decisions/0019). That user can change the directory between any two
 // system calls. A path may then lead to a file that root owns, to a named pipe, or to no file. So a check before the access proves nothing.
 // For that reason, the access itself has only the rights of the user who owns the directory.
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
@@ -15,7 +15,10 @@ export function isRootControlledPath(path: string): boolean {
   return isRootControlledDirectory(dirname(resolve(path)), maxLinks);
 }
 
-/** Checks each directory of the path, starting at `/`. So a symbolic link is followed only if no user but root can have created it. */
+/**
+ * Returns true if only root can change the directory and its ancestors. The check starts at `/`, so a symbolic link is followed only if no
+ * user but root can have created it. `links`: how many more links may be followed.
+ */
 function isRootControlledDirectory(directory: string, links: number): boolean {
   if (directory !== '/' && !isRootControlledDirectory(dirname(directory), links)) return false;
   const entry = lstatSync(directory, { throwIfNoEntry: false });
@@ -46,7 +49,7 @@ export function asServiceUser<T>(user: User, work: () => T): T {
   }
 }
 
-/** Sets the uid last: without root's uid, neither groups nor gid can be set. */
+/** Sets the groups, the effective gid and the effective uid. The uid comes last, because only root may set the other two. */
 function setEffectiveIdentity({ uid, gid }: Pick<User, 'uid' | 'gid'>, groups: readonly number[]): void {
   process.setgroups?.([...groups]);
   process.setegid?.(gid);

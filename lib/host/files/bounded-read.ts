@@ -101,7 +101,7 @@ function readAtPosition(handle: number, from: number, length: number): Buffer {
 
 const chunkBytes = 64 * 1024;
 
-/** Reads up to the end of the file and ignores its reported size: the file may grow meanwhile, and in /proc the size is always 0. */
+/** Reads up to the end of the file and ignores its reported size. The file may grow meanwhile, and in /proc the size is always 0. */
 function readTextUpTo(handle: number, maxBytes: number): BoundedText {
   const chunks: Buffer[] = [];
   for (let done = 0; done <= maxBytes;) {

@@ -1,5 +1,5 @@
 // Writes files atomically, with an owner and a mode. In another user's directory, call these functions within asServiceUser or
-// asPathOwner. docs/decisions/0019.
+// asPathOwner (docs/decisions/0019).
 import {
   closeSync,
   constants,
@@ -62,7 +62,7 @@ export function replaceFile(file: string, content: string, as: FileOwner & { rea
 
 const chunkBytes = 1024 * 1024;
 
-/** PostgreSQL's limit for the size of a WAL file. */
+/** The default size limit of a copy: 1 GiB, the largest WAL segment that PostgreSQL supports. */
 const maxCopyBytes = 2 ** 30;
 
 /** Copies a regular file with its mode, atomically. Throws if the file has more than `mostBytes`. */

@@ -40,7 +40,10 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
   throw new OperationalError(`another program removes ${file} repeatedly: find it and stop it`);
 }
 
-/** Opens the lock file. Only root may open the lock file and change its directory, because every user who can open a file can lock it. */
+/**
+ * Opens the lock file. Every user who can open a file can lock it, and could so block cfha. Therefore only root may open the lock file and
+ * change its directory.
+ */
 function openLockFile(file: string): number {
   try {
     expectRootControlledPath(file);

@@ -10,7 +10,7 @@ export function openRegularFile(file: string): number {
   throw new Error(`${file} is not a regular file`);
 }
 
-/** Returns the SHA-256 of an open file, from its beginning, in hexadecimal. Does not change the file position. */
+/** Returns the SHA-256 of the whole open file, in hexadecimal. Does not change the file position. */
 export async function hashOpenFile(handle: number): Promise<string> {
   const hash = createHash('sha256');
   for await (const chunk of createReadStream('', { fd: handle, autoClose: false, start: 0 }))
@@ -45,7 +45,8 @@ export async function readShortInput({
 }
 
 /**
- * Appends to a log file of this user, and creates it if it is missing. Throws if the path is not a regular file with exactly one hard link.
+ * Appends to a log file, and creates the file if it is missing. Throws if the path is not a regular file with exactly one hard link,
+ * because a link could redirect the text into another file.
  */
 export function appendToLog(file: string, text: string, mode = 0o640): void {
   const handle = openSync(

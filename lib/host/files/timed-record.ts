@@ -1,4 +1,5 @@
-// Reads a status file that a service of root replaces every few seconds for an unprivileged reader. docs/decisions/0025.
+// Reads a status record: a JSON file with a timestamp. A service that runs as root replaces the file every few seconds, so that
+// unprivileged programs can read the status (docs/decisions/0025).
 import { parseJson } from '../../json.ts';
 import { readBoundedText } from './bounded-read.ts';
 
@@ -8,7 +9,7 @@ export type RecordProblem = { readonly at: number; readonly problem: string };
 /** `format`: the version of the file format. `writer`: the systemd unit that writes the file. */
 type RecordSource = { readonly file: string; readonly format: number; readonly writer: string };
 
-/** The size limit of the file. The record of a region takes about 4 kB for three nodes, plus 1 kB for each event. */
+/** The size limit of the file. The record of a region takes about 4 kB for three nodes, plus 1 kB for each event, such as a failover. */
 const maxBytes = 256 * 1024;
 
 /** The age limit of a record. An older record shows that its writer has stopped or hangs. */

@@ -67,9 +67,9 @@ function explainReadError(error: unknown): string {
 }
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
-// connection leaves the old file. The script checks the size and not a hash, because the file may contain a password, and every user could
-// read the hash in the process list. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named
-// pipe.
+// connection leaves the old file. The script checks the size and not a hash. The expected hash would be an argument, which every user can
+// read in the process list, and the file may contain a password. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits
+// for the reader of a named pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"
@@ -83,6 +83,7 @@ fi
 chmod -- "$2" "$new"
 mv -fT -- "$new" "$1"`;
 
+/** A shell script that creates a missing directory, then runs `writeFileScript` ($6) with the rights that `as_owner` selects. */
 const writeAsOwnerScript = `make_directory "\${1%/*}" "$3" "$5" </dev/null
 as_owner "$1" "$3" sh -euc "$6" put "$@"`;
 

@@ -68,8 +68,8 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
 const describeTimeout = (ms: number): string => `no answer within ${ms / 1000} s`;
 
 /**
- * Limits the TCP handshake to `ms` for each address of a host name. Before the socket is closed, the event loop polls once more, because
- * this process may have been too busy to notice the connection.
+ * Limits the TCP handshake to `ms` for each address of a host name. The handshake may have succeeded while this process was too busy to
+ * notice. So the event loop runs once more before the socket is closed.
  */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
   const closeIfStillConnecting = (): void => {
@@ -81,6 +81,6 @@ function limitHandshake(socket: Socket, host: string, ms: number): void {
     timer = setTimeout(() => setImmediate(closeIfStillConnecting), ms).unref();
   };
   socket.on('connectionAttempt', restartTimer);
-  // An IP address needs no DNS lookup, so the connection attempt has started already.
+  // An IP address needs no DNS lookup, so its `connectionAttempt` event may have fired before the listener was added.
   if (isIP(host) !== 0) restartTimer();
 }

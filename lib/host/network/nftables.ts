@@ -1,5 +1,5 @@
-// Builds and reads the nftables rules that admit clients to a site's PostgreSQL port (the gate). The rules are in an nftables table of
-// their own, so the host's other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
+// Builds and reads the gate: the nftables rules that admit or block clients at the PostgreSQL port, on each site of a pair. The rules are
+// in an nftables table of their own, so the host's other rules do not change. https://www.netfilter.org/projects/nftables/manpage.html
 // The port is open while its number is in the nftables set `open`. An element of a set can have a timeout, so the kernel closes the gate
 // even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';

@@ -1,7 +1,7 @@
 // Tests whether a TCP port accepts connections.
 import { connect } from 'node:net';
 
-/** Whether a connection to the port succeeds within the time. Nothing is sent. */
+/** Returns true if the port accepts a connection within `timeoutMs`. The probe sends no data. */
 export function canConnect(
   target: { readonly host: string; readonly port: number },
   timeoutMs: number,

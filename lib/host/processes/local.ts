@@ -19,8 +19,8 @@ export type ExecWithInputFile = (command: CommandWithInputFile) => Promise<Resul
 const defaultMaxOutputChars = 64 * 1024 * 1024;
 
 /**
- * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha then waits until
- * the command ends.
+ * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha can then let the
+ * program finish before stopping.
  */
 export const localExec: ExecWithInputFile = async (command) => {
   const [file, ...args] = command.argv;

@@ -5,8 +5,8 @@ import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 
 /**
- * Returns the path by which this program was called. The file name in this path decides whether the executable acts as cfha or as the agent
- * cfpgsql.
+ * Returns the path by which this program was called, or the executable's own path if the call used no absolute path. The file name in this
+ * path decides whether the executable acts as cfha or as the agent cfpgsql.
  */
 export function getInvokedPath(): string {
   return isAbsolute(process.argv0) ? process.argv0 : process.execPath;

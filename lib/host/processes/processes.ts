@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 
-/** A process of this host. `startTicks` distinguishes it from a later process with the same pid. */
+/** A process of this host. `startTicks`: the start time in clock ticks since boot, which distinguishes two processes with the same pid. */
 export type Process = { readonly pid: number; readonly startTicks: string; readonly parent: number };
 
 /** Returns the process with that pid; undefined if there is none, or if it is a zombie. */
@@ -53,7 +53,7 @@ export function calculateAgeMs({ startTicks }: Process): number {
   return Math.max(0, (uptime - Number(startTicks) / ticksPerSecond) * 1000);
 }
 
-/** Returns the age of this process in ms, including the time before exec(2); 0 without /proc. */
+/** Returns the age of this process in ms, including the run time of a script that has called exec(2); 0 without /proc. */
 export function calculateOwnAgeMs(): number {
   const own = findProcess(process.pid);
   return own === undefined ? 0 : calculateAgeMs(own);
@@ -86,8 +86,8 @@ export function getOwnPid(): number {
 }
 
 /**
- * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. A child that was started before this process called
- * exec(2), such as a child of a shell script, is killed too.
+ * Sends SIGKILL to `pid` if it is a child of this process, and otherwise does nothing. If a shell script has started this program with
+ * exec(2), the script's children count as children of this process.
  */
 export function killChild(pid: number): void {
   if (findProcess(pid)?.parent === process.pid) readOrUndefined(() => process.kill(pid, 'SIGKILL'));
@@ -102,17 +102,17 @@ export function isPidInUse(pid: number): boolean {
 export type ServerIdentity = {
   /** The path of the data directory with which the server was started. */
   readonly data: string;
-  /** The service user; undefined if it is unknown, for example because a directory service does not answer. */
+  /** The uid of the user who runs PostgreSQL (the service user); undefined if the lookup has failed, for example in LDAP. */
   readonly uid: number | undefined;
   /** The directory of PostgreSQL's programs. */
   readonly programs: string;
 };
 
 /**
- * Returns true if a process belongs to this PostgreSQL server: it runs as the service user, its program is called `postgres`, and its
- * working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was moved,
- * removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data directory.
- * Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
+ * Returns true if a process belongs to this PostgreSQL server. Such a process runs as the service user, its program is called `postgres`,
+ * and its working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was
+ * moved, removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data
+ * directory. Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;
@@ -152,8 +152,8 @@ export function hasWorkingDirectory(pid: number, directory: string): boolean {
 }
 
 /**
- * Returns true if the option `-D` of a process, or the former name of its removed or unreachable working directory, equals `directory`. The
- * process must be in the caller's mount namespace, because the same name in a container is another directory.
+ * Returns true if the process was started with `-D directory`, or if its working directory had that path and is now removed or unreachable.
+ * The process must be in the caller's mount namespace, because the same name in a container is another directory.
  */
 function refersToDataDirectoryByName(pid: number, directory: string): boolean {
   const named = directory.replace(/(?<=.)\/+$/, '');

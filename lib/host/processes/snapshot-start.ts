@@ -5,16 +5,17 @@ import { cleanLines } from '../foreign-text.ts';
 
 /**
  * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
- * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node then never schedules a timer that expires later, so
- * no time limit works. This function fires one short timer, after which Node recalculates `nextExpiry`.
+ * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node arms the system timer only for a timer that expires
+ * before `nextExpiry`. So later timers would never fire, and no time limit would work. This function fires one short timer, after which
+ * Node recalculates `nextExpiry`.
  */
 function repairTimers(): void {
   setTimeout(() => undefined, 1);
 }
 
 /**
- * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process fails:
- * exit code 0 would report to Pacemaker or to an administrator that the work is done.
+ * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process exits
+ * with 1. Node's default would be 0, which reports to Pacemaker or to an administrator that the work is done.
  */
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();

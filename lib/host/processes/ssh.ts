@@ -92,7 +92,7 @@ const hostKeyCheckingCache = new Map<string, 'yes' | 'accept-new'>();
 
 /**
  * Returns the value for StrictHostKeyChecking: `yes` with a known_hosts file or if ssh_config requires it, otherwise `accept-new`. ssh's
- * default `ask` counts as not set, because cfha cannot answer a prompt.
+ * default, `ask`, also becomes `accept-new`, because cfha cannot answer a prompt.
  */
 function selectHostKeyChecking(target: SshTarget): 'yes' | 'accept-new' {
   if (target.knownHosts !== undefined) return 'yes';
@@ -118,7 +118,7 @@ export function remoteArgv(user: string, command: CommandWithInputFile): readonl
   return [...(user === 'root' ? [] : ['sudo', '-n']), ...buildEnvArgv(command)];
 }
 
-// The program is looked up before sudo, because the secure_path of sudo may lack its directory.
+// The shell finds the program's full path and passes it to sudo, because sudo's own secure_path may lack the program's directory.
 const sudoProgramScript = 'exec sudo -n "$(command -v "$0" || echo "$0")" "$@"';
 
 /** Like `remoteArgv`, but sudo starts the program itself instead of env. So sudoers can limit the user to this one program. */

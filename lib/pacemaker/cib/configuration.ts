@@ -27,7 +27,10 @@ export type Configuration = {
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
   readonly properties: Values;
   readonly resourceDefaults: Values;
-  /** Set if the region is the standby site of a pair. The agent's parameters then include those of `setUpstreamArgv`. */
+  /**
+   * Set if the region is the standby site of a pair. The resource's parameters then include the overrides that make the nodes stream from
+   * the other site (`setUpstreamArgv`).
+   */
   readonly followsSite?: true;
 };
 
@@ -73,7 +76,10 @@ export function parseCibConfiguration(xml: string): Configuration {
   };
 }
 
-/** Returns an order constraint with its kind. Without a kind, a score of 0 means Optional (pcmk_sched_ordering.c, get_ordering_type). */
+/**
+ * Replaces the score of an order constraint by an explicit `kind`. Without a kind, a score of 0 means Optional, and anything else Mandatory
+ * (pcmk_sched_ordering.c, get_ordering_type).
+ */
 function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
   return { ...rest, kind: kind ?? (score !== undefined && parseScore(score) === 0 ? 'Optional' : 'Mandatory') };
 }

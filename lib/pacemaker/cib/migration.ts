@@ -33,7 +33,10 @@ export function setAgentInFileArgv(file: string, resource: string, agent: AgentN
   return ['env', `CIB_file=${file}`, ...setAgentArgv(resource, agent)];
 }
 
-/** The CIB before and after `cfha adopt`, as two files. `cfha migrate` pushes their difference when it replaces the agent. */
+/**
+ * The CIB before and after `cfha adopt`, as two files. `cfha migrate` applies the difference between the files to the cluster when it
+ * replaces the agent.
+ */
 export type CibPair = { readonly former: string; readonly adopted: string };
 
 /** Returns the names of the two CIB files that `cfha adopt` keeps in a folder. */
@@ -42,8 +45,8 @@ export function buildCibPairPaths(folder: string): CibPair {
 }
 
 /**
- * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes the resource again. The command has
- * no --force, with which Pacemaker would probe only one instance of a clone. crm_resource(8)
+ * Returns the command that deletes a resource's operation history on a node, so that Pacemaker probes the resource again. The command omits
+ * --force, because that option would limit the probe to one instance of a clone. crm_resource(8)
  */
 export function refreshResourceArgv(resource: string, node: string): Argv {
   return ['crm_resource', '--refresh', `--resource=${resource}`, `--node=${node}`];

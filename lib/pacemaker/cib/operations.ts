@@ -1,5 +1,5 @@
-// Reads the history of a resource's operations on a node, as Pacemaker records it in the CIB (lrm_resource, lrm_rsc_op). Pure. Pacemaker
-// Explained, "Status -- Here be dragons".
+// Reads the history of a resource's operations on a node, as Pacemaker records it in the CIB (lrm_resource, lrm_rsc_op). The functions do
+// no I/O. Source: Pacemaker Explained, "Status -- Here be dragons".
 import { child, children, getElementId, type Element, type Values } from './element.ts';
 import { parseScore } from './values.ts';
 
@@ -71,7 +71,7 @@ export function findPendingOperation(nodeState: Element | undefined, resource: s
 /** The name and duration of the last non-recurring operation, such as a start. */
 export type OperationTime = { readonly operation: string; readonly seconds: number };
 
-/** Returns the duration of the last start, stop, promotion or demotion of a resource on a node, if it succeeded. */
+/** Returns the duration of a resource's last non-recurring operation on a node, such as a start; undefined unless its exit code was 0. */
 export function findLastOperationTime(nodeState: Element | undefined, resource: string): OperationTime | undefined {
   const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast(hasNoInterval);
   const milliseconds = Number(last?.['exec-time'] ?? 'none');
@@ -150,6 +150,7 @@ function findRoleDuring(
   }
 }
 
+/** The role for each OCF exit code of a monitor: 0 is running, 8 is promoted, 9 is promoted and failed. */
 const rolesByMonitorCode: Readonly<Record<string, InstanceRole | undefined>> = {
   '0': 'Unpromoted',
   '8': 'Promoted',

@@ -1,6 +1,6 @@
 // Reads and writes a pause: maintenance mode with an end time. A pause is a set of cluster options with a time rule. Pacemaker itself
-// evaluates the rule. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Pacemaker Explained,
-// "Using Rules to Control Cluster Options".
+// evaluates the rule. So the pause ends on time even if no cfha process runs, and even if all nodes have restarted. Source: Pacemaker
+// Explained, "Using Rules to Control Cluster Options".
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from './element.ts';
@@ -14,7 +14,7 @@ export type Maintenance = {
   readonly maintenance: boolean;
   /** The present pause; undefined if there is none, if it has ended, or if maintenance mode has no end time. */
   readonly pause?: Pause;
-  /** The ids of the options `maintenance-mode` without a time rule. These options take precedence over a pause. */
+  /** The ids of the nvpairs that set `maintenance-mode` without an end time. These nvpairs take precedence over a pause. */
   readonly permanent: readonly string[];
 };
 

@@ -1,4 +1,4 @@
-// Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. Pure.
+// Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
 import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
@@ -78,15 +78,15 @@ export type View = {
   readonly maintenance: boolean;
   readonly pause?: Pause;
   /**
-   * The full name of the configured agent, if an online node's operation history has another agent; otherwise undefined. Pacemaker would
-   * restart PostgreSQL because the two agents differ.
+   * The full name of the configured agent, if that agent has replaced another one and has not probed every online node yet. The operation
+   * history then still names the former agent, and Pacemaker would restart PostgreSQL because of the difference.
    */
   readonly unprobedAgent?: string | undefined;
   /** The region's role in a pair of sites; undefined if the region belongs to no pair. */
   readonly siteRole?: SiteRole | undefined;
   /** The last scheduled switchover. */
   readonly schedule?: ScheduledSwitchover | undefined;
-  /** The ids of the options `maintenance-mode` without a time rule. */
+  /** The ids of the nvpairs that set `maintenance-mode` without an end time. */
   readonly permanentMaintenance: readonly string[];
   readonly stonith: boolean;
   /** Set if the nodes fence by their watchdogs (diskless sbd), and so need no device. */
@@ -153,8 +153,8 @@ function hasDeviceFailed(states: readonly Element[], id: string): boolean {
 const maxClockSkewMs = 3_600_000;
 
 /**
- * Returns the state of maintenance mode. An expired pause still counts, for up to an hour, until Pacemaker runs monitors again. Pacemaker
- * may evaluate the end time on another node, whose clock can be behind this node's clock.
+ * Returns the state of maintenance mode. Pacemaker may evaluate the end time of `cfha pause` on another node, whose clock can be behind
+ * this node's clock. So an expired pause counts as active until monitors run again, for at most one hour.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -216,7 +216,9 @@ export function listLogicalSlots(view: View): readonly string[] {
   return [...new Set(recorded.flatMap((names) => names.split(' ')))].filter(Boolean);
 }
 
-/** Returns the logical slots with which subscribers could continue on this standby. */
+/**
+ * Returns the logical slots that this standby has synchronised from the primary, so that subscribers could continue after its promotion.
+ */
 export function listSynchronisedSlots(view: View, node: NodeView | undefined): readonly string[] {
   return (getAttribute(view, node, 'synchronisedSlots') ?? '').split(' ').filter(Boolean);
 }
@@ -281,7 +283,10 @@ export function isLastSynchronousStandby(view: View, name: string): boolean {
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
 }
 
-/** A node fences itself when it loses quorum. Either of two nodes keeps quorum alone, so two nodes need a device. */
+/**
+ * Sets `watchdogFencing` if diskless sbd is enabled and the cluster has more than two nodes. With diskless sbd, a node fences itself when
+ * it loses quorum. In a two-node cluster each node keeps quorum alone, so that cluster needs a fence device.
+ */
 function readWatchdogFencing({ properties }: Cib, nodeCount: number): Pick<View, 'watchdogFencing'> {
   return nodeCount > 2 && isWatchdogFencingEnabled(properties) ? { watchdogFencing: true } : {};
 }

@@ -18,7 +18,10 @@ export type ScheduledSwitchover = {
   readonly result: string | undefined;
 };
 
-/** The id is not `cfha-switchover`, because a switchover's constraint has that id, and ids are unique in a CIB. */
+/**
+ * The id of the schedule's cluster_property_set. `cfha-switchover` is not available, because a switchover's constraint has that id, and ids
+ * are unique in a CIB.
+ */
 const scheduleId = 'cfha-schedule';
 
 /** Returns the scheduled switchover from the section crm_config; undefined if there is none. */

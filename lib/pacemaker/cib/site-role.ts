@@ -1,6 +1,7 @@
-// Reads and changes the role of a region that is one site of a pair. docs/sites-region.md describes the roles.
-// A Pacemaker ticket permits the promotion, as in a geo cluster. The ticket is a part of the CIB's status, so a region that has lost all its
-// nodes returns without the ticket. https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/multi-site-clusters.html
+// Reads and changes the role of a region that is one site of a pair. docs/sites-region.md describes the roles. A Pacemaker ticket permits
+// the promotion, as in a geo cluster. The ticket is in the CIB's status section, which is not saved to disk. So after all nodes were down,
+// the region starts without the ticket.
+// https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/multi-site-clusters.html
 import { escapeXml } from '../../../meta/metadata-xml.ts';
 import type { Argv } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, type Element } from './element.ts';
@@ -17,7 +18,7 @@ const ticket = 'cfha-site';
 const constraintId = 'cfha-site-ticket';
 const upstreamId = 'cfha-site-upstream';
 
-/** The node attribute of a node on which `cfha sites switchover` runs. Pacemaker deletes the attribute if the node is lost. */
+/** The attribute that marks the node on which `cfha sites switchover` runs. Pacemaker deletes the attribute if the node is lost. */
 export const switchoverAttribute = { name: 'cfha-site-switchover', lifetime: 'reboot' } as const;
 
 const hasId = (id: string) => (element: Element) => getElementId(element) === id;
@@ -50,9 +51,9 @@ export const deleteTicketConstraintArgv: Argv = [
 ];
 
 /**
- * Returns the command that makes all nodes stream from `address`. The parameters are a set of their own with a higher score, so the region's
- * own values apply again when the set is deleted. The other site has no slots for the nodes. The region's archive may have WAL that the
- * other site never received.
+ * Returns the command that makes all nodes stream from `address`. The command adds a second set of resource parameters, whose higher score
+ * overrides the region's own values until the set is deleted. `replication_slot_name` is empty, because the other site has no slots for the
+ * nodes. `restore_command` is empty, because the region's archive may have WAL that the other site never received.
  */
 export function setUpstreamArgv(resource: string, address: string): Argv {
   const parameters = { master_ip: address, replication_slot_name: '', logical_slots: 'keep', restore_command: '' };

@@ -1,5 +1,6 @@
-// Reads the state of the cluster from one CIB: a consistent snapshot of nodes, roles and node attributes. The format of the CIB changes far
-// less between releases than the output of crm_mon. Pacemaker Explained, "Status -- Here be dragons": node_state, transient_attributes.
+// Reads the state of the cluster from one CIB: a consistent snapshot of nodes, roles and node attributes. crm_mon is not used, because its
+// output changes far more between releases than the format of the CIB. Source: Pacemaker Explained, "Status -- Here be dragons":
+// node_state, transient_attributes.
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { child, children, readNvpairs, type Element, type Values } from './element.ts';
@@ -17,7 +18,10 @@ export type ClusterNode = {
   readonly online: boolean;
   /** True if the node is in Corosync's membership. Such a node can still be offline, if its Pacemaker does not run or does not answer. */
   readonly inMembership: boolean;
-  /** The state that Pacemaker expects: `down` after a shutdown or a successful fencing, `member` if the node was lost. */
+  /**
+   * The state that Pacemaker expects: `down` after a shutdown or a successful fencing, otherwise `member`. An offline node with `member` is
+   * lost and not fenced yet.
+   */
   readonly expected: 'member' | 'down' | undefined;
   readonly attributes: Readonly<Record<AttributeLifetime, Values>>;
   /** The role of the resource’s instance on the node; undefined if it does not run there. */

@@ -44,6 +44,7 @@ function parseIsoDuration(text: string): number | undefined {
 }
 
 const infiniteScore = 1_000_000;
+/** The words that Pacemaker accepts as scores. The colours are node health values, here with their default scores. */
 const scoreWords: Readonly<Record<string, number>> = {
   ...{ infinity: Infinity, '+infinity': Infinity, '-infinity': -Infinity, red: -Infinity, yellow: 0, green: 0 },
 };
@@ -108,7 +109,10 @@ export function readMigrationThreshold(meta: Readonly<Record<string, string | un
   return limit > 0 && limit < 1_000_000 ? limit : undefined;
 }
 
-/** Returns true if Pacemaker relies on each node's watchdog for fencing (diskless sbd). A negative timeout means twice that of sbd. */
+/**
+ * Returns true if Pacemaker relies on each node's watchdog for fencing (diskless sbd). Any non-zero stonith-watchdog-timeout counts,
+ * because a negative value makes Pacemaker use twice sbd's own watchdog timeout.
+ */
 export function isWatchdogFencingEnabled(properties: Values): boolean {
   return /[1-9]/.test(findClusterOption(properties, 'stonith-watchdog-timeout') ?? '');
 }

@@ -1,10 +1,10 @@
-// Checks the authentication requests of a server. Any program that listens at the server's address can request a password in clear text. So
-// each request is read here before the client receives it, and a request for a forbidden method ends the connection.
+// Checks the authentication requests of a server. An impostor that listens at the server's address could request a password in clear text.
+// So each request is read here before the client receives it, and a request for a forbidden method ends the connection.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html (AuthenticationOk and the others)
 
 /**
- * The values of `password_auth`, which names the weakest permitted authentication method. `md5` also permits SCRAM, and `password` permits
- * all three methods.
+ * The values of cfha's setting `password_auth`, which names the weakest permitted authentication method. `md5` also permits SCRAM, and
+ * `password` permits all three methods.
  */
 export const passwordMethods = ['scram-sha-256', 'md5', 'password'] as const;
 export type PasswordMethod = (typeof passwordMethods)[number];
@@ -40,7 +40,7 @@ const headerBytes = 9;
 /** The reason why a connection must end: a forbidden method, or data that are not PostgreSQL's protocol. */
 export type ServerProblem = { readonly insecure: string } | { readonly unreadable: string };
 
-/** The size limit of an authentication request. libpq's own limit (fe-connect.c) is lower, and PostgreSQL's requests are shorter. */
+/** The size limit of an authentication request. No valid request is refused, because libpq's own limit (fe-connect.c) is lower. */
 const maxRequestBytes = 65_536;
 
 /** Finds authentication requests for forbidden methods in the data of a server. Each connection needs its own reader. */
@@ -51,7 +51,9 @@ export class AuthenticationReader {
    * of the next message.
    */
   #header = Buffer.alloc(0);
+  /** The number of bytes of the current message that are still to be skipped. */
   #skip = 0;
+  /** False from the start of a SCRAM exchange until the server has sent its signature. */
   #isProven = true;
   #isOver = false;
 

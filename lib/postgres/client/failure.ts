@@ -6,7 +6,8 @@ import { BadServer, InsecureServer } from './guarded-socket.ts';
 /**
  * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
  * postmaster.pid shows which of these three applies. `full`: the server has no free connection slot. `hung`: the server accepts connections
- * and does not answer. `insecure`: the server requested a password by a forbidden method, and received none.
+ * and does not answer. `insecure`: the server requested a password by a forbidden method, and received none. `refused`: the login was
+ * rejected, or the database does not exist. `failed`: any other error.
  */
 export type SessionFailure = {
   readonly kind: 'absent' | 'starting' | 'full' | 'hung' | 'refused' | 'insecure' | 'failed';

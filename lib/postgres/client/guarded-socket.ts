@@ -1,4 +1,4 @@
-// Limits what a server can send in a session, because any program may listen at the server's address. Each answer has a size limit. Data
+// Limits what a server can send in a session, because an impostor may listen at the server's address. Each answer has a size limit. Data
 // that violate PostgreSQL's protocol close the connection, and do not crash this process.
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
@@ -25,7 +25,7 @@ type SocketLimits = {
 /** A socket that closes itself if the server sends too much data, violates the protocol or requests a forbidden authentication method. */
 export class GuardedSocket extends Socket {
   readonly #guard: SocketLimits;
-  /** Checks authentication requests even after the login, because pg answers a password request at any time. */
+  /** Checks authentication requests even after the login, because the package pg answers a password request at any time. */
   #authentication: AuthenticationReader;
   #bytes = 0;
 

@@ -40,8 +40,8 @@ export function createPersistentSession(target: ConnectionTarget): PersistentSes
 }
 
 /**
- * Returns true for an SQL error: an SQLSTATE that starts neither with 08 (connection failure) nor with 57P (session ended by an
- * administrator, a crash or a shutdown).
+ * Returns true if only the statement has failed. The SQLSTATE then starts neither with 08 (connection failure) nor with 57P (session ended
+ * by an administrator, a crash or a shutdown).
  */
 function isStatementError(error: unknown): boolean {
   const state = readSqlState(error);

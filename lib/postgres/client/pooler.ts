@@ -5,7 +5,10 @@ import { getOwnIdentity } from '../../host/identity.ts';
 import { parseJson } from '../../json.ts';
 import { openSession, type Session } from './session.ts';
 
-/** `cfha bootstrap` writes the file from the key `poolers`; only root may read it. */
+/**
+ * The addresses and the login of the PgBouncer instances. `cfha bootstrap` writes this file from the region file's key `poolers`; only root
+ * may read it.
+ */
 export const poolersFile = '/etc/cfha/poolers.json';
 
 const poolersSchema = z.object({

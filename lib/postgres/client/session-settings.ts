@@ -5,8 +5,8 @@
 export type SessionSettings = Readonly<Record<string, string | undefined>>;
 
 /**
- * The settings of every session. Each setting exists in PostgreSQL 12 and later, and any role may set it. Otherwise the server would refuse
- * the session. With an empty search path, unqualified names and operators resolve only to pg_catalog.
+ * The settings of every session. A server refuses a session with an unknown or forbidden setting. So the list has only settings that any
+ * role may set in PostgreSQL 12 and later. With an empty search path, unqualified names and operators resolve only to pg_catalog.
  */
 export const fixedSettings: SessionSettings = {
   search_path: '',

@@ -1,5 +1,5 @@
 // Opens every SQL session of this project (eslint.config.js forbids any other way). Each session has fixed settings and converts only a
-// fixed list of column types. Each answer has a time limit and a size limit. docs/decisions/0017. The package pg is loaded at the first
+// fixed list of column types. Each answer has a time limit and a size limit (docs/decisions/0017). The package pg is loaded at the first
 // connection, so that an agent action without a query does not load it. In the built agent, Node's startup snapshot already contains pg.
 import type pg from 'pg';
 import type { Client } from 'pg';
@@ -85,13 +85,14 @@ export async function openSession(
 }
 
 /**
- * The SQLSTATEs after which a connection to another database may succeed: no such database, a database that allows no connections, no entry
- * in pg_hba.conf, a missing privilege.
+ * The SQLSTATEs after which a connection to another database may succeed. The codes mean: no such database, a database that allows no
+ * connections, no entry in pg_hba.conf, a missing privilege.
  */
 const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 
 /** Returns the next connection parameters to try after a refused session; undefined if none are left. */
 function findNextTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
+  // A role that is not a superuser may not set lc_messages (42501, insufficient_privilege), so the next attempt omits that setting.
   if (state === '42501' && target.owner === true) return { ...target, owner: false };
   const { otherDatabase: database, ...rest } = target;
   return database !== undefined && otherDatabaseSqlStates.includes(state) ? { ...rest, database } : undefined;

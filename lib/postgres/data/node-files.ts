@@ -47,8 +47,8 @@ export function restoreNodeFilesArgv(data: string, archive: string): Argv {
 }
 
 /**
- * Returns the command that prints the first file or directory which the service user cannot write. At such a file, pg_rewind would fail
- * after it has changed other files.
+ * Returns the command that prints the first file or directory which the service user cannot write. Such a file would make pg_rewind fail
+ * halfway, after other files have changed.
  */
 export function findUnwritableArgv(data: string): Argv {
   return ['find', data, '-xdev', '(', '-type', 'f', '-o', '-type', 'd', ')', '!', '-writable', '-print', '-quit'];

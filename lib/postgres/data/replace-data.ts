@@ -64,8 +64,9 @@ export async function takeVerifiedBackup(
 }
 
 /**
- * Gives the empty directory of the copy the SELinux label of the data, which its files then inherit. With the label of the parent
- * directory, PostgreSQL could be denied access. The exit code is ignored, because a file system that is mounted with one label refuses chcon.
+ * Copies the data directory's SELinux label to the empty directory of the base backup, whose files then inherit the label. With the default
+ * label, that of the parent directory, PostgreSQL could be denied access. The exit code is ignored, because a file system that is mounted
+ * with one label refuses chcon.
  */
 async function copySelinuxLabel({ paths, user, exec }: DataReplacement): Promise<void> {
   if (!exists('/sys/fs/selinux/enforce')) return;
@@ -73,8 +74,8 @@ async function copySelinuxLabel({ paths, user, exec }: DataReplacement): Promise
 }
 
 /**
- * Throws if pg_verifybackup is missing. This check runs first, because the base backup may take hours. Returns false for PostgreSQL
- * 12, whose base backups have no manifest.
+ * Returns true if a base backup can be verified; false for PostgreSQL 12, whose base backups have no manifest. Throws if pg_verifybackup is
+ * missing, so that this problem appears before the hours that a base backup may take.
  */
 async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement): Promise<boolean> {
   const version = await execAs(user, exec)({ argv: serverVersionArgv(pgctl), timeoutMs: 10_000 });

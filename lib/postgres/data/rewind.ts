@@ -44,8 +44,8 @@ export function parseLastCommonCheckpoint({ code, stdout, stderr }: Result): {
 }
 
 /**
- * Returns true if pg_rewind may succeed when it is repeated. The function looks for error messages of libpq and of the operating system, in
- * the C locale.
+ * Returns true if a failed pg_rewind may succeed at a second attempt, for example after a lost connection or a full disk. The function
+ * looks for error messages of libpq and of the operating system, in the C locale.
  */
 export function isTransientFailure({ stderr, failure }: Result): boolean {
   return failure !== undefined || /could not connect|connection to server|server closed|No space left/i.test(stderr);
@@ -76,7 +76,9 @@ type RewindOptions = {
   readonly follow?: (text: string) => void;
 };
 
-/** Runs pg_rewind, or its dry run, after the primary has made a checkpoint since its promotion. */
+/**
+ * Waits for the primary's first checkpoint after its promotion, then runs pg_rewind or its dry run. promotion-checkpoint.ts explains why.
+ */
 export async function runRewind(
   primary: ServiceClient,
   argv: Argv,

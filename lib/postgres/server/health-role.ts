@@ -15,8 +15,9 @@ const formatCreateRoleIfMissing = (name: string): string =>
   `  IF NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname = '${name}') THEN CREATE ROLE ${name}; END IF;`;
 
 /**
- * The SQL that creates or corrects the role and its function. The function runs as another role, which has no privileges and cannot log in.
- * So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. cfha_health cannot use the reserved connection slots.
+ * The SQL that creates or corrects the role and its function. The function is SECURITY DEFINER, and its owner has no privileges and cannot
+ * log in. So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. cfha_health is not a superuser, so it cannot use
+ * the reserved connection slots.
  */
 export const healthRoleSql = `DO $do$ BEGIN
 ${formatCreateRoleIfMissing(healthRole)}

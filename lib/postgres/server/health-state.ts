@@ -4,7 +4,7 @@ import { healthRole, proveWriteFunction } from './health-role.ts';
 
 export type HealthState = {
   readonly inRecovery: boolean;
-  /** True if transactions can write, because default_transaction_read_only is off. */
+  /** True if transactions can write: the server is not in recovery, and default_transaction_read_only is off. */
   readonly mayWrite: boolean;
   /** How many bytes of its primary's WAL a standby has not replayed yet; undefined if it does not stream. */
   readonly lagBytes: number | undefined;
@@ -46,6 +46,7 @@ export type ServerIdentity = {
   readonly version: number;
   /** When the postmaster started: `2026-12-18 19:30:00.123456+00:00`. */
   readonly started: string;
+  /** The system identifier of the database cluster. */
   readonly system: string;
   readonly timeline: number;
   /** True if a changed setting waits for a restart. */
@@ -124,8 +125,9 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  from s left join r on true`;
 
 /**
- * The test write: commits a transaction that waits only for this server's disk. Logical decoding shows the write as a message with the
- * prefix 'cfha'.
+ * The statement that tests whether the server can write. The statement commits a WAL record, and changes no table. With
+ * synchronous_commit=local, which `cfha serve` sets, the commit waits only for this server's disk. Logical decoding shows the write as a
+ * message with the prefix 'cfha'.
  */
 export const testWriteSql = `select pg_logical_emit_message(true, 'cfha', '')`;
 

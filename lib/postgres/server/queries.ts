@@ -30,7 +30,9 @@ export type LogicalSlotStatus = {
   readonly active: readonly string[];
   /** The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised slots count. */
   readonly failover: readonly string[];
-  /** The logical slots that this server does not synchronise with its primary, including slots that a client is reading. */
+  /**
+   * The logical slots that are not synchronised copies of a primary's slots. Unlike `strayLogicalSlots`, the list includes active slots.
+   */
   readonly own: readonly string[];
 };
 
@@ -44,7 +46,7 @@ export type ServerStatus = {
   readonly walReceiver: boolean;
   readonly senders: readonly StandbySender[];
   readonly physicalSlots: readonly string[];
-  /** Replication slots that have exceeded max_slot_wal_keep_size and retain no WAL any more. */
+  /** Inactive physical slots that have exceeded max_slot_wal_keep_size and retain no WAL any more. */
   readonly lostSlots: readonly string[];
   /** Inactive logical slots, except those that are synchronised from the primary (column `synced`, PostgreSQL 17 and later). */
   readonly strayLogicalSlots: readonly string[];
@@ -53,7 +55,8 @@ export type ServerStatus = {
   readonly systemIdentifier: string;
   /**
    * True if this is a primary with synchronous replication whose checkpointer has processed all signals. After a reload, the checkpointer
-   * sets the shared flag that makes commits wait for a standby.
+   * sets the shared flag that makes commits wait for a standby. So a new synchronous_standby_names counts as in force only when the
+   * checkpointer is idle.
    */
   readonly checkpointerIdle: boolean;
   /**
@@ -71,10 +74,10 @@ const standbyTimelineSql = `greatest((select timeline_id from pg_control_checkpo
 
 const limitsSql = `json_build_object(${standbyLimitNames.map((name) => `'${name}', current_setting('${name}')`).join(', ')})::text`;
 
-// Works on PostgreSQL 12 and later. The CASE expressions avoid functions that fail in recovery. Each query runs in a new session, whose
-// catalog caches are empty. So the query avoids the views pg_stat_replication, pg_stat_activity, pg_stat_wal_receiver and
-// pg_replication_slots, and calls their underlying functions. These functions take a third of the time of the views
-// (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
+// The columns of the status query, for PostgreSQL 12 and later. The CASE expressions avoid functions that fail in recovery. Each query runs
+// in a new session, whose empty catalog caches make views slow. So the query avoids the views pg_stat_replication, pg_stat_activity,
+// pg_stat_wal_receiver and pg_replication_slots, and calls their underlying functions. These functions take a third of the time of the
+// views (`src/backend/catalog/system_views.sql`; docs/decisions/0011).
 const statusColumns = `pg_is_in_recovery() as in_recovery,
  current_setting('synchronous_standby_names') as sync_names,
  pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed,

@@ -1,4 +1,4 @@
-// Ends the sessions of a standby that block WAL replay. With some values of max_standby_streaming_delay such sessions can block replay for
+// Ends the sessions of a standby that block WAL replay. With max_standby_streaming_delay = -1, such sessions can block replay for
 // ever.
 // https://www.postgresql.org/docs/current/hot-standby.html#HOT-STANDBY-CONFLICT
 

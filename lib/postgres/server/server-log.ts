@@ -48,8 +48,8 @@ export function readLastErrors(logfile: string, data: string): string {
 }
 
 /**
- * Removes the timestamp and pid from a log line, because an exit reason has at most 127 bytes. A line that is not in English is returned
- * unchanged.
+ * Removes the timestamp and pid from a log line, because Pacemaker truncates an exit reason to 127 bytes. A line that is not in English is
+ * returned unchanged.
  */
 function removeLogPrefix(line: string): string {
   return line.replace(/^.*?(?=\b(?:FATAL|PANIC|ERROR|HINT|DETAIL): )/, '');

@@ -28,8 +28,8 @@ const pollMs = 10;
 const maxWaitAfterKillMs = 3000;
 
 /**
- * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL. The logger
- * and busy backends end after the postmaster, and a remaining child would be mistaken for a running server.
+ * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL. Waiting for the
+ * postmaster alone is not enough: the logger and busy backends end later, and would be mistaken for a running server.
  */
 export async function shutDown(
   postmaster: Process,

@@ -1,5 +1,5 @@
-// Finds the warnings in the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as
-// those of the Prometheus alerts. Pure.
+// Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as
+// those of the Prometheus alerts. The functions do no I/O.
 import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
 import { formatSize } from '../../host/size-text.ts';
 import type { HealthState, SlotState } from './health-state.ts';

@@ -6,7 +6,10 @@ export type MemoryDemand = {
   readonly shared: number;
   /** Whether the server starts only if huge pages can hold its shared memory. */
   readonly needsHugePages: boolean;
-  /** The bytes in use if every connection sorts once and every autovacuum worker runs. A query with several sorts needs more. */
+  /**
+   * The bytes in use if every connection runs one sort of work_mem at the same time, and every autovacuum worker runs. A query with several
+   * sorts needs more.
+   */
   readonly peak: number;
 };
 
@@ -19,7 +22,7 @@ function parseMemorySetting(value: string | undefined, plainUnit: number): numbe
   return amount === undefined ? undefined : Number(amount) * (bytesPerUnit[unit] ?? plainUnit);
 }
 
-/** A setting that is missing or invalid counts with PostgreSQL's default. */
+/** Returns the memory that a server with these settings needs. PostgreSQL's default replaces a missing or invalid setting. */
 export function estimateMemoryDemand(settings: Readonly<Record<string, string>>): MemoryDemand {
   const size = (name: string, otherwise: number, unit = kB) => parseMemorySetting(settings[name], unit) ?? otherwise;
   const count = (name: string, otherwise: number) => parseIntegerSetting(settings[name] ?? '') ?? otherwise;

@@ -5,7 +5,7 @@ import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, type Lsn } from './lsn.ts';
 
 /**
- * Returns the command that receives WAL into a directory, up to an LSN. pg_receivewal starts at the newest WAL file in that directory, so
+ * Returns the command that receives WAL into a directory, up to an LSN. pg_receivewal starts at the newest WAL file in that directory. So
  * the caller selects the first segment by creating an empty `.partial` file (PostgreSQL: pg_receivewal.c, FindStreamingStart; receivelog.c,
  * open_walfile). pg_receivewal exits when it has received more than `--endpos` (stop_streaming), but an idle primary sends nothing beyond
  * `to`. So `--endpos` is one byte before `to`.
@@ -27,9 +27,9 @@ export function receiveWalArgv(pgctl: string, service: string, { into, to }: { i
 
 /**
  * Returns an error message if the primary has removed the requested segment; undefined otherwise. pg_receivewal prints no SQLSTATE, and the
- * messages can be in any language. So the function looks only at the numbers in the message, which no translation changes. Only this error
- * message has a bare segment name and no other number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). The server's
- * message is found by the two blanks that libpq writes after the severity.
+ * messages can be in any language. So the function looks only at the numbers in the message, which no translation changes. Only the message
+ * for a removed segment has a segment name as its only number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). The
+ * server's message is found by the two blanks that libpq writes after the severity.
  */
 export function describeMissingSegment(stderr: string): string | undefined {
   const [, message = ''] = /: [^\s:]+: {2}([^\n]*)/.exec(stderr) ?? [];

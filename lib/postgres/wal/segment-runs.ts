@@ -1,4 +1,5 @@
-// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that verifies their checksums. Pure.
+// Lists the WAL segments that a recovery reads between two LSNs, and builds the command that verifies their checksums. The functions do no
+// I/O.
 import type { Argv } from '../../host/processes/exec.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, listSpansAfter, type TimelineHistory, type WalSpan } from './timeline-history.ts';

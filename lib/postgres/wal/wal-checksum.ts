@@ -9,16 +9,16 @@ import type { Lsn } from './lsn.ts';
 import { isSegmentName } from './wal-files.ts';
 
 /**
- * The most WAL that the checksum reads from one segment: the default segment size. A shorter range could be all zeroes, like the end of a
- * segment after a WAL switch.
+ * The most WAL that the checksum reads from one segment: the default segment size. A WAL switch fills the rest of a segment with zeroes, so
+ * a shorter range could contain no record to compare.
  */
 const checksumRangeBytes = 16 * 1024 * 1024;
 /** If the last segment has less WAL than this, the checksum also covers the previous segment. */
 const minBytes = 1024 * 1024;
 
 /**
- * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits; undefined if pg_wal lacks a part of that WAL, or if that WAL is
- * all zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
+ * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits. Returns undefined if pg_wal lacks a part of that WAL, or if that
+ * WAL is all zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
  */
 export function calculateWalChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
   const bytes = readBytesBefore(join(data, 'pg_wal'), lineage, at);

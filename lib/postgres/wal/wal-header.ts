@@ -1,7 +1,7 @@
 // Reads the header of a WAL segment, which has its system identifier, timeline and LSN. Source: PostgreSQL
-// src/include/access/xlog_internal.h, XLogLongPageHeaderData: magic (2), info (2), timeline (4), page address (8), remaining length (4,
-// padded to 8), system identifier (8), segment size (4), block size (4), all in the byte order of the host. All supported hosts are
-// little-endian.
+// src/include/access/xlog_internal.h, XLogLongPageHeaderData. Sizes in bytes: magic (2), info (2), timeline (4), page address (8),
+// remaining length (4, padded to 8). Then follow system identifier (8), segment size (4) and block size (4). All fields have the byte order
+// of the host. All supported hosts are little-endian.
 import type { Lsn } from './lsn.ts';
 
 export type WalHeader = {

@@ -1,5 +1,5 @@
-// What a hostile postgres puts at a path: each shape is placed with the rights of root, but only as postgres, or a tar that postgres
-// has made and root has unpacked, could have placed it.
+// The shapes that a hostile postgres puts at a path. Root places each shape, but only as postgres could have: directly, or through a tar
+// file that root unpacks.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import {
   chownSync,

@@ -1,4 +1,4 @@
-// The agent as Pacemaker calls it, in front of a server that answers something else, and in a database of a hostile role: its exit code.
+// Calls the agent as Pacemaker does, and returns its exit code. The server gives false answers, or has the database of a hostile role.
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

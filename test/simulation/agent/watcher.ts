@@ -44,7 +44,7 @@ function deliverReport(world: World, node: Node): void {
   if (node.stack && node.lrm.role !== 'stopped') fail(world, node, 'reported by the watcher');
 }
 
-/** Lets each other node query the power state of a node that has stopped answering, and fence that node without a delay if it is off. */
+/** Lets each other node query the power state of an unresponsive node, and fence that node without delay if it is off. */
 export function fenceIfPoweredOff(world: World, lost: Node): void {
   if (world.schedule.watcher !== true) return;
   for (const node of world.nodes.filter((other) => other !== lost && other.stack)) {

@@ -16,8 +16,8 @@ export type Wanted = Readonly<{
 }>;
 
 /**
- * Makes packages, and what they depend on and the node lacks, the only ones that a node's apt knows: real ones, of the suite,
- * from Debian. Nothing is installed. The node's own sources are put away.
+ * Offers a node's apt only the wanted packages and their missing dependencies. These are real packages of the Debian suite. Nothing is
+ * installed. The node's own sources are put away.
  */
 export async function offerPackages(layout: Layout, node: string, wanted: Wanted): Promise<void> {
   const { root } = nodeFiles(layout, node);

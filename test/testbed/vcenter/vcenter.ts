@@ -75,8 +75,8 @@ export function openVcenter(layout: Layout) {
   };
 }
 
-// A machine needs longer to come back than corosync needs to notice that it was gone (token 3 s, consensus 3.6 s); without it
-// a node that is fenced while it lives is back before it was lost, and its Pacemaker believes that the fencing did nothing.
+// A machine must boot for longer than Corosync needs to notice its loss (token 3 s, consensus 3.6 s). Otherwise a fenced live node returns
+// before it counts as lost, and its Pacemaker treats the fencing as ineffective.
 const firmwareSeconds = 6;
 
 async function carryOut(layout: Layout, machine: Machine, turn: 'on' | 'off'): Promise<void> {

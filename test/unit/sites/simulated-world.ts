@@ -1,5 +1,5 @@
-// Two sites and three witnesses made of data: the rules of the pair, played against lost and late messages, clocks that do not
-// run alike, cuts, crashes, pauses, lies, and an administrator who brings sites back. One seed is one history.
+// Simulates two sites and three witnesses as data. The pair's rules face lost and late messages, drifting clocks, cuts, crashes, pauses,
+// lies, and an administrator who brings sites back. One seed is one history.
 import type { Facts, OtherServer, Step } from '../../../sites/rules/facts.ts';
 import {
   decideLeaseRequest,

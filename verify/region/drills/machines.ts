@@ -113,7 +113,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       buildWriteWaitStep(),
     ],
     undo: (s) => [
-      // Switches all machines on, because a wrong pcmk_host_map may have switched off any of them.
+      // The undo script switches all machines on, because a wrong pcmk_host_map may have switched off any of them.
       { on: s.primary, script: s.nodes.map((node) => `${buildFenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
       ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand })),
     ],

@@ -10,7 +10,7 @@ function parseCorosyncValue(text: string, key: string): string | undefined {
 function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): readonly string[] {
   return ['token', 'consensus', 'join', 'transport'].flatMap((key) => {
     const configured = parseCorosyncValue(corosyncConf.text, key);
-    // With more than two nodes, corosync adds token_coefficient to the token timeout of its runtime configuration. So for `token`, the file
+    // With more than two nodes, Corosync adds token_coefficient to the token timeout of its runtime configuration. So for `token`, the file
     // is compared with `totem.token`, which lacks that addition.
     const calculated = key === 'token' ? undefined : corosync[`runtime.config.totem.${key}`];
     const running = calculated ?? corosync[`totem.${key}`] ?? corosync[`runtime.config.totem.${key}`];

@@ -12,6 +12,7 @@ import {
   type Check,
 } from '../check.ts';
 
+/** The `source` of the checks that compare the nodes. Trento is SUSE's tool that checks Pacemaker clusters against best practices. */
 export const equalNodesCitation = 'Trento: identical versions and files on all nodes';
 
 export function listValuesByNode(

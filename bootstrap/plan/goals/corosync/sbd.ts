@@ -1,4 +1,4 @@
-// The goals of `fencing.sbd`. Both precede the cluster's first start, because sbd can start only together with Corosync.
+// The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with Corosync.
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
 import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
@@ -18,8 +18,8 @@ export function buildSbdSettingsFile({ layout }: RegionContext, sbd: SbdSpec, no
 }
 
 /**
- * Only the first node writes a header, which has a random UUID. So a disk is shared if all nodes read that UUID. With separate disks, a
- * fencing would succeed although its target never gets the message.
+ * The goal that all nodes see the same sbd disks. Only the first node writes a header, which has a random UUID. So a disk is shared if all
+ * nodes read that UUID. With separate disks, sbd would report a successful fencing although the target node never gets the reset message.
  */
 function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const first = context.layout.first.name;
@@ -47,7 +47,7 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   };
 }
 
-/** The goal follows `pcs cluster setup`, which disables sbd. */
+/** The goal that sbd is configured and enabled on all nodes. The goal must come after `pcs cluster setup`, which disables sbd. */
 function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const all = listNodeNames(context);
   const listSteps = (facts: Facts, on: string): { lack: string; command: Command }[] => {

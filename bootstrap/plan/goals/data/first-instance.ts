@@ -1,5 +1,5 @@
-// The goal that the first node has a PostgreSQL instance: created by initdb, unpacked from a tar file, copied from a running server or a
-// dump, upgraded, or taken over in place.
+// The goal that the first node has a PostgreSQL instance. The instance is created by initdb, unpacked from a tar file, copied from a
+// running server or a dump, upgraded, or taken over in place.
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
@@ -36,7 +36,7 @@ function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: 
   return { on: layout.first.name, summary, run };
 }
 
-/** Returns a command whose output describes databases. Bootstrap prints which of their indexes may need a rebuild. */
+/** Wraps a command that prints the collations of all databases. From that output, bootstrap reports the indexes that may need a rebuild. */
 function buildCollationCommand(context: RegionContext, summary: string, run: Command['run']): Command {
   return {
     ...buildFirstNodeCommand(context, summary, asServiceUserArgv(...run)),
@@ -64,8 +64,8 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
 }
 
 /**
- * Returns the commands that take over an existing data directory. cfha.conf is written last, so that an interrupted run repeats all
- * commands.
+ * Returns the commands that take over an existing data directory. cfha.conf marks the takeover as complete, so the file is written last.
+ * After an interruption, the next run finds no cfha.conf and repeats all commands.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
@@ -109,7 +109,8 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
     ];
   }
   if (source?.upgrade !== undefined) {
-    // The old server is asked, because pg_upgrade replaces most recorded collation versions by those of this node.
+    // The collation versions are read from the old server, because pg_upgrade replaces most recorded versions by those of this node's
+    // libraries.
     const argv = upgradeArgv(source.upgrade, { bindir, data: building, inspection: describeDatabasesArgv(bindir) });
     const summary = `check ${source.upgrade.data} with pg_upgrade, and upgrade a copy`;
     return [buildCollationCommand(context, summary, argv)];

@@ -25,7 +25,10 @@ export function listSbdFindings(context: RegionContext, host: string, found: Hos
   ];
 }
 
-/** The timeouts in a disk's header override those in the settings file. */
+/**
+ * Returns why sbd cannot use a disk; undefined if it can. An existing header must have the timeouts of the region file, because the header
+ * overrides sbd's settings file.
+ */
 function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefined {
   if (disk.state === 'absent') return 'is not a block device';
   if (disk.state === 'foreign') return 'is not blank, or is smaller than 8 MB';
@@ -39,8 +42,9 @@ function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefin
 const getUnitState = ({ units }: HostFacts, unit: string) => units[unit] ?? { active: false, enabled: false };
 
 /**
- * Describes the change of sbd that bootstrap would make to an existing cluster. sbd reads its settings only at its start. So Pacemaker
- * would write to disks that no node reads, and report a running node as fenced.
+ * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue. Bootstrap refuses
+ * such a change, because sbd reads its settings only at its start. After the change, Pacemaker would write to disks that no node reads, and
+ * report a running node as fenced.
  */
 function describeClusterChange(
   context: RegionContext,
@@ -49,7 +53,8 @@ function describeClusterChange(
 ): string | undefined {
   if (!isRegionCluster(context, found.corosync)) return undefined;
   const corosync = getUnitState(found, 'corosync.service');
-  // Bootstrap enables Corosync after its first start. So an interrupted run, or a disabled cluster, may continue.
+  // A change is allowed while Corosync is stopped and disabled. A run that was interrupted before the cluster's first start also leaves
+  // this state, because bootstrap enables Corosync only after that start.
   if (!corosync.active && !corosync.enabled) return undefined;
   if (corosync.active && !getUnitState(found, sbdUnit).active) return 'Corosync runs without sbd';
   const file = buildSbdSettingsFile(context, sbd, host);

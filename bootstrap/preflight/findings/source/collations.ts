@@ -1,5 +1,5 @@
-// Findings about the indexes of a physical copy. An index on text is only valid with the library version that has sorted it.
-// https://wiki.postgresql.org/wiki/Locale_data_changes
+// Findings about indexes that bootstrap takes over from `postgres.source` as files, without rebuilding them. An index on text is only valid
+// with the library version that has sorted it. https://wiki.postgresql.org/wiki/Locale_data_changes
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import type { RegionContext } from '../../../context.ts';
 import { serviceUser } from '../../../files/data-directory.ts';
@@ -10,7 +10,10 @@ type UsedCollation = SourceDatabase['collations'][number];
 type Collation = { readonly provider: string; readonly locale: string; readonly recorded: string | undefined };
 type Versions = { readonly library: string; readonly built: string | undefined; readonly present: string | undefined };
 
-/** Returns a note for each collation with indexes, unless its recorded version is known to be the version of the first node. */
+/**
+ * Returns a note for each collation that indexes use. A collation gets no note if its recorded library version equals the version on the
+ * first node.
+ */
 export function listCollationFindings(
   context: RegionContext,
   { databases, glibc }: Pick<SourceFacts, 'databases' | 'glibc'>,
@@ -35,7 +38,10 @@ export function listCollationFindings(
   );
 }
 
-/** Returns the versions of the library that sorts by a collation; undefined if PostgreSQL itself sorts, as it does for C. */
+/**
+ * Returns a collation's library (glibc or ICU), with its recorded and its present version. Returns undefined if PostgreSQL itself sorts, as
+ * it does for C.
+ */
 function findVersions(database: SourceDatabase, used: UsedCollation, glibc: string): Versions | undefined {
   const { provider, locale, recorded } =
     used.entry.collname === 'default' ? toDefaultCollation(database) : toNamedCollation(used);
@@ -44,7 +50,10 @@ function findVersions(database: SourceDatabase, used: UsedCollation, glibc: stri
   return { library: 'glibc', built: recorded, present: glibc || undefined };
 }
 
-/** PostgreSQL 13 and 14 record no version for a database, so the version of glibc at the time of initdb is taken. */
+/**
+ * Returns the default collation of a database. PostgreSQL 13 and 14 record no version for it, so the function uses glibc's version at the
+ * time of initdb.
+ */
 function toDefaultCollation({ entry, initial }: SourceDatabase): Collation {
   const recorded = entry.datlocprovider === undefined ? initial?.collversion : entry.datcollversion;
   return { provider: entry.datlocprovider ?? 'c', locale: entry.datcollate, recorded: recorded ?? undefined };

@@ -1,4 +1,5 @@
-// Findings about the settings of the source: which ones can go into `postgres.settings`, and why the others cannot.
+// Findings about the settings of the source server (`postgres.source`): which ones can go into `postgres.settings`, and why the others
+// cannot.
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../../../context.ts';
 import { formatServerSettings } from '../../../files/server-settings.ts';
@@ -17,6 +18,7 @@ const successors = new Map([
   ['wal_keep_segments', 'wal_keep_size'],
 ]);
 
+/** Returns the region-file key or the program that determines a setting; undefined if an administrator is free to set it. */
 const findOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
 
@@ -46,7 +48,10 @@ function findRefusal(name: string, value: string, checks: readonly SettingCheckR
   return lacksLibrary ? 'a library is missing' : error;
 }
 
-/** Returns the notes that sort the source's settings. `checks`: the results of all nodes for `selectSettingsToTest`. */
+/**
+ * Returns up to three notes about the source's settings: those that the region can use, those that are refused, and those that cfha sets.
+ * `checks`: each node's test results for the settings from `selectSettingsToTest`.
+ */
 export function listSourceSettingNotes(
   context: RegionContext,
   settings: Settings,

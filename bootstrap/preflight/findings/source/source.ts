@@ -1,4 +1,5 @@
-// Findings about what the databases of `postgres.source` need from the nodes. The preflight reports these findings before the downtime.
+// Findings about what the databases of `postgres.source` need from the nodes. With --plan, an administrator gets these findings before
+// stopping the application for the migration.
 import type { RegionContext } from '../../../context.ts';
 import type { NodeOffer, SourceFacts } from '../../../look/source-facts.ts';
 import type { Message } from '../../../messages/messages.ts';
@@ -14,7 +15,7 @@ export type SourceInspection = {
   readonly checks: SettingChecksByHost;
 };
 
-/** Whether a node can look for an extension with this name. Any other name counts as missing. */
+/** Whether an extension's name is safe to pass to a shell script on a node. An extension with any other name counts as missing. */
 export const isExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
 /** Returns what the nodes lack for the source, and the notes about its settings and collations. */
@@ -31,7 +32,7 @@ export function listSourceContentFindings(
       missingLibraries.map((library) => ({ code: 'SOURCE_LIBRARY_MISSING', host, library }) as const),
     ),
     ...(dropsSettings ? listSourceSettingNotes(context, source.settings, Object.values(checks)) : []),
-    // A restoration builds all indexes again.
+    // Collation versions do not matter for a dump, because pg_restore builds all indexes again.
     ...(dump === undefined ? listCollationFindings(context, source) : []),
   ];
 }

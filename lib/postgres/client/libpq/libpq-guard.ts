@@ -1,5 +1,6 @@
 // Prevents PostgreSQL's programs from sending a password by a forbidden method. Since version 16, libpq has the option `require_auth` for
-// this purpose. A program with an older libpq connects through a relay. docs/decisions/0020.
+// this purpose. A program with an older libpq connects through a relay: a local proxy that checks the server's authentication requests
+// (docs/decisions/0020).
 import { basename, join } from 'node:path';
 import { readBoundedText } from '../../../host/files/bounded-read.ts';
 import { OperationalError, type Argv, type Result } from '../../../host/processes/exec.ts';
@@ -103,7 +104,8 @@ async function openRelays(options: GuardOptions): Promise<RelayedServices> {
   for (const [index, [name, pairs]] of Object.entries(services).entries()) {
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
-      // This connection needs no relay. If no password was found, an empty passfile ensures that libpq finds no password either.
+      // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no password was found,
+      // an empty passfile ensures that libpq finds no password either.
       changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
       continue;
     }

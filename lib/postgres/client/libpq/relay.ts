@@ -1,5 +1,6 @@
-// Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every kind of password request. The
-// relay listens on a Unix socket in a directory of the program's user, and checks the server's requests. docs/decisions/0020.
+// Relays the connection between a server and a program with a libpq older than 16. Such a libpq answers every password request, even one
+// for clear text. The relay listens on a Unix socket in a directory of the program's user, and checks the server's requests
+// (docs/decisions/0020).
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import type { User } from '../../../host/identity.ts';

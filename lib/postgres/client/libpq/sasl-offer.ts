@@ -1,5 +1,5 @@
 // Removes channel binding from the SASL mechanisms that a server offers. Channel binding proves that both ends use the same TLS connection,
-// but a relay splits the connection into two. https://www.postgresql.org/docs/current/sasl-authentication.html
+// so it cannot succeed through the proxy of relay.ts. https://www.postgresql.org/docs/current/sasl-authentication.html
 
 const channelBindingMechanism = 'SCRAM-SHA-256-PLUS';
 const requestType = 'R'.charCodeAt(0);

@@ -74,9 +74,9 @@ export async function withServiceClient<T>(
 type Services = ServiceOptions['services'];
 
 /**
- * Moves the parameter `options` out of the libpq services into a value for PGOPTIONS: first the options of all services, then
- * `fixedSettings`. The move is needed because the libpq of PostgreSQL 13 refuses lines of more than 253 bytes in a service file
- * (fe-connect.c, parseServiceFile).
+ * Returns the libpq services without their parameter `options`, and a value for PGOPTIONS that has these options, followed by
+ * `fixedSettings`. The options cannot stay in the service file, where libpq 13 refuses lines of more than 253 bytes (fe-connect.c,
+ * parseServiceFile).
  */
 function separateSessionOptions(services: Services): { readonly services: Services; readonly options: string } {
   const own = new Set(Object.values(services).flatMap(({ options }) => (options === undefined ? [] : [options])));

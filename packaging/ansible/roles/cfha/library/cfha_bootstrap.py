@@ -50,7 +50,8 @@ goals:
   elements: dict
 """
 
-# The exit code of cfha bootstrap if the region file is invalid or the preflight failed. At most packages were installed then.
+# The exit code of cfha bootstrap if the region file is invalid or the preflight failed. cfha has then changed nothing,
+# except that it may have installed packages.
 REFUSED = 2
 
 
@@ -71,7 +72,7 @@ def describe_event(event):
 
 
 def describe_goal(goal):
-    """Returns a goal and what was missing, for ansible-playbook --diff."""
+    """Returns the text for a goal (a state that bootstrap establishes) and its missing parts, for ansible-playbook --diff."""
     return "".join([goal["id"] + ": " + goal["says"] + "\n"] + ["  lacks: " + what + "\n" for what in goal["lacks"]])
 
 
@@ -94,7 +95,8 @@ def bootstrap(module, path):
 
 def run(module, folder):
     """
-    Runs cfha with the new content in a file of its own, which replaces the region file unless cfha refuses it. The file is in the same
+    Runs cfha on a temporary file with the new content. That file then replaces the region file,
+    except in check mode or if cfha has refused the content. The file is in the same
     folder, because relative paths in a region file start there.
     """
     handle, path = tempfile.mkstemp(prefix=".region-", dir=folder)

@@ -10,14 +10,14 @@ argument_specs:
       cfha_secrets:
         type: dict
         default: {}
-        description: The passwords, by the names of these variables.
+        description: The passwords, by the names of the environment variables that C(cfha_region) refers to.
       cfha_restart:
         type: bool
         default: false
         description: Whether PostgreSQL and the virtual IP may restart, which interrupts clients.
       cfha_executable:
         type: path
-        description: The cfha executable on the control node, which is copied to the host. Without it, the host has cfha already.
+        description: The cfha executable on the control node, which is copied to the host. Omit it if the host has cfha already.
       cfha_path:
         type: path
         default: /usr/local/sbin/cfha
@@ -25,4 +25,4 @@ argument_specs:
       cfha_file:
         type: path
         default: /root/cfha/region.yaml
-        description: The path of the region file on the host. With C(tls), the CA is beside it.
+        description: The path of the region file on the host. With C(tls), cfha stores the CA beside this file.

@@ -1,5 +1,5 @@
 ---
-# One host runs cfha bootstrap for all nodes, also if the play has several hosts.
+# One host runs cfha bootstrap for all nodes, even if the play has several hosts.
 - name: Install cfha
   ansible.builtin.copy:
     src: '{{ cfha_executable }}'
