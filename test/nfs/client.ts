@@ -7,10 +7,9 @@ import { expect } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { aContext, aFile, aSpec } from '../unit/bootstrap/pretend-hosts.ts';
 import { inspectGoals, reachGoals, type NodeGoals } from './goals.ts';
-import { archive, client, exported, filer } from './machines.ts';
+import { archive, client, exported, filer, serverLog } from './machines.ts';
 
 export const asPostgres = 'cd /; runuser -u postgres --';
-const serverLog = '/var/log/postgresql/server.log';
 
 const mount = { from: `${addressOf(filer)}:${exported}` };
 export const context = aContext(aSpec({ postgres: { ...aFile.postgres, archive: { directory: archive, mount } } }));

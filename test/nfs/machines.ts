@@ -1,5 +1,6 @@
 // Two machines: a filer with the kernel's NFS server, and a node that enforces SELinux and has a PostgreSQL instance.
 import { copyFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { shell } from '../endings/words.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { nodeFiles } from '../testbed/layout.ts';
@@ -9,6 +10,7 @@ import { adaptPolicy, selinuxPackages } from '../machines/selinux.ts';
 export const [filer, client] = ['db1', 'db2'];
 /** The filer's file system, its exported directory, and the mount point on the node. */
 export const [volume, exported, archive] = ['/srv/volume', '/srv/volume/wal', '/srv/wal'];
+export const serverLog = '/var/log/postgresql/server.log';
 
 const withoutPcsd = 'systemctl --quiet disable pcsd pcsd-ruby';
 
@@ -23,9 +25,13 @@ systemctl --quiet unmask systemd-udevd.service systemd-udev-trigger.service syst
 ln -s /dev/null /etc/systemd/network/99-default.link
 systemctl --quiet enable nfs-server; ${withoutPcsd}`;
 
+// A region has a logger too, which delays a stop until every archive_command and restore_command has ended.
 const prepareClient = ({ paths: { programs, data } }: Stage) => `cd /
 runuser -u postgres -- ${programs}/initdb --no-sync --wal-segsize=1 ${data} >/dev/null
 cat >>${data}/postgresql.conf <<CONF
+logging_collector = on
+log_directory = '${dirname(serverLog)}'
+log_filename = '${basename(serverLog)}'
 archive_mode = on
 archive_command = '/usr/sbin/cfha wal archive %p %f'
 CONF

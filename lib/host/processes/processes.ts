@@ -184,6 +184,19 @@ export function listProcessesUnder(prefix: string, uid: number): readonly Proces
     .flatMap((pid) => findProcess(pid) ?? []);
 }
 
+/** Returns the processes of a user whose standard error is a pipe that one of `readers` has open. An undefined uid matches every user. */
+export function listStderrWriters(readers: readonly Process[], uid: number | undefined): readonly Process[] {
+  const readTarget = (pid: number, fd: string) => readOrUndefined(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
+  const pipes = readers
+    .flatMap(({ pid }) =>
+      (readOrUndefined(() => readdirSync(`/proc/${pid}/fd`)) ?? []).map((fd) => readTarget(pid, fd)),
+    )
+    .filter((target) => target.startsWith('pipe:'));
+  return listPids()
+    .filter((pid) => pipes.includes(readTarget(pid, '2')) && isUserProcess(pid, uid))
+    .flatMap((pid) => findProcess(pid) ?? []);
+}
+
 /** Sends a signal to a process. Does nothing if the process has ended, even if a later process has the same pid. */
 export function sendSignal(target: Process, name: NodeJS.Signals): void {
   if (isAlive(target)) readOrUndefined(() => process.kill(target.pid, name));

@@ -5,7 +5,11 @@ import {
   listChildren,
   findProcess,
   readCommandLine,
+  hasWorkingDirectory,
+  listServerProcesses,
+  listStderrWriters,
   type Process,
+  type ServerIdentity,
 } from '../../host/processes/processes.ts';
 
 type Postmaster = Pick<Process, 'pid'>;
@@ -43,4 +47,17 @@ export function measureRestoreCommandMs(postmaster: Postmaster): number | undefi
 export function findArchiver(postmaster: Postmaster): { archiver: Process; commands: readonly Process[] } | undefined {
   const archiver = findChildByTitle('archiver', postmaster);
   return archiver && findProcess(archiver.pid) && { archiver, commands: listChildren(archiver) };
+}
+
+/**
+ * Returns the commands, such as restore_command, that keep a server's last processes alive; none while the postmaster runs. The archiver
+ * waits for the exit of its command, and the logger waits until all commands have closed their standard error.
+ */
+export function listLeftoverCommands(server: ServerIdentity): readonly Process[] {
+  const remaining = listServerProcesses(server);
+  // Only the postmaster has no title.
+  if (!remaining.every((process) => readCommandLine(process).startsWith('postgres: '))) return [];
+  return [...remaining.flatMap(listChildren), ...listStderrWriters(remaining, server.uid)].filter(
+    ({ pid }) => remaining.every((own) => own.pid !== pid) && hasWorkingDirectory(pid, server.data),
+  );
 }

@@ -2,6 +2,7 @@
 // https://www.postgresql.org/docs/current/server-shutdown.html: SIGINT fast, SIGQUIT immediate.
 import { monotonicMs } from '../../host/clock.ts';
 import {
+  calculateAgeMs,
   findProcess,
   isServerProcess,
   isPidInUse,
@@ -10,6 +11,7 @@ import {
   sendSignal,
 } from '../../host/processes/processes.ts';
 import type { Process, ServerIdentity } from '../../host/processes/processes.ts';
+import { listLeftoverCommands } from './children.ts';
 
 export type ShutdownSchedule = {
   /** The time from the start of the shutdown until the immediate shutdown (SIGQUIT), in ms. */
@@ -26,12 +28,29 @@ export type ShutdownResult = 'fast' | 'immediate' | 'killed' | 'still alive';
 const pollMs = 10;
 /** How long to wait after SIGKILL. A process in uninterruptible sleep may never end. */
 const maxWaitAfterKillMs = 3000;
+/** A younger command may still be copying a WAL file. */
+const hangingCommandMs = 5000;
 
 /**
  * Shuts the server down. Returns when the postmaster and all its children have ended, or a few seconds after SIGKILL. Waiting for the
  * postmaster alone is not enough: the logger and busy backends end later, and would be mistaken for a running server.
  */
 export async function shutDown(
+  postmaster: Process,
+  server: ServerIdentity,
+  schedule: ShutdownSchedule,
+): Promise<ShutdownResult> {
+  const timer = setInterval(() => killHangingCommands(server), 500);
+  return escalateSignals(postmaster, server, schedule).finally(() => clearInterval(timer));
+}
+
+/** Only a fatal signal ends a wait for an NFS server. PostgreSQL's SIGTERM is not fatal for a program with a handler, such as Node.js. */
+function killHangingCommands(server: ServerIdentity): void {
+  for (const command of listLeftoverCommands(server))
+    if (calculateAgeMs(command) >= hangingCommandMs) sendSignal(command, 'SIGKILL');
+}
+
+async function escalateSignals(
   postmaster: Process,
   server: ServerIdentity,
   schedule: ShutdownSchedule,

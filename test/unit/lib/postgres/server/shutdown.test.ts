@@ -1,6 +1,6 @@
 // Real processes: a shell that bears the server's name, in a directory that stands for the data directory.
 import { spawn } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
@@ -56,4 +56,14 @@ test('a child that outlives its postmaster and ignores SIGQUIT is killed', async
   expect(await shutDown(postmaster, server(), { fastMs: 300, killMs: 600 })).toBe('killed');
 
   expect(listServerProcesses(server())).toEqual([]);
+});
+
+test.each([
+  ['the logger waits for the end of its pipe', '(sleep 100 2>&1 &) | (exec -a "postgres: logger" ./postgres -c read)'],
+  ['the archiver waits for its exit', `exec -a "postgres: archiver" ./postgres -c 'sleep 100; :'`],
+])('a command that hangs after the end of the postmaster is killed: %s', async (_, script) => {
+  writeFileSync(join(data, 'child.sh'), `${script} &`);
+  const postmaster = await serverWithChild('. ./child.sh');
+
+  expect(await shutDown(postmaster, server(), { fastMs: 25_000, killMs: 26_000 })).toBe('fast');
 });
