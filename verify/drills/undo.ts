@@ -16,7 +16,7 @@ const undoTimerMinutes = 20;
  */
 function buildStoreUndoScript(text: string): string {
   // Only root can read the file, because the scripts may contain a fence device's password.
-  return `umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile}
+  return `umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile} || exit 1
 systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
 systemd-run --quiet --unit=${undoUnit} --on-active=${String(undoTimerMinutes)}min sh -c 'sh ${undoFile} && rm -f ${undoFile}' >/dev/null 2>&1 || true
 `;

@@ -65,7 +65,11 @@ test('each node has one undo script before the first failure', async () => {
 test('a failed recording is reported, so that the drill causes no failure', async () => {
   const hosts: ReachableHosts = {
     names: ['db1'],
-    run: () => Promise.resolve({ code: 1, stdout: '', stderr: 'no space left' }),
+    run: (_, { input = '' }) => {
+      const fullDisk = "PATH=/nonexistent; mkdir() { echo 'no space left' >&2; return 1; }\n";
+      const { status, stderr } = spawnSync('sh', { input: fullDisk + input, encoding: 'utf8' });
+      return Promise.resolve({ code: status ?? undefined, stdout: '', stderr });
+    },
   };
   expect(await recordUndoScripts(hosts, [{ on: 'db1', script: 'true' }])).toBe(
     'db1: the undo script could not be recorded: no space left',
