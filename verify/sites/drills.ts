@@ -18,11 +18,11 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
   while: ({ states }) => acceptsWrites(states[primary]),
 });
 
-/** Returns a command that drops all TCP packets between the sites, except those of ssh on port 22. Both sites still reach the witnesses. */
-const buildCutLinkCommand = (address: string): string => `nft -f - <<'E'
+/** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
+const buildCutLinkCommand = (address: string, sshPort: number): string => `nft -f - <<'E'
 table ip ${firewallTable} {
-  chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != 22 tcp sport != 22 drop; }
-  chain out { type filter hook output priority -100; ip daddr ${address} tcp dport != 22 tcp sport != 22 drop; }
+  chain in { type filter hook input priority -100; ip saddr ${address} tcp dport != ${sshPort} tcp sport != ${sshPort} drop; }
+  chain out { type filter hook output priority -100; ip daddr ${address} tcp dport != ${sshPort} tcp sport != ${sshPort} drop; }
 }
 E`;
 const restoreLinkCommand = `nft delete table ip ${firewallTable} 2>/dev/null || true`;
@@ -109,7 +109,7 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the table is deleted; if cfha does not delete it, a timer on the site does after twenty minutes',
     source: 'docs/sites.md, Split brain',
     refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses the drill would result in two primaries'),
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '') }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
     undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },
