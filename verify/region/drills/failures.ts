@@ -14,9 +14,10 @@ export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
   };
 }
 
-const killAgentScript = `end=$(($(date +%s) + 20))
+// The watcher answers most monitors, so the agent of a healthy server runs only once a minute.
+const killAgentScript = `end=$(($(date +%s) + 150))
 while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; done
-echo 'no agent ran within 20 s'`;
+echo 'no agent ran within 150 s'`;
 
 // prettier-ignore
 export const serverFailureDrills: readonly RegionDrill[] = [
@@ -75,7 +76,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     source: 'fault 13; pcmk cts ComponentFail',
     faults: [13],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the agent on ${s.primary} is killed`, breaks: true, seconds: 30, script: killAgentScript, expects: /^killed$/m },
+      { do: 'run', on: s.primary, says: `the agent on ${s.primary} is killed`, breaks: true, seconds: 160, script: killAgentScript, expects: /^killed$/m },
       { do: 'stays', says: 'no node is fenced', seconds: 8, while: (observation) => s.nodes.every((name) => !hasRebooted(observation, name)) },
       buildWriteWaitStep(),
     ],
