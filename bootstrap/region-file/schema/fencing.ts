@@ -28,7 +28,7 @@ const fenceDeviceSchema = mapping({
     '`nodes` instead',
   ),
   nodes: key(
-    valueList(nodeName, 'a list of nodes', [1, 3]).optional(),
+    valueList(nodeName, 'a list of nodes', [1, 5]).optional(),
     'the nodes whose power the device controls, for a device without machine names, such as a management board',
     '`hosts` instead',
   ),
