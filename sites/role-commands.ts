@@ -48,7 +48,7 @@ export async function rejoinCommand(
   terminal: RoleCommandTerminal,
 ): Promise<number> {
   const what =
-    'This site becomes a standby of the other site. Changes that only this site has are lost from the database; their WAL is preserved next to the data directory.';
+    'This site becomes a standby of the other site. Changes that only this site has are lost from the database. A rewind preserves their WAL next to the data directory. A base backup (with --clone, or if a rewind is impossible) deletes that WAL.';
   return (await askToContinue(yes, terminal, what))
     ? runAtSite(options, terminal, {
         log: logName,
