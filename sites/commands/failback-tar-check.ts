@@ -62,9 +62,13 @@ function findNameProblem({ kind, name, target }: TarMember, links: Set<string>):
     return 'would be written through a symbolic link';
   if (kind !== 'l') return undefined;
   links.add(path);
-  const isOut =
-    target === undefined || target.startsWith('/') || mayEscapeTargetDirectory(posix.join(posix.dirname(path), target));
+  const isOut = target === undefined || mayLinkEscape(path, target);
   return isOut ? 'is a link to a path outside the target directory' : undefined;
+}
+
+/** A `..` is accepted only at the start of the target: any earlier name could be another link, and so have another parent. */
+function mayLinkEscape(path: string, target: string): boolean {
+  return [target.replace(/^(\.\.\/)+/, ''), posix.join(posix.dirname(path), target)].some(mayEscapeTargetDirectory);
 }
 
 function mayEscapeTargetDirectory(name: string): boolean {

@@ -61,6 +61,11 @@ describe('what a backup holds', () => {
       { name: './base/up', type: symbolic, linkname: '../../x' },
       /link to a path outside the target directory/,
     ],
+    [
+      'a link up through another link',
+      { name: './b', type: symbolic, linkname: 'server.crt/..' },
+      /link to a path outside/,
+    ],
     ['a link with an arrow in its name', { name: './a -> b', type: symbolic, linkname: 'c' }, /cannot be read/],
     ['a file behind a link', { name: './server.crt/x', text: 'x' }, /written through a symbolic link/],
     ['a file in the place of a link', { name: 'server.crt', text: 'x' }, /written through a symbolic link/],
