@@ -22,7 +22,8 @@ const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = 
       isServerStopped(snapshot) ||
       isReplayPaused(snapshot) ||
       isArchiveUnresponsive('promote', snapshot, call)),
-  monitor: (snapshot, call) => isReplicated(call) && !call.probe && hasReplicationProblem(snapshot, call),
+  monitor: (snapshot, call) =>
+    isReplicated(call) && !call.probe && (hasReplicationProblem(snapshot, call) || isStandbyRestartDue(snapshot, call)),
 };
 
 export function needsConfiguredSettings(action: string, snapshot: Snapshot, call: AgentCall): boolean {
@@ -35,6 +36,14 @@ function isServerStopped({ postmaster }: Snapshot): boolean {
 
 function isReplayPaused(snapshot: Snapshot): boolean {
   return getServerStatus(snapshot)?.pausedWith !== undefined;
+}
+
+/** Returns true if this monitor is about to restart a standby for `cfha restart` (../restart.ts). */
+function isStandbyRestartDue(snapshot: Snapshot, call: AgentCall): boolean {
+  const request = readAttribute(snapshot, call, { node: call.node, key: 'restart' }) ?? '';
+  return (
+    getServerStatus(snapshot)?.inRecovery === true && request.endsWith(` from ${String(snapshot.postmaster?.pid)}`)
+  );
 }
 
 function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {

@@ -213,6 +213,8 @@ describe('the settings are looked at', () => {
     ['monitor', standby(streaming), {}, false],
     ['monitor', standby(missed), {}, true],
     ['monitor', standby(streaming, paused), {}, true],
+    ['monitor', standby({ ...streaming, restart: `7 from ${String(odd.standby.postmaster?.pid)}` }), {}, true],
+    ['monitor', standby({ ...streaming, restart: '7 done' }), {}, false],
     ['stop', odd.standby, {}, false],
     ['demote', odd.standby, { demote_to: 'standby' }, false],
     ['demote', odd.stopped, { demote_to: 'standby', rep_mode: 'slave' }, false],
