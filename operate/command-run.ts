@@ -7,7 +7,13 @@ import { OperationalError, type Exec, type Result } from '../lib/host/processes/
 import type { Terminal } from '../lib/host/terminal.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
-import type { CommandStep, CommandPlan, CommandProgress, RegionCommand } from './region-command.ts';
+import {
+  selectNextStep,
+  type CommandStep,
+  type CommandPlan,
+  type CommandProgress,
+  type RegionCommand,
+} from './region-command.ts';
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
@@ -175,7 +181,7 @@ async function performSteps(
     const waitMs = await beforeStep(view, progress);
     const now = monotonicMs();
     const times = { sinceMs: now - since, quietMs: now - awaited.at, nowMs: timeOfDayMs() };
-    const step = command.next(view, { ...progress, ...times, stopping: world.stopping() });
+    const step = selectNextStep(command, view, { ...progress, ...times, stopping: world.stopping() });
     awaited = updateAwaitedState(step, awaited, now);
     printer.step(step);
     if (step.do === 'end') return step.code === 1 && world.stopping() ? 130 : step.code;

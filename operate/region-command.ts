@@ -38,6 +38,13 @@ export type CommandProgress = {
   readonly stopping: boolean;
 };
 
+/** Returns a command's next step. After Ctrl-C, a command that has changed nothing yet ends instead of making its first change. */
+export function selectNextStep(command: RegionCommand, view: View, progress: CommandProgress): CommandStep {
+  const step = command.next(view, progress);
+  const isFirstChange = step.do === 'run' && progress.done.length === 0;
+  return isFirstChange && progress.stopping ? endCommand(1, 'interrupted; nothing was changed') : step;
+}
+
 /** A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it returns an `end` step. */
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;

@@ -1,5 +1,10 @@
 // Regions as data, and a simulated cluster that executes the commands of a verb.
-import type { CommandStep, CommandProgress, RegionCommand } from '../../../operate/region-command.ts';
+import {
+  selectNextStep,
+  type CommandStep,
+  type CommandProgress,
+  type RegionCommand,
+} from '../../../operate/region-command.ts';
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 
 type Changes = Partial<Omit<NodeView, 'attributes'>> & { readonly attributes?: Readonly<Record<string, string>> };
@@ -64,7 +69,7 @@ export function play(
   };
   let news = '';
   for (let turn = 0; turn < 1000; turn++) {
-    const move = verb.next(view, { ...progress, stopping: turn >= stopAfter });
+    const move = selectNextStep(verb, view, { ...progress, stopping: turn >= stopAfter });
     if (move.do === 'end') return { marks, end: move };
     if (move.do === 'run') {
       marks.push(move.mark);

@@ -93,6 +93,11 @@ describe('cfha rejoin', () => {
     expect(play(verb(), view, { act: (_, now) => now, time: () => aView() })).toMatchObject({ marks: [], end: { code: 0 } });
   }); // prettier-ignore
 
+  it('records no consent after Ctrl-C', () => {
+    const { marks, end } = play(verb('clone'), aView(), { act: (_, view) => view, stopAfter: 0 });
+    expect([marks, end?.code]).toEqual([[], 1]);
+  });
+
   it('lets its constraint end by itself', () => {
     const progress = { before: aView(), done: ['word'], sinceMs: 0, quietMs: 0, nowMs: 0, stopping: false };
     const move = verb('clone').next(aView(), progress);
