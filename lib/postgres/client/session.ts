@@ -145,7 +145,7 @@ async function connectClient(
     port: target.port,
     user: target.user,
     database: target.database,
-    // Without a value, pg would read PGPASSWORD and root's ~/.pgpass.
+    // With an empty password, pg reads PGPASSWORD and then ~/.pgpass.
     password: target.password ?? '',
     application_name: target.application ?? 'cfpgsql',
     connectionTimeoutMillis: target.connectMs ?? target.timeoutMs,
