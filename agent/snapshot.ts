@@ -47,7 +47,7 @@ export type FailedBackup = {
 };
 
 /** The size and tablespaces of the primary's data, and whether this node can take a base backup. `unknown`: why the query has failed. */
-export type BackupSource =
+export type BaseBackupFacts =
   | {
       readonly bytes: number;
       readonly tablespaces: readonly string[];
@@ -119,7 +119,7 @@ export type Snapshot = {
   /** `whole`: a complete base backup is ready to replace the data. `old`: the replaced data still exist. */
   readonly copy?: { readonly whole: boolean; readonly old: boolean } | undefined;
   /** The size of the primary's data, and the free space for a base backup on this node. Undefined: not queried. */
-  readonly source?: BackupSource | undefined;
+  readonly source?: BaseBackupFacts | undefined;
   /** The record of failed base backups. Undefined: none has failed, or not queried. */
   readonly failedCopy?: FailedBackup | undefined;
   /** The background job of a rejoin; undefined: none. */

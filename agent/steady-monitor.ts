@@ -13,13 +13,16 @@ import { createNodeInterface } from './node-interface.ts';
 import { validateAction } from './rules/validate.ts';
 
 /** The exit code of a monitor of a healthy server: `success` for a standby, `promoted` for a primary. */
-export type SteadyExit = 'success' | 'promoted';
+export type HealthyMonitorExit = 'success' | 'promoted';
 
 /**
  * Returns the result of a recurring monitor if the agent would change nothing and log nothing; undefined if the agent must run. The
  * function changes nothing. `environment`: the variables that Pacemaker has passed to the monitor.
  */
-export async function findSteadyExit(environment: Environment, exec: Exec): Promise<SteadyExit | undefined> {
+export async function findHealthyMonitorExit(
+  environment: Environment,
+  exec: Exec,
+): Promise<HealthyMonitorExit | undefined> {
   const started = monotonicMs();
   const { call, problems } = await readActionCall('monitor', environment, exec);
   const user = await findUser(call.parameters.pgdba, exec);
@@ -32,7 +35,7 @@ export async function findSteadyExit(environment: Environment, exec: Exec): Prom
     exec,
     deadline: calculateDeadline(call, started),
   });
-  return decision && selectSteadyExit(decision);
+  return decision && selectHealthyMonitorExit(decision);
 }
 
 /**
@@ -59,7 +62,7 @@ async function decideByOneLook(context: ActionContext): Promise<Decision | undef
 }
 
 /** Returns the exit code if the decision has no step and no reason, and reports a running server. Otherwise returns undefined. */
-export function selectSteadyExit({ steps, then, because }: Decision): SteadyExit | undefined {
+export function selectHealthyMonitorExit({ steps, then, because }: Decision): HealthyMonitorExit | undefined {
   const hasNothingToDo = steps.length === 0 && because === undefined;
   return hasNothingToDo && (then === 'success' || then === 'promoted') ? then : undefined;
 }

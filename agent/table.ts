@@ -7,7 +7,7 @@ import { describeServerFailure, type ServerState } from './snapshot.ts';
 import { awaitStart } from './rules/settings/recovery-archive.ts';
 import { monitorUnlessRejoining, startUnlessRejoining, stopAfterRejoinJob } from './rules/rejoin/rejoin-job.ts';
 import {
-  monitorFullServer,
+  monitorServerAtConnectionLimit,
   monitorPrimary,
   monitorSingleServer,
   monitorStandby,
@@ -45,7 +45,7 @@ export const replicatedTable = {
   stopping:   { monitor: monitorUnlessRejoining(awaitServer),          start: startUnlessRejoining(awaitServer),          stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
   standby:    { monitor: monitorStandby,                               start: finishStandbyStart,                         stop: stopAfterRejoinJob(stopServer), promote: promoteStandby,       demote: demoteStandby },
   primary:    { monitor: monitorPrimary,                               start: refuseStartOfPrimary,                       stop: stopAfterRejoinJob(stopServer), promote: finishPromotion,      demote: demoteServer },
-  full:       { monitor: monitorFullServer,                            start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
+  full:       { monitor: monitorServerAtConnectionLimit,                            start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
   hung:       { monitor: monitorUnlessRejoining(awaitHungServer),      start: startUnlessRejoining(awaitHungServer),      stop: stopAfterRejoinJob(stopServer), promote: awaitHungServer,      demote: demoteServer },
   unreadable: { monitor: monitorUnlessRejoining(failUnreadableServer), start: startUnlessRejoining(failUnreadableServer), stop: stopAfterRejoinJob(stopServer), promote: failUnreadableServer, demote: demoteServer },
 } satisfies RuleTable;
@@ -58,7 +58,7 @@ export const singleServerTable = {
   stopping:   { monitor: awaitServer,          start: awaitServer,          stop: stopServer,       promote: rejectAction, demote: rejectAction },
   standby:    { monitor: monitorSingleServer,  start: finishSingleStart,    stop: stopServer,       promote: rejectAction, demote: rejectAction },
   primary:    { monitor: monitorSingleServer,  start: finishSingleStart,    stop: stopServer,       promote: rejectAction, demote: rejectAction },
-  full:       { monitor: monitorFullServer,    start: succeed,              stop: stopServer,       promote: rejectAction, demote: rejectAction },
+  full:       { monitor: monitorServerAtConnectionLimit,    start: succeed,              stop: stopServer,       promote: rejectAction, demote: rejectAction },
   hung:       { monitor: awaitHungServer,      start: awaitHungServer,      stop: stopServer,       promote: rejectAction, demote: rejectAction },
   unreadable: { monitor: failUnreadableServer, start: failUnreadableServer, stop: stopServer,       promote: rejectAction, demote: rejectAction },
 } satisfies RuleTable;

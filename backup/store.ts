@@ -37,7 +37,7 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
   const history = wanted === 1 ? '' : await fetchTimelineHistory(job, tool, wanted);
   if (history === undefined)
     throw new OperationalError(`the archive has no history file for timeline ${wanted}. See cfha backup list`);
-  requireServerHistory(job, wanted, history);
+  expectSameHistoryAsServer(job, wanted, history);
   return { tool, backups, lineage: { timeline: wanted, ancestors: parseHistoryFile(history) } };
 }
 
@@ -45,7 +45,7 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
  * On a site with a mirror of the other site's archive, throws if the archived history file of `timeline` differs from the one in pg_wal.
  * Two promotions can choose the same timeline number. An outdated mirror may still have the file of a server that was promoted by mistake.
  */
-function requireServerHistory({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
+function expectSameHistoryAsServer({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
   if (archive?.mirror === undefined) return;
   const name = buildHistoryFileName(timeline);
   if ((readText(join(data, 'pg_wal', name)) ?? archived) !== archived)

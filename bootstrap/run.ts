@@ -134,7 +134,7 @@ async function surveyAndBootstrap(
   try {
     const run = { request, installedPackages, locateKey, certificates, context, hosts, world, log };
     if (request.upgrade) return await upgradeRegion(run, findings);
-    return await runPreflightAndGoals(run, describeRegionSteps(run), findings);
+    return await runPreflightAndGoals(run, buildRegionRunSteps(run), findings);
   } finally {
     await log.close();
   }
@@ -170,7 +170,7 @@ export type RunSteps<F extends Facts> = {
   readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode;
 };
 
-function describeRegionSteps(run: BootstrapRunContext): RunSteps<Facts> {
+function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
   const { context, hosts, world } = run;
   const probe = (facts: Facts) =>
     (isRegionBuilt(context, facts) ? probeRunningCluster : probeAndCheckPorts)(context, hosts, facts);
@@ -178,7 +178,7 @@ function describeRegionSteps(run: BootstrapRunContext): RunSteps<Facts> {
     world,
     hostNames: context.spec.nodes.map(({ name }) => name),
     collectFindings: (facts) => collectFindings(run, facts, probe),
-    findObstacle: (facts) => findNeededRestart(run, facts),
+    findObstacle: (facts) => findUnapprovedRestart(run, facts),
     listGoals,
     reportOutcome: (outcome) => reportOutcome(run, outcome),
   };
@@ -242,7 +242,7 @@ async function issueMissingCertificates({
 }
 
 /** Returns RESTART_NEEDED if changed parameters would make Pacemaker restart a resource, and --restart is not given. */
-function findNeededRestart({ request, context }: BootstrapRunContext, facts: Facts): Message | undefined {
+function findUnapprovedRestart({ request, context }: BootstrapRunContext, facts: Facts): Message | undefined {
   // `cfha adopt` changes the parameters of PostgreSQL in maintenance mode, without a restart.
   if (request.mayRestart || request.adoption !== undefined) return undefined;
   const goal = findUnreachedGoals(listGoals(context), facts).find((one) => one.goal.id === 'cluster/parameters');

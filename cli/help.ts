@@ -45,7 +45,7 @@ export function addRegionCommandOptions<T>(command: Argv<T>) {
 }
 
 /** Adds the region file, the options and the exit codes of `cfha update` and `cfha backup restore-region`. */
-export function addProcedureOptions<T>(command: Argv<T>) {
+export function addUpdateAndRestoreOptions<T>(command: Argv<T>) {
   return command
     .positional('file', {
       type: 'string',

@@ -28,9 +28,9 @@ export async function openRegionNodes(file: string | undefined, output: Output):
       close: () => Promise.resolve(),
     };
   }
-  const { readFileWithoutPasswords } = await import('../bootstrap/region-file/file-without-passwords.ts');
+  const { readRegionFileWithoutPasswords } = await import('../bootstrap/region-file/file-without-passwords.ts');
   const { connectHosts } = await import('../bootstrap/hosts/connections.ts');
-  const read = readFileWithoutPasswords(file, output);
+  const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return undefined;
   const { run, close } = connectHosts(read.spec, dirname(resolve(file)), 'impatient');
   return { region: read.spec.region, names: read.spec.nodes.map(({ name }) => name), run, close };

@@ -24,7 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findSiteObjection } from './status/remedies.ts';
+import { findSitePromotionBan } from './status/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 
 const promotionLimitSeconds = 120;
@@ -93,7 +93,7 @@ function formatCandidateLosses(view: View): string {
 }
 
 function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
-  const objection = findSiteObjection(view) ?? findMaintenanceObjection(view);
+  const objection = findSitePromotionBan(view) ?? findMaintenanceObjection(view);
   return [
     refuseIf(
       node === undefined,

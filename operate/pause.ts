@@ -92,7 +92,7 @@ function refuseDuringFailover(view: View): CommandPlan | undefined {
 function nextPauseStep(view: View, progress: CommandProgress, wanted: Pause): CommandStep {
   if (!progress.done.includes('pause'))
     return progress.nowMs < wanted.until
-      ? beginPause(progress, wanted)
+      ? nextStepToBeginPause(progress, wanted)
       : endCommand(1, 'the end time has already passed; the region is not paused');
   if (view.pause === undefined || view.nodes.some(({ online, monitored }) => online && monitored))
     return waitUntilLimit(
@@ -128,7 +128,7 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
  * Returns the next step that begins the pause. Any maintenance-mode option without a time rule is deleted from the CIB first. Such an
  * option would override the pause, even with the value false.
  */
-function beginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
+function nextStepToBeginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');
   const option = before.permanentMaintenance.find((id) => !done.includes(id));
   if (option !== undefined)

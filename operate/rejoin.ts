@@ -121,7 +121,10 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
   if (isRejoining(progress.before, before)) return waitForStreaming(view, progress, work.name);
   if (!progress.done.includes('word')) return buildConsentStep(view, work);
   const runs = before?.role !== undefined;
-  return (runs ? restartServer : clearFailures)(view, progress, work) ?? waitForStreaming(view, progress, work.name);
+  return (
+    (runs ? nextServerRestartStep : nextClearFailuresStep)(view, progress, work) ??
+    waitForStreaming(view, progress, work.name)
+  );
 }
 
 /** Returns the step that writes the administrator's consent, such as `rewind,clone`, into the node attribute that the agent reads. */
@@ -146,7 +149,7 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
 /**
  * Returns the next step of a restart: a temporary constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
  */
-function restartServer(
+function nextServerRestartStep(
   view: View,
   progress: CommandProgress,
   { name, until }: ConsentedRejoin,
@@ -155,11 +158,11 @@ function restartServer(
   const node = findNode(view, name);
   if (done.includes('return')) return undefined;
   if (done.includes('cancel'))
-    return deleteConsent(view, progress, {
+    return nextConsentDeletionStep(view, progress, {
       name,
       last: endCommand(1, `cancelled: PostgreSQL did not stop on ${name}`),
     });
-  if (!done.includes('leave')) return stopServerTemporarily(view, getNodeName(node), until);
+  if (!done.includes('leave')) return buildTemporaryStopStep(view, getNodeName(node), until);
   if (node?.role === undefined) return nextStepToAllowStart(view, progress, name);
   return progress.stopping || isStalled(progress)
     ? { do: 'run', mark: 'cancel', says: 'remove the constraint', argv: deleteConstraintArgv(constraintId) }
@@ -174,7 +177,7 @@ function nextStepToAllowStart(view: View, progress: CommandProgress, name: strin
   const hasFailed = (findNode(view, name)?.failures ?? 0) > 0;
   const says = `allow PostgreSQL to start on ${name}`;
   return (
-    (hasFailed ? clearFailures(view, progress, { name }) : undefined) ?? {
+    (hasFailed ? nextClearFailuresStep(view, progress, { name }) : undefined) ?? {
       do: 'run',
       mark: 'return',
       says,
@@ -184,7 +187,7 @@ function nextStepToAllowStart(view: View, progress: CommandProgress, name: strin
 }
 
 /** Returns the step that clears the node's failures, so that Pacemaker starts PostgreSQL again; undefined once that step has run. */
-export function clearFailures(
+export function nextClearFailuresStep(
   view: View,
   { done }: CommandProgress,
   { name }: Pick<ConsentedRejoin, 'name'>,
@@ -203,16 +206,16 @@ export function clearFailures(
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (isStreaming(view, node) && !isRejoining(view, node))
-    return deleteConsent(view, progress, {
+    return nextConsentDeletionStep(view, progress, {
       name,
       last: endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`),
     });
   const failed = endIfFailed(node, progress);
-  if (failed !== undefined) return deleteConsent(view, progress, { name, last: failed });
+  if (failed !== undefined) return nextConsentDeletionStep(view, progress, { name, last: failed });
   if (progress.stopping)
     return endCommand(1, `interrupted: the rejoin of ${name} continues; to see its progress: cfha status`);
   return isStalled(progress)
-    ? deleteConsent(view, progress, {
+    ? nextConsentDeletionStep(view, progress, {
         name,
         last: endCommand(1, `${name} does not stream`, 'see cfha status for the remedy'),
       })
@@ -243,7 +246,7 @@ function describeWaitForStreaming(view: View, name: string, { nowMs }: CommandPr
 /**
  * Returns the step that deletes the administrator's consent, or `last` if there is none to delete. A consent applies to one rejoin only.
  */
-function deleteConsent(
+function nextConsentDeletionStep(
   view: View,
   { done }: CommandProgress,
   { name, last }: { name: string; last: CommandStep },
@@ -253,7 +256,7 @@ function deleteConsent(
     : last;
 }
 
-function stopServerTemporarily(view: View, node: string, until: Date): CommandStep {
+function buildTemporaryStopStep(view: View, node: string, until: Date): CommandStep {
   const argv = createBanArgv(view, { id: constraintId, operation: 'eq', node, until });
   return { do: 'run', mark: 'leave', says: `stop PostgreSQL on ${node} temporarily`, argv };
 }

@@ -2,7 +2,7 @@
 // bytes.
 import { readAgentParameters } from './status/agent-parameters.ts';
 import { describeDivergedWal } from './status/refused-start.ts';
-import { buildConsentStep, waitForStreaming, listRejoinRefusals, clearFailures } from './rejoin.ts';
+import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
 import {
   endCommand,
   firstDefined,
@@ -87,7 +87,7 @@ function planWalComparison(view: View, node: NodeView | undefined, accept: strin
 function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }: UnlockRequest): CommandStep {
   if (accept !== undefined && !progress.done.includes('word'))
     return buildConsentStep(view, { name, consent: `rewind,clone accept ${accept}` });
-  const last = clearFailures(view, progress, { name }) ?? waitForStreaming(view, progress, name);
+  const last = nextClearFailuresStep(view, progress, { name }) ?? waitForStreaming(view, progress, name);
   return last.do === 'end' && last.code === 0 && accept === undefined
     ? endCommand(0, ...last.says, describeLoss(view, name))
     : last;

@@ -10,7 +10,7 @@ import type { FormatTable } from './docs-faults.ts';
 /** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
 /**
- * The initial state of a simulated site, and the events that happen to that site. After each event the site runs `looksPerEvent` rounds. In
+ * The initial state of a simulated site, and the events that happen to that site. After each event the site runs `roundsPerEvent` rounds. In
  * each round the site reads its state, decides, and performs the resulting steps.
  */
 type Scenario = readonly [site: Facts, ...events: readonly SiteEvent[]];
@@ -113,7 +113,7 @@ function applyServerStep(facts: Facts, step: Step): Facts {
   }
 }
 
-const looksPerEvent = 5;
+const roundsPerEvent = 5;
 const describeSteps = (steps: readonly Step[]): string =>
   [...new Set(steps.map((step) => step.do))].filter((words) => words !== 'save state' && words !== 'wait').join(', ');
 
@@ -130,7 +130,7 @@ function simulateScenario([site, ...events]: Scenario, examples: Map<Situation, 
   enter(site, '');
   for (const { label, changes } of [createEvent('', {}), ...events]) {
     enter({ ...facts, ...changes }, label);
-    for (let look = 0; look < looksPerEvent; look++) {
+    for (let look = 0; look < roundsPerEvent; look++) {
       const { steps } = decideSiteSteps(facts);
       enter(steps.reduce(applyStep, facts), describeSteps(steps) || 'counted');
     }

@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../bootstrap/hosts/connections.ts';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
-import { readFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
+import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -42,7 +42,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
 
 /** Returns the parsed region file. Prints an error and returns undefined if the file is invalid, or if --reboot would reboot this host. */
 function readUsableSpec({ file, reboot }: ProcedureOptions, terminal: Terminal): ConnectedRegion['spec'] | undefined {
-  const spec = readFileWithoutPasswords(file, terminal)?.spec;
+  const spec = readRegionFileWithoutPasswords(file, terminal)?.spec;
   const own = reboot === true ? spec?.nodes.find(({ address }) => isOwnAddress(address)) : undefined;
   if (own === undefined) return spec;
   terminal.err(

@@ -172,18 +172,21 @@ async function planForward(
           ]
         : []),
       'Unlogged tables lose their rows, as they do in a switchover.',
-      ...(await describeFeedLosses(region, procedure)),
+      ...(await describeLogicalReplicationLosses(region, procedure)),
     ],
     next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
 }
 
 /** Selects the names of all logical replication slots and subscriptions. */
-const feedsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
+const slotsAndSubscriptionsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
  union all select 'subscription ' || subname from pg_subscription) names (name)`;
 
-async function describeFeedLosses(region: ConnectedRegion, { primary, from }: Procedure): Promise<readonly string[]> {
-  const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', feedsSql)).catch(
+async function describeLogicalReplicationLosses(
+  region: ConnectedRegion,
+  { primary, from }: Procedure,
+): Promise<readonly string[]> {
+  const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', slotsAndSubscriptionsSql)).catch(
     () => 'any slot or subscription',
   );
   return names === ''

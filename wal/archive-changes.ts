@@ -10,7 +10,7 @@ import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMa
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
-import { selectFilesToPrune, type RetentionLimits, type Pruning } from './prune/pruning.ts';
+import { selectFilesToPrune, type RetentionLimits, type PruningDecision } from './prune/pruning.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
@@ -38,7 +38,7 @@ export function requireSameSystemId(directory: string, systemId: string): void {
 }
 
 /** Returns the files that this primary may remove from the archive. */
-export function planPruning(directory: string, server: ServerWalState, limits: RetentionLimits): Pruning {
+export function planPruning(directory: string, server: ServerWalState, limits: RetentionLimits): PruningDecision {
   requireSameSystemId(directory, server.systemId);
   const found = {
     listing: listArchive(directory),

@@ -54,13 +54,13 @@ function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOu
 function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: FileSystem): boolean {
   const [wal, file] = [parseWalName(name), join(directory, name)];
   if (data === undefined || wal?.kind !== 'segment' || !disk.existsSync(file)) return false;
-  const { segmentBytes } = readOwnHeader(disk, file, readSystemIdentifier(disk, data));
+  const { segmentBytes } = readHeaderOfSystem(disk, file, readSystemIdentifier(disk, data));
   const [own, archived] = [readServerHistory(disk, data), readHistory(disk, directory, wal.timeline)];
   return !isOwnSegment(own, name, segmentBytes) || !isOwnTimeline(own, archived ?? own);
 }
 
 /** Returns the header of a segment. Throws unless the file is WAL of the system `systemId`. */
-function readOwnHeader(disk: FileSystem, file: string, systemId: string): WalHeader {
+function readHeaderOfSystem(disk: FileSystem, file: string, systemId: string): WalHeader {
   const header = parseWalHeader(readFirstBytes(disk, file, walHeaderBytes));
   if (header === undefined) throw new ExpectedError(`${file} is not a WAL segment`);
   if (header.systemId !== systemId)

@@ -202,7 +202,7 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
  * Returns the record of the preserved WAL. Throws if the data directory has a different system identifier than the record. The identifiers
  * differ if another resource shares tmpdir, or if initdb has created new data.
  */
-async function readPreservedWalMetadata(name: string, context: ActionContext): Promise<PreservedWalRecord> {
+async function requirePreservedWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
   // An interrupted rewind may have damaged pg_control. The caller then restores the preserved pg_control.
   const own = await readControlData(context).catch(() => undefined);
@@ -218,7 +218,7 @@ async function readPreservedWalMetadata(name: string, context: ActionContext): P
 async function rewindData(name: string, context: ActionContext): Promise<void> {
   const folder = buildPreservedWalPath(name, context);
   const data = context.call.parameters.pgdata;
-  const record = await readPreservedWalMetadata(name, context);
+  const record = await requirePreservedWalRecord(name, context);
   const segments = asServiceUser(context.user, () => listDirectory(folder)).filter(isSegmentName);
   copySegments(segments, { from: folder, to: join(data, 'pg_wal'), user: context.user });
   copyControlFile(folder, join(data, 'global'), context);

@@ -25,7 +25,7 @@ import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
 import { readWalDiskSpace } from './wal-disk-space.ts';
 import { addLocalWalFacts } from './local-wal.ts';
-import { queryPeerDataStatus, refreshCluster } from './peer-records.ts';
+import { queryPeerDataStatus, mergeWithCachedCib } from './peer-records.ts';
 import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
 import { needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
@@ -34,7 +34,7 @@ import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
 
 /**
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
- * cache. The action reads the CIB again if a decision needs that (`refreshCluster`).
+ * cache. The action reads the CIB again if a decision needs that (`mergeWithCachedCib`).
  */
 export type ActionCache = {
   cluster: Cluster | undefined;
@@ -229,7 +229,7 @@ async function refreshCachedCib(
   const result = first ? await readPrefetchedOrCurrentCib(context) : await queryCib(context);
   await serverQueryStarted;
   try {
-    cache.cluster = refreshCluster(cache.cluster, parseCluster(result, context.call.resource), context);
+    cache.cluster = mergeWithCachedCib(cache.cluster, parseCluster(result, context.call.resource), context);
     cache.clusterFailure = undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

@@ -28,7 +28,7 @@ export async function queryPeerDataStatus(
 }
 
 /** Merges a newly read CIB (`now`) with the action's cached CIB (`known`), which includes the attributes that this action has written. */
-export function refreshCluster(
+export function mergeWithCachedCib(
   known: Cluster | undefined,
   now: Cluster,
   { action, call }: { readonly action: string; readonly call: AgentCall },

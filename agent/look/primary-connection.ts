@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { User } from '../../lib/host/identity.ts';
-import { isAlive, listProcessesUnder, sendSignal } from '../../lib/host/processes/processes.ts';
+import { isAlive, listProcessesInDirectory, sendSignal } from '../../lib/host/processes/processes.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { queryTimelineHistory, type HistoryAnswer } from '../../lib/postgres/wal/walsender.ts';
@@ -49,7 +49,7 @@ function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
  * when the programs have ended, or at the deadline.
  */
 export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
-  const leftovers = listProcessesUnder(buildServiceFilePrefix(context), context.user.uid);
+  const leftovers = listProcessesInDirectory(buildServiceFilePrefix(context), context.user.uid);
   leftovers.forEach((process) => sendSignal(process, 'SIGKILL'));
   while (leftovers.some(isAlive) && monotonicMs() < context.deadline)
     await new Promise((resolve) => setTimeout(resolve, 20));

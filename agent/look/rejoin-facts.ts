@@ -20,7 +20,7 @@ import { isPreservedWalName, readPreservedWalRecord, readStartedRewind } from '.
 import { buildPreservedWalName } from '../rules/rejoin/divergence.ts';
 import { needsStandbyDivergenceCheck } from '../rules/rejoin/follow-failure.ts';
 import { needsDivergenceEvidence, mayNeedBaseBackup } from '../rules/rejoin/rejoin.ts';
-import type { PreservedWal, Snapshot, BackupSource } from '../snapshot.ts';
+import type { PreservedWal, Snapshot, BaseBackupFacts } from '../snapshot.ts';
 
 /**
  * Returns the path of the folder in which the agent preserves diverged WAL before a rewind or clone. The folder belongs to the service
@@ -66,7 +66,7 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsStandbyDivergenceCheck(context.action, seen, context.call)
-    ? addBackupSource({ ...seen, evidence: await gatherDivergenceEvidence(context) }, context)
+    ? addBaseBackupFacts({ ...seen, evidence: await gatherDivergenceEvidence(context) }, context)
     : addStartFacts(context, seen);
 }
 
@@ -83,12 +83,12 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
     ...(evidence === undefined ? {} : { evidence }),
     preservedWal: findPreservedWal(seen, evidence, context),
   };
-  return addBackupSource(snapshot, context);
+  return addBaseBackupFacts(snapshot, context);
 }
 
-async function addBackupSource(snapshot: Snapshot, context: ActionContext): Promise<Snapshot> {
+async function addBaseBackupFacts(snapshot: Snapshot, context: ActionContext): Promise<Snapshot> {
   return mayNeedBaseBackup(snapshot, context.call)
-    ? { ...snapshot, source: await queryBackupSource(context) }
+    ? { ...snapshot, source: await queryBaseBackupFacts(context) }
     : snapshot;
 }
 
@@ -115,7 +115,7 @@ function readPreservedWal(name: string, end: string | undefined, context: Action
   };
 }
 
-async function queryBackupSource(context: ActionContext): Promise<BackupSource> {
+async function queryBaseBackupFacts(context: ActionContext): Promise<BaseBackupFacts> {
   try {
     const { psql, pgdata } = context.call.parameters;
     const timeoutMs = Math.min(10_000, timeLeftMs(context) / 2);

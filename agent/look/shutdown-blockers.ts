@@ -8,7 +8,7 @@ import { listKnownStandbys } from '../rules/sync/sync-names.ts';
 
 type ExternalReceiver = { readonly process: Process; readonly name: string };
 
-const listReceiversSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
+const walReceiversSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
 
 /**
  * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call this function before
@@ -20,7 +20,7 @@ export async function findExternalReceivers(
   call: AgentCall,
 ): Promise<readonly ExternalReceiver[]> {
   const [answer] = await query({ ...owner, timeoutMs: 1000 }, (rows) =>
-    rows.length === 0 ? listReceiversSql : undefined,
+    rows.length === 0 ? walReceiversSql : undefined,
   );
   const rows = answer !== undefined && 'rows' in answer ? answer.rows : [];
   const peers = listKnownStandbys(call);

@@ -31,7 +31,7 @@ import {
   findRogueReason,
 } from './election/rogue-primary.ts';
 import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
-import { hasUnreadableStandbys, recordStandbys, awaitStandbys, type StandbyRecording } from './sync/standbys.ts';
+import { hasHiddenStandbyStates, recordStandbys, awaitStandbys, type StandbyRecordPlan } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
 
 /** Returns why monitor_sql failed; undefined if it succeeded or was not run. */
@@ -141,7 +141,7 @@ const includeRepModeConfStep: Step = { do: 'include in configuration', file: 're
  * up. Otherwise ends the monitor.
  */
 function lookAgainOrFinish(
-  { steps, again, because }: StandbyRecording,
+  { steps, again, because }: StandbyRecordPlan,
   answer: ServerStatus,
   { snapshot, call }: RuleArguments,
 ): Decision {
@@ -157,7 +157,7 @@ function lookAgainOrFinish(
 }
 
 function warnAboutUnreadableStandbys(answer: ServerStatus, call: AgentCall): Reason | undefined {
-  return hasUnreadableStandbys(answer) ? { code: 'MONITOR_BLIND', user: selectMonitorUser(call) } : undefined;
+  return hasHiddenStandbyStates(answer) ? { code: 'MONITOR_BLIND', user: selectMonitorUser(call) } : undefined;
 }
 
 /** Looks again one second after a reload, because the server needs a moment to apply the new standby names. */
@@ -259,7 +259,7 @@ export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decis
 }
 
 /** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for lack of connections. */
-export function monitorFullServer(snapshot: Snapshot, call: AgentCall): Decision {
+export function monitorServerAtConnectionLimit(snapshot: Snapshot, call: AgentCall): Decision {
   const primary = isReplicated(call) && !snapshot.standbySignal;
   const rogue = primary ? findRogueReasonInCib({ snapshot, call }) : undefined;
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary({ snapshot, call }), rogue);

@@ -5,7 +5,7 @@ import { getServerStatus, hasPromotedNode, type Snapshot } from '../snapshot.ts'
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { holdElection } from './election/election.ts';
-import { awaitPositions, isLeaving } from './election/election-wait.ts';
+import { awaitPositions, isInstanceStopping } from './election/election-wait.ts';
 import { formatWalEnd, deletePublishedPosition } from './election/published-wal-end.ts';
 import { hasCandidateNode } from './promotion-score.ts';
 import { recordStandbys, awaitStandbys } from './sync/standbys.ts';
@@ -20,7 +20,7 @@ export const notificationRules = {
   'post-start': recordStandbysIfPrimary,
   'pre-stop': doNothing,
   'post-stop': recordStandbysIfPrimary,
-  'pre-promote': banDuringOtherPromotion,
+  'pre-promote': banIfAheadOfPromotedNode,
   'post-promote': deleteElectionAttributes,
   'pre-demote': doNothing,
   'post-demote': publishBaselineAndElect,
@@ -46,7 +46,7 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
  * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban applies only in synchronous
  * mode with three or more nodes.
  */
-function banDuringOtherPromotion(snapshot: Snapshot, call: AgentCall): Decision {
+function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision {
   const node = call.notification?.promoting[0];
   if (!needsBaselineComparison(call) || node === undefined || node === call.node) return exit('success');
   const mine = readAttribute(snapshot, call, { node: call.node, key: 'baseline' });
@@ -79,7 +79,7 @@ function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision 
 
 function needsElection({ snapshot, call }: RuleArguments): boolean {
   const lacksPrimary = snapshot.cluster !== undefined && !hasPromotedNode(snapshot);
-  const takesPart = call.parameters.election === 'published' && !isLeaving(call.node, call);
+  const takesPart = call.parameters.election === 'published' && !isInstanceStopping(call.node, call);
   return takesPart && lacksPrimary && !hasCandidateNode({ snapshot, call });
 }
 

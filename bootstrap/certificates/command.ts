@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { readFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
+import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { authorityFolderPath, issueCertificates, readIssuedCertificates } from './authority.ts';
 import { parseExpiryDate, type Certificates } from './certificate.ts';
@@ -14,7 +14,7 @@ export async function certificatesCommand(
   { file, renew, newCa }: CertificatesOptions,
   output: Output,
 ): Promise<0 | 1 | 2> {
-  const read = readFileWithoutPasswords(file, output);
+  const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
   const { spec, certificates } = read;
   if (!usesTls(spec)) return printRefusal(output, `${file} has no certificates: set tls: { issue: internal }`);

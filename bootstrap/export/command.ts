@@ -7,13 +7,13 @@ import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { Message } from '../messages/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
 import { findLayoutAndDialect, selectUsableHosts } from '../preflight/usable-hosts.ts';
-import { readFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
+import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
 import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 
 /** Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or has sbd. */
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
-  const read = readFileWithoutPasswords(file, output);
+  const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
   const { spec } = read;
   if (spec.fencing.sbd !== undefined) {

@@ -33,7 +33,7 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 /** The minimum size of a disk for sbd, in bytes. On a disk with sectors of 4 kB, sbd uses half of this size. */
 const smallestDiskBytes = String(8 * 1024 * 1024);
 
-const lookProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
+const printSbdFactsProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
 for disk in $disks; do
   if [ ! -b "$disk" ]; then echo "sbd-disk $disk absent"
   elif header=$(timeout 20 sbd -d "$disk" dump 2>/dev/null); then
@@ -51,16 +51,24 @@ done
 export function formatSbdLookScript({ fencing: { sbd } }: RegionSpec): string {
   return sbd === undefined
     ? ''
-    : formatAssignments({ watchdog: sbd.watchdog, disks: sbd.disks.join(' ') }) + lookProgram;
+    : formatAssignments({ watchdog: sbd.watchdog, disks: sbd.disks.join(' ') }) + printSbdFactsProgram;
 }
 
-const createProgram = `${blankDeviceFunction}blank "$1" ${smallestDiskBytes} || { echo "$1 is not blank: nothing was done" >&2; exit 1; }
+const writeSbdHeaderProgram = `${blankDeviceFunction}blank "$1" ${smallestDiskBytes} || { echo "$1 is not blank: nothing was done" >&2; exit 1; }
 sbd -d "$1" -1 "$2" -4 "$3" create >/dev/null`;
 
 /** Returns the command that writes sbd's header to a disk. The command refuses a disk that is not blank. */
 export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
-  return ['sh', '-euc', createProgram, 'sbd', disk, String(sbd.watchdog_timeout), String(calculateMessageWait(sbd))];
+  return [
+    'sh',
+    '-euc',
+    writeSbdHeaderProgram,
+    'sbd',
+    disk,
+    String(sbd.watchdog_timeout),
+    String(calculateMessageWait(sbd)),
+  ];
 }
 
 /** Shell programs that run on a node. */
-export const sbdPrograms = { creating: createProgram } as const;
+export const sbdPrograms = { creating: writeSbdHeaderProgram } as const;

@@ -30,7 +30,7 @@ const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
  */
 const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 
-function describeMount(at: string, mount: MountKeys, isReadOnly = false): Mount {
+function buildArchiveMount(at: string, mount: MountKeys, isReadOnly = false): Mount {
   const type = mount.type ?? (mount.from.includes(':/') ? 'nfs' : 'auto');
   const options = mount.options ?? (type.startsWith('nfs') ? defaultNfsOptions : 'nofail');
   const access = isReadOnly ? { options: `${options},ro`, mode: undefined } : { options, mode: '0700' };
@@ -40,13 +40,13 @@ function describeMount(at: string, mount: MountKeys, isReadOnly = false): Mount 
 /** Returns the mount of a region's WAL archive; undefined without `postgres.archive.mount`. */
 export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {
   const { directory, mount } = archive ?? {};
-  return directory === undefined || mount === undefined ? undefined : describeMount(directory, mount);
+  return directory === undefined || mount === undefined ? undefined : buildArchiveMount(directory, mount);
 }
 
 /** Returns the mount of one WAL archive on a site of a pair; undefined without that key in the site's `mounts`. */
 export function findSiteMount({ pair }: RegionSpec, site: string, archive: keyof ByArchive<never>): Mount | undefined {
   const mount = pair?.archives?.mounts[site]?.[archive];
-  return pair?.archives && mount && describeMount(pair.archives[archive], mount, archive === 'read');
+  return pair?.archives && mount && buildArchiveMount(pair.archives[archive], mount, archive === 'read');
 }
 
 /** Returns the mounts of all WAL archives on a node of a region, or on a site. */

@@ -1,5 +1,5 @@
 // Paths of the files that cfha bootstrap writes on the nodes.
-import { buildCibPairPaths } from '../../lib/pacemaker/cib/migration.ts';
+import { buildAdoptionCibPaths } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './fence-devices.ts';
 import type { NodeLayout } from './node-layout.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -27,7 +27,7 @@ export const groupLogDirectory = '/var/log/cfha-postgresql';
  * passwords.
  */
 export const adoptionFolder = '/etc/cfha/adoption';
-export const adoptionFiles = buildCibPairPaths(adoptionFolder);
+export const adoptionFiles = buildAdoptionCibPaths(adoptionFolder);
 export const accessFilePath = (layout: NodeLayout): string => `${layout.data}/pg_hba.conf`;
 export const settingsFilePath = (layout: NodeLayout): string => `${layout.data}/cfha.conf`;
 /** Returns the path of the CA's certificate on a node. The file exists only in a region with TLS. */

@@ -42,7 +42,7 @@ export async function checkInstalledExecutables(
 
 // Copies the new executable from standard input to the temporary file $1, and validates the resource $2 with that copy. The copy is next to
 // the installed executable, because other file systems may forbid programs (noexec).
-export const trialScript = `trap 'rm -f "$1"' EXIT
+export const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
 cat >"$1"
@@ -55,7 +55,7 @@ timeout 120 "$1" explain "$2" --validate </dev/null >/dev/null`;
  */
 export async function tryNewExecutable(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const resource = context.spec.cluster.resources.postgresql;
-  const argv: Argv = ['sh', '-euc', trialScript, 'trial', `${executablePath}.trial`, resource];
+  const argv: Argv = ['sh', '-euc', tryExecutableScript, 'trial', `${executablePath}.trial`, resource];
   const check = async (host: string): Promise<Message[]> => {
     const { code, stderr, failure } = await hosts.run(host, { argv, inputFile: context.executable.path });
     const because = findLastLine(stderr) ?? failure ?? `exit code ${String(code)}`;

@@ -26,7 +26,7 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 
-const permanentServices = [...monitoringUnits, ...jobs.map(({ unit }) => unit)].filter((unit) =>
+const longRunningServices = [...monitoringUnits, ...jobs.map(({ unit }) => unit)].filter((unit) =>
   unit.endsWith('.service'),
 );
 
@@ -54,7 +54,7 @@ ip -o addr show | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address \\1/p'
 # shellcheck disable=SC2086
 systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
   ${unitLinesFilter}
-for service in ${permanentServices.join(' ')}; do
+for service in ${longRunningServices.join(' ')}; do
   [ "$(readlink "/proc/$(systemctl show -p MainPID --value "$service")/exe")" = "$executable (deleted)" ] && echo "outdated $service"
 done
 [ -x /etc/cfha/firewall ] && /etc/cfha/firewall check >/dev/null 2>&1 && echo 'firewall yes'

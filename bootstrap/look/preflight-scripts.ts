@@ -22,10 +22,10 @@ import { formatProbeScript, parseProbeOutput, type HostProbe } from './probe.ts'
 import type { SettingChecksByHost } from '../preflight/findings/settings/settings.ts';
 import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
 import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
-import { parseNodeOffer, parseSourceFacts } from './source-facts.ts';
+import { parseNodeSourceSupport, parseSourceFacts } from './source-facts.ts';
 import { formatRequirementsScript, formatSourceScript } from './source-script.ts';
 import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
-import { isExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
+import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../inventory/survey.ts';
 
@@ -76,11 +76,11 @@ export async function testSettings(
 export async function inspectSource(context: RegionContext, hosts: Hosts, names: HostNames): Promise<SourceInspection> {
   const { spec, layout } = context;
   const source = parseSourceFacts(await runScript(hosts, layout.first.name, formatSourceScript(context)));
-  const script = formatRequirementsScript(context, source.extensions.filter(isExtensionName));
+  const script = formatRequirementsScript(context, source.extensions.filter(isSafeExtensionName));
   const postgres = { ...spec.postgres, settings: selectSettingsToTest(context, source.settings) };
   return {
     source,
-    offers: await onEachNode(names, async (name) => parseNodeOffer(await runScript(hosts, name, script))),
+    offers: await onEachNode(names, async (name) => parseNodeSourceSupport(await runScript(hosts, name, script))),
     checks: await testSettings({ ...context, spec: { ...spec, postgres } }, hosts, names),
   };
 }

@@ -10,14 +10,14 @@ const toPrintable = (value: string): string => value.replaceAll(/\p{Cc}/gu, '?')
 const text = z.string().transform(toPrintable);
 
 /** A row of pg_collation. The columns collprovider and collversion exist since PostgreSQL 10. */
-const collationRow = z.object({
+const collationRowSchema = z.object({
   collname: text,
   collcollate: text.nullish(),
   collprovider: text.optional(),
   collversion: text.nullish(),
 });
 
-const databaseAnswer = z.object({
+const databaseAnswerSchema = z.object({
   /** The row of pg_database. The columns datlocprovider and datcollversion exist since PostgreSQL 15. */
   entry: z.object({
     datname: text,
@@ -28,16 +28,16 @@ const databaseAnswer = z.object({
   }),
   extensions: z.array(text),
   /** One of the glibc collations that initdb has created. Since PostgreSQL 13 its version is that of glibc at the time of initdb. */
-  initial: collationRow.nullable(),
+  initial: collationRowSchema.nullable(),
   /** The collations that indexes use, each with the number of these indexes and the names of the first ten. */
   collations: z.array(
-    z.object({ entry: collationRow, actual: text.nullable(), total: z.number(), indexes: z.array(text) }),
+    z.object({ entry: collationRowSchema, actual: text.nullable(), total: z.number(), indexes: z.array(text) }),
   ),
 });
 
-const settingAnswer = z.object({ name: z.string(), value: z.string() });
+const settingAnswerSchema = z.object({ name: z.string(), value: z.string() });
 
-export type SourceDatabase = z.infer<typeof databaseAnswer>;
+export type SourceDatabase = z.infer<typeof databaseAnswerSchema>;
 
 export type SourceFacts = {
   readonly databases: readonly SourceDatabase[];
@@ -52,7 +52,7 @@ export type SourceFacts = {
 };
 
 /** The source's extensions that a node lacks, and all locales that the node has. */
-export type NodeOffer = { readonly missingExtensions: readonly string[]; readonly locales: readonly string[] };
+export type NodeSourceSupport = { readonly missingExtensions: readonly string[]; readonly locales: readonly string[] };
 
 /** Returns the lines of an answer that are JSON of this shape. Other lines are warnings or errors of the server. */
 function parseRows<T>(shape: z.ZodType<T>, answer: string): readonly T[] {
@@ -64,10 +64,10 @@ export function parseSourceFacts(result: Result): SourceFacts {
   const decode = (base64: string | undefined) => decodeBase64(base64) ?? '';
   const answers = output
     .all('database')
-    .map((one) => ({ raw: decode(one), rows: parseRows(databaseAnswer, decode(one)) }));
+    .map((one) => ({ raw: decode(one), rows: parseRows(databaseAnswerSchema, decode(one)) }));
   const databases = answers.flatMap(({ rows }) => rows);
   const settings = [
-    ...parseRows(settingAnswer, decode(output.one('settings'))),
+    ...parseRows(settingAnswerSchema, decode(output.one('settings'))),
     ...parseConfigText(decode(output.one('files'))),
   ];
   const extensions = [...databases.flatMap((one) => one.extensions), ...output.all('extension').map(toPrintable)];
@@ -83,7 +83,7 @@ export function parseSourceFacts(result: Result): SourceFacts {
 const summarizeAnswer = (answer: string): string =>
   toPrintable(answer.split('\n')[0] ?? '').slice(0, 300) || 'the server returned no answer';
 
-export function parseNodeOffer(result: Result): NodeOffer {
+export function parseNodeSourceSupport(result: Result): NodeSourceSupport {
   const output = parseScriptOutput(result);
   return { missingExtensions: output.all('no-extension'), locales: output.all('locale') };
 }

@@ -15,7 +15,9 @@ const maxAnswerBytes = 1_048_576;
  * Returns the query that describes the current database as one JSON object. The query works with PostgreSQL 9.2 and later: it returns whole
  * catalog rows, because their columns differ between versions. `actual`: the expression for the present version of the collation `c`.
  */
-const formatDatabaseSql = (actual: string): string => `SELECT row_to_json(r) FROM (SELECT row_to_json(d) AS entry,
+const formatDescribeDatabaseSql = (
+  actual: string,
+): string => `SELECT row_to_json(r) FROM (SELECT row_to_json(d) AS entry,
   ARRAY(SELECT extname::text FROM pg_extension) AS extensions,
   (SELECT row_to_json(c) FROM pg_collation c WHERE c.oid < 16384 AND collname ~ '_.*[.]utf8$' LIMIT 1) AS initial,
   ARRAY(SELECT row_to_json(u) FROM (
@@ -104,7 +106,7 @@ export function formatSourceScript({ spec, layout, passwords }: RegionContext): 
     file,
     bindir: layout.bindir,
     user: serviceUser,
-    sql: formatDatabaseSql(formatActualVersionSql(undefined)),
+    sql: formatDescribeDatabaseSql(formatActualVersionSql(undefined)),
     settings: settingsSql,
     ...sourcePrograms,
     ...tarVariables,
@@ -124,7 +126,7 @@ type NewInstance = { readonly data: string; readonly port: number; readonly vers
  * describes the server at PGHOST and PGPORT.
  */
 export function describeDatabasesArgv(bindir: string, instance?: NewInstance): Argv {
-  const sql = formatDatabaseSql(formatActualVersionSql(instance?.version));
+  const sql = formatDescribeDatabaseSql(formatActualVersionSql(instance?.version));
   const socket = instance === undefined ? '' : ` host=${instance.data} port=${String(instance.port)}`;
   const program = `(${askServerProgram}) </dev/null\necho end`;
   return ['sh', '-euc', program, 'describe', bindir, `connect_timeout=10${socket}`, sql, ''];

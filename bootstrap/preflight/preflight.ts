@@ -68,7 +68,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...listReplacementFindings(context, facts),
     ...listAdoptionFindings(context, facts, inUse),
     ...listManualAccessNotes(context, facts),
-    ...listFollowingSiteFindings(facts),
+    ...listStandbySiteFindings(facts),
     ...(inUse ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }
@@ -77,7 +77,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
  * Returns REGION_FOLLOWS_SITE if the region is the standby site of a pair. Bootstrap needs a primary, and such a region has none. Bootstrap
  * would also report the agent's parameters for streaming from the other site as drift.
  */
-const listFollowingSiteFindings = (facts: Facts): Message[] =>
+const listStandbySiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];
 
 const isStorageUnmounted = ({ storage }: HostFacts): boolean => storage !== undefined && storage.mounted !== true;

@@ -8,7 +8,10 @@ import { parseRegionFile, type RegionFile } from './region-file.ts';
 const dummySecretInput = { fromEnvironment: () => 'not used', ask: () => 'not used' };
 
 /** Returns the parsed region file. If the file is unreadable or invalid, prints its problems and returns undefined. */
-export function readFileWithoutPasswords(file: string, output: Output): Omit<RegionFile, 'passwords'> | undefined {
+export function readRegionFileWithoutPasswords(
+  file: string,
+  output: Output,
+): Omit<RegionFile, 'passwords'> | undefined {
   const text = readSmallFile(resolve(file));
   if ('problem' in text) {
     output.err(`cfha: ${file} ${text.problem}\n`);

@@ -5,10 +5,10 @@ import type { SecretInput } from '../../lib/host/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { singleDeviceName } from '../inventory/fence-devices.ts';
 import {
-  devicePasswordPath,
-  rolePasswordPath,
-  singleDevicePasswordPath,
-  secretPaths,
+  buildDevicePasswordKeyPath,
+  buildRolePasswordKeyPath,
+  singleDevicePasswordKeyPath,
+  passwordKeyPaths,
   type KeyPath,
 } from './secret-paths.ts';
 import { isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
@@ -49,8 +49,11 @@ function listCertificateKeyPaths(file: unknown): readonly KeyPath[] {
 /** Returns the name of each fence device, with the key path of its password in the region file. */
 function listDevicePasswordKeys(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
   const devices = findValueAt(file, ['fencing', 'devices']);
-  if (!Array.isArray(devices)) return [[singleDeviceName, singleDevicePasswordPath]];
-  return devices.map((_, i) => [String(findValueAt(file, ['fencing', 'devices', i, 'name'])), devicePasswordPath(i)]);
+  if (!Array.isArray(devices)) return [[singleDeviceName, singleDevicePasswordKeyPath]];
+  return devices.map((_, i) => [
+    String(findValueAt(file, ['fencing', 'devices', i, 'name'])),
+    buildDevicePasswordKeyPath(i),
+  ]);
 }
 
 /** Returns the name of each role in `postgres.roles`, with the key path of its password in the region file. */
@@ -58,7 +61,7 @@ function listRolePasswordKeys(file: unknown): readonly (readonly [name: string, 
   const roles = findValueAt(file, ['postgres', 'roles']);
   return (Array.isArray(roles) ? roles : []).map((_, i) => [
     String(findValueAt(file, ['postgres', 'roles', i, 'name'])),
-    rolePasswordPath(i),
+    buildRolePasswordKeyPath(i),
   ]);
 }
 
@@ -84,7 +87,8 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
   };
   const devices = listDevicePasswordKeys(file);
   const roles = listRolePasswordKeys(file);
-  for (const path of [...[...devices, ...roles].map(([, where]) => where), ...Object.values(secretPaths)]) secret(path);
+  for (const path of [...[...devices, ...roles].map(([, where]) => where), ...Object.values(passwordKeyPaths)])
+    secret(path);
   problems.push(
     ...[...sshFileKeys, ...listCertificateKeyPaths(file)].flatMap((path) =>
       findUnreadableFileProblems(file, path, folder),
@@ -102,7 +106,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       }
       found.set(key, text);
     }
-    const hashed = Object.values(secretPaths).find((path) => isVerifier(taken(path)));
+    const hashed = Object.values(passwordKeyPaths).find((path) => isVerifier(taken(path)));
     if (hashed !== undefined) {
       const expected = 'the password itself, because cfha logs in with it';
       return { problem: { path: formatKeyPath(hashed), given: 'a SCRAM verifier', expected } };
@@ -110,11 +114,11 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     return {
       fencing: named(devices),
       roles: named(roles),
-      replication: taken(secretPaths.replication),
-      owner: taken(secretPaths.owner),
-      source: taken(secretPaths.source) || taken(secretPaths.dump),
-      quorum: taken(secretPaths.quorum),
-      poolers: taken(secretPaths.poolers),
+      replication: taken(passwordKeyPaths.replication),
+      owner: taken(passwordKeyPaths.owner),
+      source: taken(passwordKeyPaths.source) || taken(passwordKeyPaths.dump),
+      quorum: taken(passwordKeyPaths.quorum),
+      poolers: taken(passwordKeyPaths.poolers),
     };
   };
   return { problems, passwords };

@@ -5,14 +5,21 @@ import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
 import { fencingSchema } from './schema/fencing.ts';
-import { address, hostName, network, nodeName, prefix, virtualIp } from '../../lib/config-file/network-values.ts';
+import {
+  address,
+  hostName,
+  network,
+  nodeName,
+  prefixLengthKey,
+  virtualIp,
+} from '../../lib/config-file/network-values.ts';
 import {
   filePath,
   integer,
   key,
   mapping,
   oneOf,
-  password,
+  passwordSourceSchema,
   text,
   trueOrFalse,
   valueList,
@@ -85,7 +92,7 @@ export const regionFileSchema = mapping({
   vip: key(
     mapping({
       address: key(address, 'the address that clients use: unused, in the network of the nodes'),
-      prefix,
+      prefix: prefixLengthKey,
       more: key(
         valueList(virtualIp, 'a list of addresses, each { address, prefix }', [0, 8]).default([]),
         'more virtual IPs that follow the primary',
@@ -106,7 +113,7 @@ export const regionFileSchema = mapping({
         'ffsplit: exactly one half of an even split keeps quorum; lms: the part that reaches the host keeps quorum, even a single node',
         'ffsplit',
       ),
-      password: key(password, 'password of the user hacluster on that host'),
+      password: key(passwordSourceSchema, 'password of the user hacluster on that host'),
     }).optional(),
     'a quorum device',
     'none: one of two nodes continues alone (`two_node`), more nodes need a majority',

@@ -2,7 +2,7 @@
 
 export type KeyPath = readonly (string | number)[];
 
-export const secretPaths = {
+export const passwordKeyPaths = {
   replication: ['postgres', 'replication', 'password'],
   owner: ['postgres', 'database', 'password'],
   source: ['postgres', 'source', 'clone', 'password'],
@@ -12,10 +12,10 @@ export const secretPaths = {
 } as const satisfies Record<string, KeyPath>;
 
 /** Key path of the fence device's password if the region file has only one device. */
-export const singleDevicePasswordPath: KeyPath = ['fencing', 'password'];
+export const singleDevicePasswordKeyPath: KeyPath = ['fencing', 'password'];
 
 /** Returns the key path of a role's password. `index`: the role's position in `postgres.roles`. */
-export const rolePasswordPath = (index: number): KeyPath => ['postgres', 'roles', index, 'password'];
+export const buildRolePasswordKeyPath = (index: number): KeyPath => ['postgres', 'roles', index, 'password'];
 
 /** Returns the key path of a fence device's password. `index`: the device's position in `fencing.devices`. */
-export const devicePasswordPath = (index: number): KeyPath => ['fencing', 'devices', index, 'password'];
+export const buildDevicePasswordKeyPath = (index: number): KeyPath => ['fencing', 'devices', index, 'password'];

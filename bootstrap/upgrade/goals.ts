@@ -27,7 +27,7 @@ export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
     buildExecutableInstalledGoal(alone),
     ...buildMonitoringRunningGoals(alone),
     buildJobsInstalledGoal(alone),
-    buildServicesCurrentGoal(context, node),
+    buildNoOutdatedServiceGoal(context, node),
   ].map((goal) => ({
     ...goal,
     id: goal.id.replace('nodes/', `${node}/`),
@@ -39,7 +39,7 @@ export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
  * The goal that no service still runs the replaced executable. This goal covers services that no other goal restarts, such as a health
  * endpoint installed by hand with `cfha serve --install`.
  */
-function buildServicesCurrentGoal(context: RegionContext, node: string): Goal {
+function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal {
   const listOutdated = (facts: Facts): readonly string[] => {
     const { units, outdatedServices = [] } = getHostFacts(facts, node);
     if (!listNodesWithOtherExecutable(context, facts).includes(node)) return outdatedServices;

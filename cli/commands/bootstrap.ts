@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, planOptions } from '../help.ts';
 
-const describeRemoveForeignOption = (file: string) =>
+const buildRemoveForeignOption = (file: string) =>
   ({
     type: 'boolean',
     default: false,
@@ -33,7 +33,7 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           default: false,
           describe: 'For settings that need a restart: restart the standbys, then switch over',
         })
-        .option('remove-foreign', describeRemoveForeignOption('region file'))
+        .option('remove-foreign', buildRemoveForeignOption('region file'))
         .option('replace', {
           type: 'string',
           requiresArg: true,
@@ -79,7 +79,7 @@ export function addSitesBootstrapCommand(sites: Argv, { terminal, exitWith }: Co
           default: false,
           describe: 'Print the differences between the pair and its file, and change nothing',
         })
-        .option('remove-foreign', describeRemoveForeignOption('sites file'))
+        .option('remove-foreign', buildRemoveForeignOption('sites file'))
         .option('accept', planOptions.accept)
         .option('json', planOptions.json)
         .example('$0 sites bootstrap sites.yaml --plan', 'see the steps')

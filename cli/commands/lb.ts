@@ -66,8 +66,8 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
     output.err(`cfha: ${problem}\n`);
     return 2;
   }
-  const { readFileWithoutPasswords } = await import('../../bootstrap/region-file/file-without-passwords.ts');
-  const read = readFileWithoutPasswords(options.file, output);
+  const { readRegionFileWithoutPasswords } = await import('../../bootstrap/region-file/file-without-passwords.ts');
+  const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
   const region: LoadBalancerRegion = {

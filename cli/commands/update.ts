@@ -1,14 +1,14 @@
 // cfha update
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
-import { addProcedureOptions } from '../help.ts';
+import { addUpdateAndRestoreOptions } from '../help.ts';
 
 export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'update <file>',
     'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',
     (command) =>
-      addProcedureOptions(command)
+      addUpdateAndRestoreOptions(command)
         .option('command', {
           type: 'string',
           requiresArg: true,

@@ -3,7 +3,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
-import { readStreams } from '../look/stream-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
 import { planDropWithoutSlot, planFeedRemoval, planEnableOrDisable } from '../rules/steps/change-steps.ts';
 import { findSubscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
@@ -24,7 +24,7 @@ export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 /** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `confirmAndRunPlan`. */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return confirmAndRunPlan(options, terminal, async (file) => {
-    const streams = await readStreams(file);
+    const streams = await readStreamFacts(file);
     for (const feed of streams.map(computeFeedStatus))
       terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
     return planEnableOrDisableAll(file, await readFeedFacts(file, []), false);

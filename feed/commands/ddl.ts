@@ -10,7 +10,7 @@ import type { RegionSpec } from '../file/schema.ts';
 import { waitForFeedCatchUp } from '../look/comparison.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
-import { readStreams } from '../look/stream-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
 import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
 import type { ChangeOptions } from './changes.ts';
 import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
@@ -41,7 +41,7 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
     return refuse(`${options.sql} contains TRUNCATE. Delete the rows in the regions instead`);
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
-    const streams = (await readStreams(file)).filter(({ region }) => !options.done.includes(region));
+    const streams = (await readStreamFacts(file)).filter(({ region }) => !options.done.includes(region));
     const halted = streams.map(computeFeedStatus).find(({ state }) => state !== 'streaming');
     if (halted !== undefined)
       return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);

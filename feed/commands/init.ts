@@ -8,7 +8,7 @@ import {
   findGlobalProblems,
   findRegionProblems,
   formatFinding,
-  type CandidateRegion,
+  type InspectedRegion,
   type Finding,
 } from '../rules/findings.ts';
 import { planFeedSetup, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
@@ -50,14 +50,14 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
 }
 
 /** Returns the regions whose subscription is enabled, each with only the tables that its publication lacks. */
-async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly CandidateRegion[]> {
+async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly InspectedRegion[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
   return Promise.all(existing.map((one) => readTableAdditions(file, facts, one)));
 }
 
 function listFindings(
   { global, candidates, readErrors }: FeedFacts,
-  additions: readonly CandidateRegion[],
+  additions: readonly InspectedRegion[],
 ): readonly Finding[] {
   const unread = Object.entries(readErrors).map(([region, problem]): Finding => ({
     level: 'error',
@@ -90,7 +90,7 @@ function planAllFeeds(file: FeedFile, { global, candidates }: FeedFacts): readon
   });
 }
 
-function planAdditions(facts: FeedFacts, additions: readonly CandidateRegion[]): readonly Step[] {
+function planAdditions(facts: FeedFacts, additions: readonly InspectedRegion[]): readonly Step[] {
   return additions.flatMap((one) => {
     const subscription = findSubscription(facts.global, one.name);
     return subscription === undefined ? [] : planTableChanges(one, one.changes.removed, subscription);
@@ -98,7 +98,7 @@ function planAdditions(facts: FeedFacts, additions: readonly CandidateRegion[]):
 }
 
 /** Returns the facts with the added tables included, so that the command also waits for the copies of those tables. */
-function includeAddedTables(facts: FeedFacts, additions: readonly CandidateRegion[]): FeedFacts {
+function includeAddedTables(facts: FeedFacts, additions: readonly InspectedRegion[]): FeedFacts {
   const added = (number: number) => additions.find((one) => one.number === number)?.tables ?? [];
   const candidates = facts.candidates.map((one) => ({ ...one, tables: [...one.tables, ...added(one.number)] }));
   return { ...facts, candidates };

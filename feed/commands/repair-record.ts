@@ -6,12 +6,12 @@ import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatWriteRecordSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
-import type { CandidateRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings.ts';
 
 /** Records that the feed is incomplete. Returns the former record; undefined if the subscription has none. */
 export async function beginRepair(
   { global }: ComparedFeed,
-  { name }: CandidateRegion,
+  { name }: InspectedRegion,
 ): Promise<FeedRecord | undefined> {
   const record = findSubscription(await readGlobalFacts(global), name)?.record;
   if (record !== undefined) await global.query(formatWriteRecordSql(name, { ...record, isCompared: false }));
@@ -25,7 +25,7 @@ type RepairState = { readonly record: FeedRecord | undefined; readonly isWhole: 
  * Records that the feed is complete. After a repair of only some tables, restores the record from before the repair instead. Throws
  * `OperationalError` if `skip` or `apply-ddl` has changed the record during the repair.
  */
-export async function endRepair(feed: ComparedFeed, region: CandidateRegion, before: RepairState): Promise<void> {
+export async function endRepair(feed: ComparedFeed, region: InspectedRegion, before: RepairState): Promise<void> {
   const { name } = region;
   await waitForFeedCatchUp(feed);
   const global = await readGlobalFacts(feed.global);
@@ -38,7 +38,7 @@ export async function endRepair(feed: ComparedFeed, region: CandidateRegion, bef
   if (next !== undefined) await feed.global.query(formatWriteRecordSql(name, next));
 }
 
-function createCompleteRecord({ name, facts }: CandidateRegion, global: GlobalFacts): FeedRecord {
+function createCompleteRecord({ name, facts }: InspectedRegion, global: GlobalFacts): FeedRecord {
   const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);
 }

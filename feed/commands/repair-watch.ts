@@ -2,7 +2,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { readStreams } from '../look/stream-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
 import { findAutomaticRepairObstacle } from '../rules/continuity.ts';
 import { computeFeedStatus, buildContinuityFacts } from '../rules/stream.ts';
 import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
@@ -28,7 +28,7 @@ export async function feedRepairWatchCommand(options: VerifyOptions, seconds: nu
 function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: CommandIo): () => Promise<number> {
   let deletionRefusal: string | undefined;
   return async () => {
-    const [stream] = await readStreams(file);
+    const [stream] = await readStreamFacts(file);
     if (stream?.subscriber === undefined || 'readError' in stream.publisher) return 0;
     const { region, state, reason } = computeFeedStatus(stream);
     if (!['lost', 'incomplete'].includes(state)) {

@@ -5,7 +5,7 @@ import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
-import { readStreams } from '../look/stream-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
 import { formatBacklogPage } from '../picture/page.ts';
 import { addSamples, parseSamples } from '../picture/samples.ts';
 import { computeFeedStatus, selectExitCode, type StreamFacts } from '../rules/stream.ts';
@@ -27,7 +27,7 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
   const format =
     watch === undefined ? (stream: StreamFacts) => formatFeedStatus(computeFeedStatus(stream)) : createLogFormatter();
   const report = async (): Promise<number> => {
-    const streams = await readStreams(file);
+    const streams = await readStreamFacts(file);
     const feeds = streams.map(computeFeedStatus);
     output.out(json ? `${JSON.stringify({ feeds })}\n` : streams.map(format).join(''));
     if (html !== undefined) updatePage(resolve(html), streams);

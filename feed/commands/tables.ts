@@ -4,7 +4,7 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
-import { findAdditionProblems, formatFinding, type CandidateRegion } from '../rules/findings.ts';
+import { findAdditionProblems, formatFinding, type InspectedRegion } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
 import { waitForInitialCopies } from './copies.ts';
@@ -56,7 +56,7 @@ export function feedDropTableCommand({ table, ...options }: TableOptions, termin
     const facts = await readFeedFacts(file, []);
     const refused = findRefusal(facts, table);
     if (refused !== undefined) return { refused };
-    const isPublished = ({ tables }: CandidateRegion): boolean => tables.some(({ name }) => name === table);
+    const isPublished = ({ tables }: InspectedRegion): boolean => tables.some(({ name }) => name === table);
     if (facts.candidates.some((one) => isPublished(one) && !one.changes.removed.includes(table)))
       terminal.err(
         `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
@@ -76,7 +76,7 @@ function findRefusal({ readErrors, candidates, global }: FeedFacts, table: strin
   return exists ? undefined : `no region has a table ${table} in the schema public`;
 }
 
-function planRegionTableChanges({ global }: FeedFacts, region: CandidateRegion, removed: readonly string[]) {
+function planRegionTableChanges({ global }: FeedFacts, region: InspectedRegion, removed: readonly string[]) {
   const subscription = findSubscription(global, region.name);
   return subscription === undefined ? [] : planTableChanges(region, removed, subscription);
 }

@@ -25,7 +25,7 @@ import { listExtraRows, listPublishedTables, type PublishedTable } from '../look
 import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
-import { formatNames, type CandidateRegion } from '../rules/findings.ts';
+import { formatNames, type InspectedRegion } from '../rules/findings.ts';
 import { describeWrongSource } from '../rules/region-identity.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
 import { createReporter, openFeedFile, performSteps, type FeedOptions, type CommandIo } from './feed-command.ts';
@@ -148,7 +148,7 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   );
 }
 
-async function repairTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
+async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
     // The deletion limit stopped the repair, and no change of the region was lost. So the `FeedRecord` from before the repair is restored.
@@ -167,7 +167,7 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
  * comparison writes a WAL message on that server, and waits until the subscription confirms it. Without a slot, the only proof is that the
  * subscription connects to the address in the feed file.
  */
-function requireServerIsFeedSource(candidate: CandidateRegion, renewsSlot: boolean): void {
+function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
   const wrong = describeWrongSource(candidate);
   if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
@@ -181,7 +181,7 @@ function requireServerIsFeedSource(candidate: CandidateRegion, renewsSlot: boole
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
  * publication yet and empty tables, so a repair would delete its rows in the global database.
  */
-function requirePublishedTables({ number, name, publication, facts }: CandidateRegion, { global }: FeedFacts): void {
+function requirePublishedTables({ number, name, publication, facts }: InspectedRegion, { global }: FeedFacts): void {
   if (facts.publication === undefined)
     throw new OperationalError(
       `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
@@ -192,7 +192,7 @@ function requirePublishedTables({ number, name, publication, facts }: CandidateR
     throw new OperationalError(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }
 
-function findGap({ name, facts: region }: CandidateRegion, { global }: FeedFacts): FeedGap | undefined {
+function findGap({ name, facts: region }: InspectedRegion, { global }: FeedFacts): FeedGap | undefined {
   const subscription = findSubscription(global, name);
   const slot = region.slots.find((one) => one.name === subscription?.slot);
   return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
@@ -202,7 +202,7 @@ function findGap({ name, facts: region }: CandidateRegion, { global }: FeedFacts
  * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
  * does not repair all tables.
  */
-function needsNewSlot(candidate: CandidateRegion, { facts, options }: ComparisonRun): boolean {
+function needsNewSlot(candidate: InspectedRegion, { facts, options }: ComparisonRun): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
   const gap = findGap(candidate, facts);
@@ -223,7 +223,7 @@ function needsNewSlot(candidate: CandidateRegion, { facts, options }: Comparison
  * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse
  * the IDs of those rows, and the new rows would then conflict.
  */
-async function renewSlot(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
+async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const { file, facts, io } = comparison;
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
@@ -249,7 +249,7 @@ const countRows = (tables: readonly { readonly ids: readonly string[] }[]): numb
 /** Prints the rows that `renewSlot` would delete. Missing and changed rows are not printed, because finding them needs a running feed. */
 async function printSlotRenewalPlan(
   feed: ComparedFeed,
-  candidate: CandidateRegion,
+  candidate: InspectedRegion,
   comparison: ComparisonRun,
 ): Promise<void> {
   const extras = await listExtraRows(feed, candidate, comparison.facts);
@@ -275,7 +275,7 @@ function reportRows(rows: readonly DifferentRow[], region: number, { options, to
 
 const reportIntervalMs = 10_000;
 
-async function compareTables(feed: ComparedFeed, candidate: CandidateRegion, comparison: ComparisonRun): Promise<void> {
+async function compareTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const { facts, options, totals, io } = comparison;
   const published = await listPublishedTables(feed, candidate, facts);
   const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
@@ -303,7 +303,7 @@ async function compareTables(feed: ComparedFeed, candidate: CandidateRegion, com
   }
 }
 
-function reportOmittedTables(candidate: CandidateRegion, published: readonly PublishedTable[], io: CommandIo): void {
+function reportOmittedTables(candidate: InspectedRegion, published: readonly PublishedTable[], io: CommandIo): void {
   const left = (candidate.facts.publication?.tables ?? []).filter(
     (name) => !published.some(({ table }) => table.name === name),
   );

@@ -7,7 +7,7 @@ import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, InitialCopyFacts, RegionFacts } from '../rules/facts.ts';
-import type { CandidateRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings.ts';
 import { failoverDetectionOptions, type LoginSecrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
@@ -19,7 +19,7 @@ import { addRequireAuth } from '../../lib/postgres/client/libpq/libpq-guard.ts';
 
 export type FeedFacts = {
   readonly global: GlobalFacts;
-  readonly candidates: readonly CandidateRegion[];
+  readonly candidates: readonly InspectedRegion[];
   /** Why a region could not be read, by its number. */
   readonly readErrors: Readonly<Record<number, string>>;
 };
@@ -69,10 +69,10 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
     const regions = await Promise.all(
       file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region, lockKey) })),
     );
-    const candidates: CandidateRegion[] = [];
+    const candidates: InspectedRegion[] = [];
     for (const { region, read } of regions)
       if ('facts' in read)
-        candidates.push(await readCandidateRegion({ file, region, session, global, replaced }, read.facts));
+        candidates.push(await inspectFeedRegion({ file, region, session, global, replaced }, read.facts));
     const readErrors = regions.flatMap(({ region, read }) =>
       'failure' in read ? [[region.number, read.failure]] : [],
     );
@@ -118,7 +118,7 @@ type CandidateSources = {
   readonly replaced: readonly number[];
 };
 
-async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts): Promise<CandidateRegion> {
+async function inspectFeedRegion(sources: CandidateSources, facts: RegionFacts): Promise<InspectedRegion> {
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
@@ -147,7 +147,7 @@ async function readCandidateRegion(sources: CandidateSources, facts: RegionFacts
 async function readOccupiedTables(
   session: Session,
   global: GlobalFacts,
-  { number, tables }: Pick<CandidateRegion, 'number' | 'tables'>,
+  { number, tables }: Pick<InspectedRegion, 'number' | 'tables'>,
 ) {
   const present = new Set(global.tables.map(({ name }) => name));
   const common = tables.filter(({ name }) => present.has(name));
@@ -162,8 +162,8 @@ async function readOccupiedTables(
 export async function readTableAdditions(
   file: FeedFile,
   { global }: FeedFacts,
-  region: CandidateRegion,
-): Promise<CandidateRegion> {
+  region: InspectedRegion,
+): Promise<InspectedRegion> {
   const addition = { ...region, tables: region.changes.added };
   return withSession(buildGlobalLogin(file), async (session) => ({
     ...addition,
@@ -174,7 +174,7 @@ export async function readTableAdditions(
 async function readInitialCopyFacts(
   { file, region, session, global }: CandidateSources,
   { login }: RegionFacts,
-  tables: CandidateRegion['tables'],
+  tables: InspectedRegion['tables'],
 ): Promise<InitialCopyFacts> {
   const conninfo = buildSubscriptionConninfo(file, region, global);
   const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;

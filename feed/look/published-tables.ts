@@ -1,7 +1,7 @@
 // Reads which tables, columns and rows of a region a comparison covers.
 import { listComparableTables } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
-import type { CandidateRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings.ts';
 import { findExtraRows, readPublishedParts, type ComparedFeed } from './comparison.ts';
 import type { FeedFacts } from './feed-facts.ts';
 
@@ -15,7 +15,7 @@ export type PublishedTable = {
 /** Returns the published tables, each with the columns and the rows that are published. */
 export async function listPublishedTables(
   { region }: ComparedFeed,
-  candidate: CandidateRegion,
+  candidate: InspectedRegion,
   facts: FeedFacts,
 ): Promise<readonly PublishedTable[]> {
   const parts = await readPublishedParts(region, candidate.publication);
@@ -34,7 +34,7 @@ export async function listPublishedTables(
  * Returns for each table the rows that only the global database has. While the feed runs, the result includes rows whose deletion is not
  * replicated yet.
  */
-export async function listExtraRows(feed: ComparedFeed, candidate: CandidateRegion, facts: FeedFacts) {
+export async function listExtraRows(feed: ComparedFeed, candidate: InspectedRegion, facts: FeedFacts) {
   const extras = [];
   for (const { table, filter } of await listPublishedTables(feed, candidate, facts)) {
     const ids = await findExtraRows(feed, table, filter);

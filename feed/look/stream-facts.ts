@@ -162,7 +162,7 @@ function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFac
 }
 
 /** Returns the state of the feeds of all regions in the feed file. */
-export function readStreams(file: FeedFile): Promise<readonly StreamFacts[]> {
+export function readStreamFacts(file: FeedFile): Promise<readonly StreamFacts[]> {
   return withSession(buildGlobalLogin(file), (session) => readStreamsInSession(file, session));
 }
 

@@ -51,7 +51,7 @@ export type FindingCode =
   | 'PAUSED';
 
 /** A region of the feed file, with the facts that cfha has read about the region. */
-export type CandidateRegion = {
+export type InspectedRegion = {
   readonly number: number;
   /** The name of the subscription and of the slot. */
   readonly name: string;
@@ -107,7 +107,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
   return [...errors.map(at('error')), ...warnings.map(at('warning'))];
 }
 
-export function findRegionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
+export function findRegionProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
   const existing = findSubscription(global, region.name);
   const tables = collectTableProblems(region, global);
   const errors = [
@@ -126,7 +126,7 @@ export function findRegionProblems(region: CandidateRegion, global: GlobalFacts)
 }
 
 /** Returns the problems of tables that are added to an existing feed. */
-export function findAdditionProblems(region: CandidateRegion, global: GlobalFacts): readonly Finding[] {
+export function findAdditionProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
   if (region.tables.length === 0) return [];
   const { errors, warnings } = collectTableProblems(region, global);
   return [
@@ -137,7 +137,7 @@ export function findAdditionProblems(region: CandidateRegion, global: GlobalFact
 
 type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
 
-function collectTableProblems(region: CandidateRegion, global: GlobalFacts): TableProblems {
+function collectTableProblems(region: InspectedRegion, global: GlobalFacts): TableProblems {
   const differences = findSchemaDifferences(region.tables, global.tables);
   const judgeDifferences = (isFatal: boolean): readonly FeedProblem[] =>
     differences
@@ -166,7 +166,7 @@ function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
 }
 
 /** Returns the problems that prevent creating the subscription and its slot. */
-function findObstaclesToCreation(region: CandidateRegion): readonly FeedProblem[] {
+function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[] {
   const { facts, merge, name, login } = region;
   return [
     ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
@@ -179,7 +179,7 @@ function findObstaclesToCreation(region: CandidateRegion): readonly FeedProblem[
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
-function findInitialCopyProblems({ merge, mayReplace, number }: CandidateRegion): readonly FeedProblem[] {
+function findInitialCopyProblems({ merge, mayReplace, number }: InspectedRegion): readonly FeedProblem[] {
   return [
     ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database already has rows of the region in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows from the global database and copy them again`),
     ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`, 'exclude these tables, or delete their rows in the global database'),
@@ -187,7 +187,7 @@ function findInitialCopyProblems({ merge, mayReplace, number }: CandidateRegion)
 }
 
 /** Returns problems if cfha's role lacks the privileges to create the publication, or to grant the global server access to the tables. */
-function findPublicationProblems({ facts, tables, login, user }: CandidateRegion): readonly FeedProblem[] {
+function findPublicationProblems({ facts, tables, login, user }: InspectedRegion): readonly FeedProblem[] {
   const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
   if (facts.publication !== undefined && login === user) return [];
   const remedy = 'in the feed file, set the region’s user to the owner of the database and its tables';
@@ -197,7 +197,7 @@ function findPublicationProblems({ facts, tables, login, user }: CandidateRegion
   ]; // prettier-ignore
 }
 
-function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): readonly FeedProblem[] {
+function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): readonly FeedProblem[] {
   const byHand = `as a superuser: create role "${login}" login replication password '…'; in a region file: postgres.roles`;
   return [
     ...unless(facts.login !== undefined || facts.may.createLogin, 'LOGIN', `the role ${login} does not exist, and cfha needs a superuser to create it`, byHand),
@@ -210,7 +210,7 @@ function findLoginProblems({ facts, login, hasPassword }: CandidateRegion): read
  * Returns the problems of an existing subscription's slot. A missing or lost slot needs a repair. A new slot alone would start at a later
  * LSN, and rows would be missing without any error.
  */
-function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Subscription): readonly FeedProblem[] {
+function findSlotProblems({ facts, name, number }: InspectedRegion, existing: Subscription): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
   const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
   return [
@@ -220,13 +220,13 @@ function findSlotProblems({ facts, name, number }: CandidateRegion, existing: Su
 }
 
 /** Returns a problem if the subscription is disabled, for example after an interrupted command. */
-function findPausedProblem({ name, number }: CandidateRegion, { isEnabled }: Subscription): readonly FeedProblem[] {
+function findPausedProblem({ name, number }: InspectedRegion, { isEnabled }: Subscription): readonly FeedProblem[] {
   return [
     ...unless(isEnabled, 'PAUSED', `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`, `enable it: cfha feed resume --region ${number}`),
   ]; // prettier-ignore
 } // prettier-ignore
 
-function findTableProblems({ facts, tables, number, filters, publication }: CandidateRegion): readonly FeedProblem[] {
+function findTableProblems({ facts, tables, number, filters, publication }: InspectedRegion): readonly FeedProblem[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
   const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
   const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
@@ -244,7 +244,7 @@ function isRangeInRegion(range: IdRange, region: number): boolean {
 }
 
 function findRegionWarnings(
-  { facts, publication, number, changes: { added, removed } }: CandidateRegion,
+  { facts, publication, number, changes: { added, removed } }: InspectedRegion,
   global: GlobalFacts,
 ): readonly FeedProblem[] {
   return [
@@ -255,14 +255,14 @@ function findRegionWarnings(
   ]; // prettier-ignore
 }
 
-function findConnectionRisks({ name, links: { wanted, present } }: CandidateRegion): readonly FeedProblem[] {
+function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
   return [
     ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
     ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set the region’s key ca before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
   ]; // prettier-ignore
 }
 
-function findUniqueIndexRisks({ tables }: CandidateRegion, global: GlobalFacts): readonly FeedProblem[] {
+function findUniqueIndexRisks({ tables }: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
   const unique = tables.filter(({ name }) => (global.uniqueWithoutId[name] ?? []).length > 0);
   const names = unique.map(({ name }) => `${name} (${global.uniqueWithoutId[name]?.join(', ')})`);
   return unless(unique.length === 0, 'UNIQUE', `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');

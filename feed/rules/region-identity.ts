@@ -2,7 +2,7 @@
 // feed file would delete the region's rows in the global database.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
-import type { CandidateRegion } from './findings.ts';
+import type { InspectedRegion } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
 
 /**
@@ -28,7 +28,7 @@ function parseConninfoOrUri(conninfo: string): Conninfo {
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */
-export function describeWrongSource({ number, facts }: CandidateRegion): string | undefined {
+export function describeWrongSource({ number, facts }: InspectedRegion): string | undefined {
   if (facts.inRecovery) return 'the server is a standby. Use the virtual IP of the region as host';
   const ranges = Object.values(facts.ids).flatMap((range) => (range === undefined ? [] : [range.map(findRegionOfId)]));
   const hasOwnRows = ranges.some(([least = 0, greatest = 0]) => least <= number && number <= greatest);

@@ -74,21 +74,25 @@ function findHostNameFault(value: string, { must, most }: { must: string; most: 
   return value.length > most ? `at most ${most} characters; it has ${value.length}` : undefined;
 }
 
-const host = 'a host name: letters, digits, - and dots';
-export const hostName = checkedText(host, new RegExp(`^(?=.{1,253}$)${hostNamePattern}$`), {
-  findFault: (value) => findHostNameFault(value, { must: host, most: 253 }),
+const expectedHostNameText = 'a host name: letters, digits, - and dots';
+export const hostName = checkedText(expectedHostNameText, new RegExp(`^(?=.{1,253}$)${hostNamePattern}$`), {
+  findFault: (value) => findHostNameFault(value, { must: expectedHostNameText, most: 253 }),
 });
 
 /** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates an application_name to 63 bytes. */
 const maxNodeNameLength = 63;
-const node = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;
-export const nodeName = checkedText(node, new RegExp(`^(?=.{1,${maxNodeNameLength}}$)${hostNamePattern}$`), {
-  findFault: (value) => findHostNameFault(value, { must: node, most: maxNodeNameLength }),
-});
+const expectedNodeNameText = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;
+export const nodeName = checkedText(
+  expectedNodeNameText,
+  new RegExp(`^(?=.{1,${maxNodeNameLength}}$)${hostNamePattern}$`),
+  {
+    findFault: (value) => findHostNameFault(value, { must: expectedNodeNameText, most: maxNodeNameLength }),
+  },
+);
 
 /** The key `prefix` of a virtual IP: the length of its network prefix in bits. */
-export const prefix = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');
+export const prefixLengthKey = key(integer(8, 126), 'prefix length of the address; for IPv4 at most 30');
 export const virtualIp = mapping({
   address: key(address, 'an unused address in a network that all nodes share'),
-  prefix,
+  prefix: prefixLengthKey,
 });

@@ -114,7 +114,7 @@ export const absolutePath = text(
 );
 export const filePath = text('the path of a file', /^[^\0]+$/);
 /** The Zod type of a key that names the source of a password: a file, an environment variable or a prompt. */
-export const password = mapping({
+export const passwordSourceSchema = mapping({
   file: key(
     filePath.optional(),
     'file that holds the password alone on one line; only its owner may read it',

@@ -13,11 +13,11 @@ export type Screen = {
   readonly close: () => void;
 };
 
-const escape = '\u001b[';
-const enterScreen = `${escape}?1049h${escape}?25l`;
+const controlSequencePrefix = '\u001b[';
+const enterScreen = `${controlSequencePrefix}?1049h${controlSequencePrefix}?25l`;
 /** In raw mode, Ctrl-C and Ctrl-D arrive as characters. */
 const quitKeys = ['q', 'Q', '\u0003', '\u0004'];
-const leaveScreen = `${escape}?25h${escape}?1049l`;
+const leaveScreen = `${controlSequencePrefix}?25h${controlSequencePrefix}?1049l`;
 
 /** Switches to the alternate screen; undefined unless input and output are a terminal. The screen closes when the process exits. */
 export function openScreen(): Screen | undefined {
@@ -41,8 +41,8 @@ export function openScreen(): Screen | undefined {
     draw: (lines) => {
       if (!state.isOpen) return;
       const { columns, rows } = size();
-      const shown = lines.slice(0, rows).map((line) => `${cleanLine(line, columns)}${escape}K`);
-      stdout.write(`${escape}H${shown.join('\r\n')}${escape}J`);
+      const shown = lines.slice(0, rows).map((line) => `${cleanLine(line, columns)}${controlSequencePrefix}K`);
+      stdout.write(`${controlSequencePrefix}H${shown.join('\r\n')}${controlSequencePrefix}J`);
     },
     onKey: (key, react) => void stdin.on('data', (keys: Buffer) => keys.includes(key) && react()),
     quit: new Promise((resolve) => {

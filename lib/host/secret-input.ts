@@ -26,7 +26,7 @@ const eraseKeys = ['\u007f', '\b'];
 // Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing. Otherwise
 // Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
 function askForSecret(question: string): string | undefined {
-  const terminal = openTerminal();
+  const terminal = openControllingTerminal();
   if (terminal === undefined) return undefined;
   const stty = (...args: string[]) =>
     spawnSync('stty', ['-F', '/dev/tty', ...args], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
@@ -45,7 +45,7 @@ function askForSecret(question: string): string | undefined {
   }
 }
 
-function openTerminal(): number | undefined {
+function openControllingTerminal(): number | undefined {
   try {
     return openSync('/dev/tty', 'r+');
   } catch {

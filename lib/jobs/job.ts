@@ -6,7 +6,7 @@ import { takeFileLock } from '../host/files/file-lock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../host/identity.ts';
 import { OperationalError } from '../host/processes/exec.ts';
-import { startLineReader } from '../host/processes/long-running.ts';
+import { startLineInputProgram } from '../host/processes/long-running.ts';
 import { waitForStopSignal } from '../host/processes/signals.ts';
 import { createSpawnExec } from '../host/processes/spawn.ts';
 import type { Output } from '../host/terminal.ts';
@@ -77,7 +77,7 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
   await takeJobLock(call);
   const cluster = await readCluster(settings);
-  const publisher = cluster && startLineReader(['sh', '-c', publishScript, 'publish', cluster.node.name]);
+  const publisher = cluster && startLineInputProgram(['sh', '-c', publishScript, 'publish', cluster.node.name]);
   becomeUser(user);
   const job: Job = {
     ...{ settings, cluster, signal, home: user.home },

@@ -8,7 +8,7 @@ import { parseJson } from '../json.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
-const toolName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
+const stanzaOrServerName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
 
 export const backupSchema = mapping({
   hour: key(integer(0, 23).default(1), 'hour of the daily backup, in the time zone of the nodes', '1'),
@@ -23,12 +23,12 @@ export const backupSchema = mapping({
     '7',
   ),
   pgbackrest: key(
-    toolName.optional(),
+    stanzaOrServerName.optional(),
     'stanza of pgBackRest, which then takes, stores and expires the backups',
     'pg_basebackup writes into `postgres.archive.directory`',
   ),
   barman: key(
-    toolName.optional(),
+    stanzaOrServerName.optional(),
     'server name of Barman on the nodes, which then takes, stores and expires the backups',
     'cfha does not use Barman',
   ),

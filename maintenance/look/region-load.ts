@@ -11,7 +11,7 @@ const isBlockingClientSql = `exists (select from pg_stat_activity where case whe
 
 // The query counts only standbys. The WHERE clause excludes pg_receivewal, which reports no replay LSN, and logical subscribers, which are
 // connected to a database.
-const loadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
+const regionLoadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
  (select min(safe_wal_size) from pg_replication_slots)::float8 as safe,
@@ -28,7 +28,7 @@ const testCommitSql = "select pg_logical_emit_message(true, 'cfha maintenance', 
 export function createLoadMeter({ query }: Session, expectedStandbys: number): (pid: number) => Promise<RegionLoad> {
   let commitsMs: readonly number[] = [];
   return async (pid) => {
-    const row = requireRow((await query(loadSql, [pid]))[0]);
+    const row = requireRow((await query(regionLoadSql, [pid]))[0]);
     const failoverProblem =
       readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRecordedProblem();
     if (failoverProblem === undefined) {

@@ -37,7 +37,7 @@ export type Task = Relation & {
  * A table is vacuumed, or an index is rebuilt, if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the
  * tables in `maintenance.tables` and their indexes.
  */
-const limits = {
+const bloatLimits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },
   other: { indexRatio: 2, deadShare: 0.4, wastedBytes: 16 * 1024 ** 2 },
 } as const;
@@ -53,7 +53,7 @@ export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly i
 
 /** Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind a large table. */
 export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
-  const selectLimits = (table: string) => limits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
+  const selectLimits = (table: string) => bloatLimits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
   const vacuums = tables.flatMap(({ deadRows, autovacuumShare: _, ...table }): Task[] => {
     const [share, limit] = [deadRows / Math.max(1, table.rows + deadRows), selectLimits(table.name)];
     const wastedBytes = Math.round(share * table.bytes);

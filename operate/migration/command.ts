@@ -20,12 +20,12 @@ import { parseRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { pushCibArgv } from '../../lib/pacemaker/pcs.ts';
 import {
   deletePropertyArgv,
-  buildCibPairPaths,
+  buildAdoptionCibPaths,
   parseResourceState,
   refreshResourceArgv,
   setAgentArgv,
   setPropertyArgv,
-  type CibPair,
+  type AdoptionCibFiles,
   type ResourceState,
 } from '../../lib/pacemaker/cib/migration.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
@@ -87,7 +87,7 @@ async function replaceAgent(
   let phaseBegan = monotonicMs();
   const first = await readResourceState(resource, exec);
   err(describeNewBehaviour(first, resource));
-  const files = configuration === undefined ? undefined : buildCibPairPaths(configuration);
+  const files = configuration === undefined ? undefined : buildAdoptionCibPaths(configuration);
   let progress: MigrationProgress = {
     ...{ resource, target, done: [], before: listMonitorExitCodes(first), firstAgent: first.agent },
     replacesParameters: files !== undefined,
@@ -222,7 +222,7 @@ async function readResourceState(resource: string, exec: Exec): Promise<Resource
   return running;
 }
 
-function stepArgv(step: MigrationStep, resource: string, files: CibPair | undefined): Argv | undefined {
+function stepArgv(step: MigrationStep, resource: string, files: AdoptionCibFiles | undefined): Argv | undefined {
   switch (step.do) {
     case 'maintenance on':
       return setPropertyArgv('maintenance-mode', 'true');

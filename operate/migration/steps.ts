@@ -171,7 +171,7 @@ function nextStepAfterAgentChange(
     return { do: 'refused', because: describeUnfinishedMigration(running, progress) };
   if (rollback !== undefined && !includesStep(done, 'set agent')) return { do: 'maintenance off' };
   const open = listUnprobedNodes(running);
-  return open.length > 0 ? probeNextNode(open, running, progress) : decideAfterProbes(running, progress, wanted);
+  return open.length > 0 ? nextProbeStep(open, running, progress) : decideAfterProbes(running, progress, wanted);
 }
 
 /**
@@ -211,7 +211,7 @@ function decideAfterProbes(
  * Returns the step that probes the next node. The primary comes last: while Pacemaker has a record of a primary, no standby starts an
  * election.
  */
-function probeNextNode(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
+function nextProbeStep(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
   const node = open.find((name) => running.probes[name]?.code !== 8) ?? open[0] ?? '';
   const since = done.slice(done.findLastIndex(({ do: move }) => move === 'set agent') + 1);
   return since.some((move) => move.do === 'refresh' && move.node === node)

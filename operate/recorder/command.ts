@@ -29,7 +29,7 @@ import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
-import { createFenceProver, listPowerQueries } from './fence-proof.ts';
+import { createFenceDeviceTester, listPowerQueries } from './fence-proof.ts';
 import { openOutbox } from './outbox.ts';
 import { buildRegionRecord } from './region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
@@ -190,7 +190,11 @@ function createFenceTestTask(recorderState: RecorderState, exec: Exec, log: Outp
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present
       : undefined;
-  const prove = createFenceProver({ exec, log, mayQuery: () => findStableObservation(recorderState) !== undefined });
+  const prove = createFenceDeviceTester({
+    exec,
+    log,
+    mayQuery: () => findStableObservation(recorderState) !== undefined,
+  });
   return async () => {
     const observation = findStableObservation(recorderState);
     if (observation !== undefined)

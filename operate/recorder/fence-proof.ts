@@ -53,11 +53,11 @@ type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => v
  * Returns a function that runs the test if it is due. The test is due at the first call, every 12 to 24 hours, and after a change of the
  * nodes or fence devices. A failure is saved only if the previous test has failed too, so that a transient error raises no alarm.
  */
-export function createFenceProver(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
+export function createFenceDeviceTester(context: FenceTestContext): (queries: readonly PowerQuery[]) => Promise<void> {
   let last = { queries: '', dueMs: 0, failed: 0 };
   return async (queries) => {
     if (JSON.stringify(queries) !== last.queries) last = { queries: JSON.stringify(queries), dueMs: 0, failed: 0 };
-    const proof = monotonicMs() < last.dueMs ? undefined : await proveFencing(queries, context);
+    const proof = monotonicMs() < last.dueMs ? undefined : await testFenceDevices(queries, context);
     if (proof === undefined) return;
     const failed = proof.failures.length === 0 ? 0 : Math.min(last.failed + 1, retryDelaysMs.length);
     // The delay has random jitter, so that the nodes do not query a fence device at the same time.
@@ -70,7 +70,7 @@ export function createFenceProver(context: FenceTestContext): (queries: readonly
  * Runs the power state queries until one fails. The queries run one after the other, because some devices allow only one session. Returns
  * undefined if a real fencing might need the devices.
  */
-export async function proveFencing(
+export async function testFenceDevices(
   queries: readonly PowerQuery[],
   { exec, log, mayQuery }: FenceTestContext,
 ): Promise<FenceProof | undefined> {

@@ -206,7 +206,7 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (awaited.length > 0)
     return `wait: ${awaited.map(({ name, pendingOperation: what }) => `${what ?? ''} on ${name}`).join(', ')} is under way`;
   if (standbys.length === 0) return undefined;
-  const ofPair = findSiteObjection(view);
+  const ofPair = findSitePromotionBan(view);
   if (ofPair !== undefined) return `${ofPair.says}: ${ofPair.todo}`;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
   if (out.length < standbys.length)
@@ -219,7 +219,7 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
  * Returns why this region must have no primary; undefined if Pacemaker may promote a node. In a pair of sites, only the region that holds
  * Pacemaker's ticket may have a primary.
  */
-export function findSiteObjection({ siteRole }: View): FailoverObjection | undefined {
+export function findSitePromotionBan({ siteRole }: View): FailoverObjection | undefined {
   if (siteRole === undefined || siteRole === 'leading') return undefined;
   const state =
     siteRole === 'following' ? 'follows the other site of its pair' : 'waits for the ticket of its pair of sites';

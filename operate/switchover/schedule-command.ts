@@ -8,7 +8,7 @@ import type { Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { performRegionCommand, readRegion, type RegionCommandOptions } from '../command-run.ts';
 import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
-import { findHealthObstacle } from './scheduled-run.ts';
+import { findReasonToCancelSwitchover } from './scheduled-run.ts';
 import { readRegionStatus } from '../status.ts';
 import { formatCaller } from '../../lib/host/identity.ts';
 import { parseStartTime } from '../time-input.ts';
@@ -45,7 +45,7 @@ export async function scheduleSwitchoverCommand(
 async function findCurrentSwitchoverObstacle(resource: string | undefined): Promise<string | undefined> {
   const exec = createSpawnExec();
   try {
-    return findHealthObstacle(await readRegionStatus(await readRegion(exec, resource), exec));
+    return findReasonToCancelSwitchover(await readRegionStatus(await readRegion(exec, resource), exec));
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // performRegionCommand reports this error
     throw error;

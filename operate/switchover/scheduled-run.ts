@@ -75,7 +75,7 @@ async function recordResult(present: View, exec: Exec, { at, node, result }: Swi
 }
 
 /** Returns why a scheduled switchover is cancelled; undefined in a healthy region. */
-export function findHealthObstacle({
+export function findReasonToCancelSwitchover({
   code,
   write,
   failover,
@@ -91,7 +91,7 @@ async function attemptSwitchover(
   { view, exec, terminal }: SwitchoverContext,
 ): Promise<SwitchoverResult> {
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
-  const obstacle = findHealthObstacle(await readRegionStatus(view, exec));
+  const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
   const command = createSwitchoverCommand(to, calculateConstraintExpiry(), await findShutdownBlockers(view.resource));
   const options = { resource: view.resource, yes: true, json: false };

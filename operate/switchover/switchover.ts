@@ -213,7 +213,7 @@ function selectTargetBanStep(view: View, progress: CommandProgress, pair: Switch
   const { before, done, nowMs } = progress;
   if (before.nodes.length <= 2 || done.includes('release')) return undefined;
   if (done.includes('reserve'))
-    return hasPromotionEnded(view, progress, pair)
+    return isPromotionWaitOver(view, progress, pair)
       ? buildRunStep(
           'release',
           'permit the promotion of the other standbys again',
@@ -232,13 +232,13 @@ function selectTargetBanStep(view: View, progress: CommandProgress, pair: Switch
 }
 
 function waitForPromotion(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep {
-  return progress.done.includes('release') || hasPromotionEnded(view, progress, pair)
+  return progress.done.includes('release') || isPromotionWaitOver(view, progress, pair)
     ? buildRunStep('end', 'remove the constraint', deleteConstraintArgv(constraintId))
     : { do: 'wait', for: `${pair.target} is promoted`, seconds: limitSeconds.promotion };
 }
 
 /** Returns true if another node than the old primary is promoted, or if the switchover must be cancelled. */
-function hasPromotionEnded(view: View, progress: CommandProgress, { old, target }: SwitchedNodes): boolean {
+function isPromotionWaitOver(view: View, progress: CommandProgress, { old, target }: SwitchedNodes): boolean {
   return (findPrimaryNode(view)?.name ?? old) !== old || mustCancel(view, progress, target);
 }
 

@@ -2,7 +2,7 @@
 // script, the launcher (meta/launcher.ts). The launcher starts the agent only if the watcher returns no result. See docs/decisions/0030.
 import { createInterface } from 'node:readline';
 import { buildPacemakerEnvironment } from '../../agent/context.ts';
-import { findSteadyExit, type SteadyExit } from '../../agent/steady-monitor.ts';
+import { findHealthyMonitorExit, type HealthyMonitorExit } from '../../agent/steady-monitor.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { deleteFile, replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { createNamedPipe } from '../../lib/host/files/named-pipe.ts';
@@ -13,7 +13,7 @@ import { watcherReplyTimeoutSeconds, type MonitorChannel } from '../../meta/watc
 import type { WatcherContext } from './region.ts';
 
 /** Returns the result of the monitor for the launcher process with this pid; undefined if the agent must run. */
-export type MonitorCheck = (pid: number) => Promise<SteadyExit | undefined>;
+export type MonitorCheck = (pid: number) => Promise<HealthyMonitorExit | undefined>;
 
 /**
  * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. The interval limits the harm if the
@@ -58,7 +58,7 @@ export function createMonitorCheck(log: WatcherContext['log']): MonitorCheck {
   return (pid) => {
     const environment = readEnvironment(pid);
     const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
-    return findSteadyExit(environment, exec).catch((error: unknown) => {
+    return findHealthyMonitorExit(environment, exec).catch((error: unknown) => {
       if (String(error) !== lastProblem)
         log(`the watcher's check has failed, so the agent runs the monitor: ${String(error)}`);
       lastProblem = String(error);

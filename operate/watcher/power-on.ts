@@ -13,7 +13,7 @@ import type { WatcherContext } from './region.ts';
  * The watcher ignores fencings that are older than this. By then an administrator may be working on the machine, and may want it to stay
  * off.
  */
-const maxAgeMs = 600_000;
+const maxFencingAgeMs = 600_000;
 
 /**
  * Returns the nodes that `node` has recently fenced with the action `reboot`, and must now switch on. Only the last fence action for each
@@ -23,7 +23,7 @@ export function listUnfinishedReboots(events: readonly FenceEvent[], node: strin
   const last = new Map(events.filter(({ status }) => status !== 'failed').map((event) => [event.target, event]));
   return [...last.values()]
     .filter(({ action, delegate = '' }) => action === 'reboot' && isSameNode(delegate, node))
-    .filter(({ endedMs = -Infinity }) => nowMs - endedMs < maxAgeMs)
+    .filter(({ endedMs = -Infinity }) => nowMs - endedMs < maxFencingAgeMs)
     .map(({ target }) => target);
 }
 

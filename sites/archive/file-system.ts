@@ -5,7 +5,7 @@ import type { FileSystem } from '../../wal/disk.ts';
  * Returns a file system that renames a file if it cannot link it. A rename is refused if the target exists. The test and the rename are not
  * atomic. That is safe in a pair, because only one server archives each timeline.
  */
-export function withRenameForLink(disk: FileSystem): FileSystem {
+export function addRenameFallback(disk: FileSystem): FileSystem {
   return {
     ...disk,
     linkSync: (from, to) => {

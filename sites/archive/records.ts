@@ -2,8 +2,8 @@
 import { createFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { stateFolder } from '../paths.ts';
 
-export const usedFile = `${stateFolder}/global-archive.made`;
-export const mirroredFile = `${stateFolder}/global-archive.mirrored`;
+export const ownArchiveMarkFile = `${stateFolder}/global-archive.made`;
+export const mirroredBackupsMarkFile = `${stateFolder}/global-archive.mirrored`;
 const remediesFile = `${stateFolder}/global-archive.todo`;
 const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
 
@@ -11,16 +11,16 @@ const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
  * Whether `archive.write` has ever been writable on this host. If so, an unwritable archive counts as a failure. If not, a second site may
  * have been set up without an archive on purpose.
  */
-export const hasOwnArchive = (): boolean => exists(usedFile);
+export const hasHadOwnArchive = (): boolean => exists(ownArchiveMarkFile);
 
-export const recordOwnArchive = (): void => createRecord(usedFile);
+export const recordOwnArchive = (): void => createRecord(ownArchiveMarkFile);
 
 /**
  * Whether the mirror of the other site's archive has ever had a backup. From then on, the site prunes only while the mirror is readable.
  */
-export const hasMirroredBackups = (): boolean => exists(mirroredFile);
+export const hasHadMirroredBackups = (): boolean => exists(mirroredBackupsMarkFile);
 
-export const recordMirroredBackups = (): void => createRecord(mirroredFile);
+export const recordMirroredBackups = (): void => createRecord(mirroredBackupsMarkFile);
 
 function createRecord(file: string): void {
   makeDirectory(stateFolder, { ...readableForAll, mode: 0o755 });

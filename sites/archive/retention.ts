@@ -3,7 +3,7 @@ import { dayMs, planExpiry } from '../../backup/rules/retention.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { getWalPosition, type WalFile } from '../../wal/archive-contents/listing.ts';
-import { selectFilesToPrune, type Pruning, type PruningFacts } from '../../wal/prune/pruning.ts';
+import { selectFilesToPrune, type PruningDecision, type PruningFacts } from '../../wal/prune/pruning.ts';
 
 export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'server' | 'nowMs'> & {
   readonly history: HistoryFile;
@@ -13,7 +13,7 @@ export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'serve
   readonly mirrored: readonly Backup[];
 };
 
-export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): Pruning {
+export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): PruningDecision {
   const { listing, catalog, history, mirrored } = found;
   // The age counts from the newest file, so that no file expires only because the clock has jumped ahead.
   const nowMs = Math.min(found.nowMs, listing.files.reduce((newest, { at }) => Math.max(newest, at), 0)); // prettier-ignore

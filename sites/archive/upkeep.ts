@@ -15,7 +15,7 @@ import { findOtherSite } from '../config/site-name.ts';
 import type { Site } from '../config/site.ts';
 import { readArchiveContents, type SiteServer } from './contents.ts';
 import { formerFolderPrefix, listFormerFiles, moveFormerFiles } from './former-wal.ts';
-import { hasMirroredBackups, mirroredFile, recordMirroredBackups } from './records.ts';
+import { hasHadMirroredBackups, mirroredBackupsMarkFile, recordMirroredBackups } from './records.ts';
 import { buildArchiveReport, type ArchiveReport } from './report.ts';
 import { selectSiteFilesToPrune } from './retention.ts';
 import { hasArchivedInto } from './writers.ts';
@@ -63,9 +63,9 @@ function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
 
 /** Throws if the mirror, which is unreadable now, has ever had a backup. A restore of that backup may need old WAL of this site. */
 function requireNoMirroredBackups(mirror: string, problem: string): void {
-  if (hasMirroredBackups())
+  if (hasHadMirroredBackups())
     throw new OperationalError(
-      `${mirror}: ${problem}. The backups there may need old WAL, so nothing was removed. Mount the mirror; to give up its backups, remove ${mirroredFile}`,
+      `${mirror}: ${problem}. The backups there may need old WAL, so nothing was removed. Mount the mirror; to give up its backups, remove ${mirroredBackupsMarkFile}`,
     );
 }
 

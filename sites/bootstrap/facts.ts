@@ -35,13 +35,15 @@ export type PairFacts = Facts & {
 };
 
 /** Returns the facts of sites and witnesses in the form of a region's facts. */
-export const joinAllHosts = ({ hosts, witnesses }: PairFacts): Facts => ({ hosts: { ...hosts, ...witnesses } });
+export const mergeSiteAndWitnessFacts = ({ hosts, witnesses }: PairFacts): Facts => ({
+  hosts: { ...hosts, ...witnesses },
+});
 
 /** Returns all facts of one site or witness. Throws if the host is unknown. */
 export function getMember(facts: PairFacts, name: string): HostFacts & MemberFacts {
   const member = facts.members[name];
   if (member === undefined) throw new Error(`no facts about ${name}`);
-  return { ...getHostFacts(joinAllHosts(facts), name), ...member };
+  return { ...getHostFacts(mergeSiteAndWitnessFacts(facts), name), ...member };
 }
 
 export const lacksData = ({ data }: HostFacts): boolean => data.state === 'absent' || data.state === 'empty';

@@ -70,14 +70,14 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
     ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(installed[name], context.config[name]) ? [] : keys)),
     ...secrets.filter(differs).map(() => 'the secret of the witnesses'),
   ];
-  const passfiles = isPromotedByChecksAlone(installed) ? context.secretFiles : [];
+  const passfiles = canFailOverWithoutWitnesses(installed) ? context.secretFiles : [];
   return [
     ...changed.map((what) => ({ code: 'PAIR_CHANGED', host, what }) as const),
     ...passfiles.filter(differs).map(() => ({ code: 'PAIR_PASSWORD', host }) as const),
   ];
 }
 
-const isPromotedByChecksAlone = ({ witnesses, failover }: PairSpec): boolean =>
+const canFailOverWithoutWitnesses = ({ witnesses, failover }: PairSpec): boolean =>
   witnesses === undefined && failover.automatic !== false;
 
 /**

@@ -10,9 +10,9 @@ import {
 } from '../../bootstrap/plan/goals/nodes.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
-import { usedFile } from '../archive/records.ts';
+import { ownArchiveMarkFile } from '../archive/records.ts';
 import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
-import { getMember, joinAllHosts, listPrimaries, type PairFacts } from './facts.ts';
+import { getMember, mergeSiteAndWitnessFacts, listPrimaries, type PairFacts } from './facts.ts';
 
 export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
   const { spec } = context;
@@ -21,8 +21,8 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
   return {
     id,
     title: 'cfha is installed on all hosts',
-    lacks: (facts) => lacks(joinAllHosts(facts)),
-    commands: (facts) => commands(joinAllHosts(facts)),
+    lacks: (facts) => lacks(mergeSiteAndWitnessFacts(facts)),
+    commands: (facts) => commands(mergeSiteAndWitnessFacts(facts)),
   };
 }
 
@@ -48,7 +48,7 @@ export function buildArchiveFolderGoals(context: PairContext): Goal<PairFacts>[]
         listOpen(facts).map((on) => ({
           on,
           summary: `create ${write}, if it is missing`,
-          run: rootScriptArgv(archiveFolderScript, ['archive', write, serviceUser, usedFile]),
+          run: rootScriptArgv(archiveFolderScript, ['archive', write, serviceUser, ownArchiveMarkFile]),
         })),
     },
   ];

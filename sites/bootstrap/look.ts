@@ -102,7 +102,7 @@ function omitStandbySettings(host: HostFacts): HostFacts {
 type MemberAnswer = { readonly name: string; readonly host: HostFacts; readonly member: MemberFacts };
 
 /** Returns the function that collects the facts of all hosts at the same time. */
-export function createPairLook(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['look'] {
+export function createPairFactsCollector(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['look'] {
   const known = new Map<string, string>();
   const lookAt = async (name: string): Promise<MemberAnswer | Message> => {
     const result = await runScript(hosts, name, formatMemberScript(context, name, known.get(name)));

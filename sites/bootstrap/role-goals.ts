@@ -139,12 +139,12 @@ export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
 }
 
 /** The id of the goal that no setting waits for a restart. Only an administrator restarts a server of a pair. */
-export const inForceGoalId = 'postgres/in-force';
+export const settingsInForceGoalId = 'postgres/in-force';
 
 /** Bootstrap restarts no server of a pair, because the second site would mistake a slow restart for a failure. */
 export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> {
   return {
-    id: inForceGoalId,
+    id: settingsInForceGoalId,
     title: 'no setting waits for a restart',
     lacks: (facts) =>
       listMissingOnNodes(listNodeNames(context), facts, ({ pendingRestart }) =>

@@ -25,9 +25,9 @@ import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts'
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
 import { isPairBuilt, listPrimaries, type PairFacts } from './facts.ts';
 import { appliesToSite, showsUnusableHost, listPairFindings } from './findings.ts';
-import { createPairLook } from './look.ts';
+import { createPairFactsCollector } from './look.ts';
 import { listPairGoals } from './plan.ts';
-import { buildSettingsInForceGoal, inForceGoalId } from './role-goals.ts';
+import { buildSettingsInForceGoal, settingsInForceGoalId } from './role-goals.ts';
 import { parseSitesFile, type SitesFile } from './sites-file.ts';
 
 type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly world: SideEffects<PairFacts> };
@@ -92,7 +92,7 @@ async function runWithLog(given: Omit<PairRun, 'world' | 'log'>, findings: reado
   const log = logFile === undefined || mode !== 'apply' ? discardingLog : await openLogFile(logFile, secrets);
   const world = {
     ...createCommandSideEffects({ hosts, printer, log, secrets, stopping, mayRestart: false }),
-    look: createPairLook(context, hosts),
+    look: createPairFactsCollector(context, hosts),
     clusterStatus: () => Promise.resolve(''),
   };
   const run = { ...given, world, log };
@@ -110,10 +110,10 @@ function describePairSteps(run: PairRun): RunSteps<PairFacts> {
     hostNames: Object.keys(context.installations),
     collectFindings: (facts) => collectPairFindings(run, facts),
     findObstacle: (facts) => listPairFindings(context, facts)[0],
-    // Bootstrap restarts no server, so it cannot reach the goal `inForceGoalId`. `reportSuccess` reports the pending settings instead.
+    // Bootstrap restarts no server, so it cannot reach the goal `settingsInForceGoalId`. `reportSuccess` reports the pending settings instead.
     listGoals: ({ certificateFiles }) =>
       listPairGoals({ ...context, certificateFiles }).filter(
-        ({ id }) => request.mode !== 'apply' || id !== inForceGoalId,
+        ({ id }) => request.mode !== 'apply' || id !== settingsInForceGoalId,
       ),
     reportOutcome: (outcome) => reportPairOutcome(run, outcome),
   };

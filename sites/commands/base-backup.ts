@@ -14,7 +14,7 @@ import {
 } from '../../lib/postgres/data/replace-data.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { findBaseBackupObstacle } from '../../lib/postgres/data/disk-space.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
 
@@ -28,7 +28,7 @@ export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient)
   const { database, postgres } = site.spec;
   const { passfile, replication_user: user } = database;
   const base = {
-    host: getOtherHost(site).address,
+    host: getOtherSiteSpec(site).address,
     port: String(postgres.port),
     user,
     passfile,

@@ -13,7 +13,7 @@ import {
   findPermanentObstacle,
   type SignsOfLife,
 } from '../rules/role-change.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { acquireEpochAndPromote, runOnOtherSite } from './switchover.ts';
 
 /** How long the command tries to acquire an epoch, in seconds. A lease of the other site lasts at most 30 s. */
@@ -69,7 +69,7 @@ export async function confirmOtherSiteOff(
   host: string,
   options: FailoverCommandOptions,
 ): Promise<0 | 1 | 2 | 130> {
-  const there = getOtherHost(site).host;
+  const there = getOtherSiteSpec(site).host;
   if (host !== there)
     return logErrorAndReturnCode(
       site,
@@ -88,7 +88,7 @@ const probeTimeoutMs = 3000;
 
 async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   const { postgres, ssh } = site.spec;
-  const isOpen = (port: number) => canConnect({ host: getOtherHost(site).address, port }, probeTimeoutMs);
+  const isOpen = (port: number) => canConnect({ host: getOtherSiteSpec(site).address, port }, probeTimeoutMs);
   const [isPostgresPortOpen, isSshPortOpen] = await Promise.all([isOpen(postgres.port), isOpen(ssh.port)]);
   const answer =
     isSshPortOpen && !isPostgresPortOpen ? await runOnOtherSite(site, ['status', '--json'], 30) : undefined;

@@ -17,7 +17,7 @@ import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
-import { findRegionProblems, requireTicket } from '../region/membership.ts';
+import { findRegionProblems, addTicketConstraint } from '../region/membership.ts';
 import type { RegionSite } from '../region/cluster.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { findServiceUser, type PairHost } from '../config/site.ts';
@@ -54,7 +54,7 @@ export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
   }
   printWarnings(options, host);
   const region = findOwnRegion(options);
-  if (region !== undefined) await requireTicket(region);
+  if (region !== undefined) await addTicketConstraint(region);
   const changed = await writeHostFiles(options, host);
   if (host === 'first' && region === undefined) await warnIfPostgresStartsAtBoot(options);
   out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));

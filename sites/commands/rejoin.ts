@@ -29,7 +29,7 @@ import {
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { confirmStreamingAndRemoveOldData, saveStreamedEpoch } from './data-replacement.ts';
-import { listDetachedNodes, rejoinRegion } from '../region/rejoin.ts';
+import { listNonStreamingNodes, rejoinRegion } from '../region/rejoin.ts';
 import type { Facts } from '../rules/facts.ts';
 import { planRejoin, type RejoinPlan } from '../rules/role-change.ts';
 import { createUserDirectory } from './data-folders.ts';
@@ -70,7 +70,7 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
 
 async function rejoinAllNodes(site: Site, { other, region }: Facts, clone: boolean): Promise<0> {
   const position = other.answers ? other.position : undefined;
-  if (region?.role === 'following' && !clone && (await listDetachedNodes(site, position)).length === 0)
+  if (region?.role === 'following' && !clone && (await listNonStreamingNodes(site, position)).length === 0)
     site.log(['INFO', 'All nodes stream from the other site already: nothing to do']);
   else {
     await rejoinRegion(site, clone);

@@ -9,7 +9,7 @@ import {
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
 
@@ -62,7 +62,7 @@ export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, da
   const file = `${data}/postgresql.auto.conf`;
   const settings = {
     primary_conninfo:
-      `host=${getOtherHost(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildRequireAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
+      `host=${getOtherSiteSpec(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildRequireAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
     ...(restore === undefined ? {} : { restore_command: restore }),
     recovery_target_timeline: 'latest',
   };

@@ -9,7 +9,7 @@ import { findStandbyWalEnd, lookAtSiteForCommand, lookAtOwnServer } from '../sit
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
 import { listHostNames } from '../config/site-hosts.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
@@ -45,7 +45,7 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
-  const receivers = listHostNames(getOtherHost(site));
+  const receivers = listHostNames(getOtherSiteSpec(site));
   const sent = says?.senders.find(({ applicationName }) => receivers.includes(applicationName))?.flushed;
   const status = summarizePairStatus(facts, {
     here: formatOptionalLsn(here),

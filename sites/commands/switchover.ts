@@ -14,21 +14,21 @@ import { lookAtOtherHosts, lookAtSite, lookAtSiteForCommand, lookAtOwnServer } f
 import { buildLocalConnectionTarget, readLivePidFile } from '../site/local-server.ts';
 import { waitUntil } from '../site/programs.ts';
 import { calculateLagBytes } from '../rules/pair-status.ts';
-import { findOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
+import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-change.ts';
 import type { Facts, Step } from '../rules/facts.ts';
 import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { remoteCommand } from '../paths.ts';
 import { promoteOwnNode, readHandoverCheckpoint, withoutTakeover } from '../region/switchover.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
  * ssh port is open.
  */
 async function findOtherSiteLogin(site: Site): Promise<string> {
-  const other = getOtherHost(site);
+  const other = getOtherSiteSpec(site);
   if (!isRegion(other)) return other.address;
   const { host, server } = await lookAtOtherHosts(site);
   if (server.answers) return host.address;
@@ -46,7 +46,7 @@ export async function runOnOtherSite(site: Site, command: readonly string[], sec
 }
 
 function describeRemoteError(site: Site, command: readonly string[], { code, stderr, failure }: Result): string {
-  return `${getOtherHost(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
+  return `${getOtherSiteSpec(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
 }
 
 /** Runs a `cfha sites` command on the other site, and returns its output. Throws `OperationalError` if the command fails. */
@@ -84,7 +84,7 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
   if (typeof answer === 'number') return answer;
   const checkpoint = parseLsn(/^checkpoint (\S+)$/m.exec(answer)?.[1] ?? '');
   if (checkpoint === undefined || !(await waitUntil(() => hasReceivedCheckpoint(site, checkpoint), 15))) {
-    await restartOtherPrimary(site, `The last WAL of ${getOtherHost(site).host} did not arrive`);
+    await restartOtherPrimary(site, `The last WAL of ${getOtherSiteSpec(site).host} did not arrive`);
     return 1;
   }
   site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
@@ -107,7 +107,7 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
   if (isPrimaryUnchanged(result)) {
     site.log([
       'ERROR',
-      `${getOtherHost(site).host} has not closed its gate or stopped its database: nothing was changed`,
+      `${getOtherSiteSpec(site).host} has not closed its gate or stopped its database: nothing was changed`,
     ]);
     return 2;
   }
@@ -126,7 +126,7 @@ function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
 
 /** Starts the stopped primary again after a failed switchover, and logs the result. */
 async function restartOtherPrimary(site: Site, because: string): Promise<void> {
-  const there = getOtherHost(site).host;
+  const there = getOtherSiteSpec(site).host;
   try {
     await runOnOtherSiteOrThrow(site, ['take-back']);
     site.log(['ERROR', `${because}: ${there} continues as the primary`]);
@@ -149,7 +149,7 @@ export async function rejoinOtherSite(site: Site): Promise<0 | 1> {
     return 0;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    const { host } = getOtherHost(site);
+    const { host } = getOtherSiteSpec(site);
     site.log([
       'ERROR',
       `${site.spec[site.site].host} is the primary, but ${host} is not its standby yet: run cfha sites rejoin there (${error.message})`,
@@ -183,7 +183,7 @@ type AcquiredEpoch = { epoch: number; server: Facts['server'] };
 
 async function promoteAndOpenServer(site: Site, { epoch, server }: AcquiredEpoch): Promise<void> {
   if (server === 'standby') await takeStep({ do: 'promote' }, site);
-  const obstacle = site.spec.failover.automatic === false ? findOpeningObstacle(await lookAtSite(site)) : undefined;
+  const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
   // If this command is interrupted between the promotion and the next step, the watch opens the gate instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);

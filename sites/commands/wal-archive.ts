@@ -10,8 +10,8 @@ import { markFileName } from '../../wal/archive-contents/mark.ts';
 import { archiveFile } from '../../wal/archive.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
-import { withRenameForLink } from '../archive/file-system.ts';
-import { hasOwnArchive } from '../archive/records.ts';
+import { addRenameFallback } from '../archive/file-system.ts';
+import { hasHadOwnArchive } from '../archive/records.ts';
 import { recordWriter } from '../archive/writers.ts';
 import type { LogLine } from '../rules/facts.ts';
 import type { PairHost } from '../config/site.ts';
@@ -41,7 +41,7 @@ export function archiveWalFile(options: ArchiveOptions, [path, name]: readonly s
 function findReasonNotToArchive({ spec: { first, archive }, site }: ArchiveOptions): LogLine | undefined {
   if (site === 'first') return undefined;
   if (site === undefined || archive === undefined) return ['INFO', `Not on ${first.host}, exiting`];
-  return hasOwnArchive() || isWritableDirectory(archive.write)
+  return hasHadOwnArchive() || isWritableDirectory(archive.write)
     ? undefined
     : ['WARNING', `${describeUnwritable(archive.write)}. Until then this site archives nothing`];
 }
@@ -61,7 +61,7 @@ function copyToArchive({ spec: { archive, postgres }, site }: ArchiveOptions, fi
     return `${directory} cannot become the archive: ${formatError(error)}`;
   }
   const writer = `${hostname()}.${getOwnPid()}`;
-  return archiveFile({ ...file, directory, writer }, withRenameForLink(nodeFileSystem)).says;
+  return archiveFile({ ...file, directory, writer }, addRenameFallback(nodeFileSystem)).says;
 }
 
 function isWritableDirectory(directory: string): boolean {

@@ -8,7 +8,7 @@ import {
   filePath,
   key,
   mapping,
-  password,
+  passwordSourceSchema,
   text,
   integer,
   trueOrFalse,
@@ -153,7 +153,7 @@ const witnessesSection = mapping({
 const fencingSection = mapping({
   agent: key(fenceAgentName, 'fence agent, which must be installed on the second site'),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
-  password: key(password.optional(), 'password of the device', 'the device needs no password'),
+  password: key(passwordSourceSchema.optional(), 'password of the device', 'the device needs no password'),
   hosts: key(machinesByNode, 'the name of each site’s machine in the device, by the site’s host name'),
 });
 

@@ -86,6 +86,6 @@ export async function findServiceUser(spec: PairSpec, exec: Exec): Promise<User>
 }
 
 /** Returns the host name and the address of the other site. */
-export function getOtherHost({ spec, site }: Pick<Site, 'spec' | 'site'>): PairSpec['first'] {
+export function getOtherSiteSpec({ spec, site }: Pick<Site, 'spec' | 'site'>): PairSpec['first'] {
   return spec[findOtherSite(site)];
 }

@@ -15,14 +15,14 @@ import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { dirname } from 'node:path';
 import { gateRecordFile, type GateRecord } from './record.ts';
 import { listHostAddresses } from '../config/site-hosts.ts';
-import { getOtherHost, listPeerNodes, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, listPeerNodes, type Site } from '../config/site.ts';
 
 const nftTimeoutMs = 5000;
 
 /** Returns the gate's port, and the addresses that the gate always admits for replication and checks: all other hosts of both sites. */
 export function buildGateRules(site: Pick<Site, 'spec' | 'site'>): GateRules {
   const peers = listPeerNodes(site).map(({ address }) => address);
-  return { port: site.spec.postgres.port, always: [...listHostAddresses(getOtherHost(site)), ...peers] };
+  return { port: site.spec.postgres.port, always: [...listHostAddresses(getOtherSiteSpec(site)), ...peers] };
 }
 
 export async function readGateState(exec: Exec, port: number): Promise<GateState> {

@@ -8,7 +8,7 @@ import { askVoter } from './voter-client.ts';
 import { deriveVoterKey, parseWitnessAddress } from './voter-keys.ts';
 import type { LeaseRequest, LyingWitnessLimit, VoterAnswer, VoterReports } from './voter.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
-import { findOwnHost, getOtherHost, listPeerNodes, type Site } from '../config/site.ts';
+import { findOwnHost, getOtherSiteSpec, listPeerNodes, type Site } from '../config/site.ts';
 import {
   combineSiteAnswers,
   getDefaultLyingWitnessLimit,
@@ -93,7 +93,7 @@ async function askVoters(
   const leaseMs = calculateLeaseMs(site.spec.failover);
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
-  const others = listHostAddresses(getOtherHost(site));
+  const others = listHostAddresses(getOtherSiteSpec(site));
   // The votes of this region's other nodes do not count. Those voters only record the epoch, for a failover within the region.
   const peers = operation.operation === 'renew' ? listPeerNodes(site).map(({ address }) => address) : [];
   const hosts = [findOwnHost(site).address, ...others, ...witnesses.hosts, ...peers];
@@ -154,7 +154,7 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined) return;
   // A region's combined answer exists as soon as one node has answered. Only `granted` proves that all its nodes have answered.
-  const hasOtherAnswered = isRegion(getOtherHost(site)) ? answers.other?.granted : answers.other;
+  const hasOtherAnswered = isRegion(getOtherSiteSpec(site)) ? answers.other?.granted : answers.other;
   if ([answers.own, hasOtherAnswered, ...answers.witnesses].every(Boolean)) return;
   // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this
   // site waits until the release request is too old for any voter to accept.

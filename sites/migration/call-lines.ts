@@ -1,7 +1,7 @@
 // Disables and enables single lines of cron's files and of rc.local. A disabled line stays in its file as a comment.
 
-const mark = '#cfha-migrate# ';
-const disabledPattern = new RegExp(`^(: )?${mark}`);
+const disabledLinePrefix = '#cfha-migrate# ';
+const disabledPattern = new RegExp(`^(: )?${disabledLinePrefix}`);
 
 const isCronEntry = (line: string): boolean => /^\s*[\d*@]/.test(line);
 
@@ -21,7 +21,7 @@ export function canDisableLine(lines: readonly string[], number: number): boolea
 export function disableLines(text: string, numbers: readonly number[]): string {
   return text
     .split('\n')
-    .map((line, n) => (numbers.includes(n + 1) ? `${isCronEntry(line) ? '' : ': '}${mark}${line}` : line))
+    .map((line, n) => (numbers.includes(n + 1) ? `${isCronEntry(line) ? '' : ': '}${disabledLinePrefix}${line}` : line))
     .join('\n');
 }
 

@@ -61,13 +61,13 @@ export function findUnfinishedMigration(root = ''): readonly string[] {
     : [];
 }
 
-/** What `retireReference` and `restoreReference` would change, each change as a line of the plan. */
+/** What `disableReferenceScripts` and `restoreReferenceScripts` would change, each change as a line of the plan. */
 export type ReferenceChanges = Readonly<{
   toRetire: readonly string[];
   toRestore: readonly string[];
   /** Why neither function can run: a rename would overwrite a file. */
   conflicts: readonly string[];
-  /** One message for each line that runs a script together with other commands. `retireReference` cannot disable such a line safely. */
+  /** One message for each line that runs a script together with other commands. `disableReferenceScripts` cannot disable such a line safely. */
   tangledCalls: readonly string[];
 }>;
 
@@ -100,7 +100,7 @@ export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges 
  * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. The other
  * links come later: through them, an unknown caller could make cfha promote this site before the first site has its gate.
  */
-export function retireReference(cfha: string, root = ''): void {
+export function disableReferenceScripts(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);
   for (const file of new Set(calls.map((call) => call.file))) {
     const numbers = calls.filter((call) => call.file === file).map(({ line }) => line);
@@ -112,8 +112,8 @@ export function retireReference(cfha: string, root = ''): void {
   }
 }
 
-/** Undoes `retireReference`, in the opposite order: no line is enabled before its script is back. */
-export function restoreReference(root = ''): void {
+/** Undoes `disableReferenceScripts`, in the opposite order: no line is enabled before its script is back. */
+export function restoreReferenceScripts(root = ''): void {
   for (const path of listSavedFiles(root).toReversed()) renameFile(path + savedSuffix, path);
   for (const file of listFilesWithDisabledLines(root)) rewriteFile(file, enableLines);
 }

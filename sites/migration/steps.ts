@@ -14,7 +14,7 @@ import { runProgram, waitUntil } from '../site/programs.ts';
 import { takeStep } from '../site/steps.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import type { StepName } from './plan.ts';
-import { listReferenceChanges, restoreReference, retireReference } from './reference-files.ts';
+import { listReferenceChanges, restoreReferenceScripts, disableReferenceScripts } from './reference-files.ts';
 import { hasWrongBootState, isInstalledWithCron, listRunningScripts, readCfhaState } from './survey.ts';
 
 /** A site, and the path of its executable. */
@@ -40,7 +40,7 @@ function expectNoConflict(cfha: string): void {
 /** Sets the scripts aside, and waits for those that run already: such a script can still promote this site. */
 async function retireScripts(site: MigratingSite): Promise<void> {
   expectNoConflict(site.cfha);
-  retireReference(site.cfha);
+  disableReferenceScripts(site.cfha);
   if (!(await waitUntil(() => Promise.resolve(listRunningScripts().length === 0), waitSeconds)))
     throw new OperationalError(`${listRunningScripts().join(', ')} still runs after ${waitSeconds} s: end that script`);
   if (site.site === 'first') return;
@@ -107,5 +107,5 @@ async function closeFirewallPort(site: Site): Promise<void> {
 
 function restoreScripts({ cfha }: MigratingSite): void {
   expectNoConflict(cfha);
-  restoreReference();
+  restoreReferenceScripts();
 }

@@ -12,7 +12,7 @@ import {
   sysconfigFile,
 } from '../config/import-sysconfig.ts';
 import { configFile } from '../config/site-name.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { gateRecordFile, isGateOpen } from '../gate/record.ts';
 import { hasEnoughWitnessAnswers } from '../lease/majority.ts';
 import { jobsByScriptName } from '../paths.ts';
@@ -121,7 +121,7 @@ function findAccessProblems({ site, user }: Site, { other }: Facts): readonly st
 async function findVoterProblems(site: Site, { reports }: Facts): Promise<readonly string[]> {
   const port = site.spec.witnesses?.port;
   if (reports === undefined || port === undefined) return [];
-  const { host, address } = getOtherHost(site);
+  const { host, address } = getOtherSiteSpec(site);
   const problems: string[] = [];
   if (!hasEnoughWitnessAnswers(reports))
     problems.push('too few witnesses answer, so no site would get the lease: run cfha sites install on each witness');

@@ -45,7 +45,7 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
  * Adds the constraint that forbids a promotion without Pacemaker's ticket. The first site gets the ticket, and keeps its primary. The
  * second site gets none, so Pacemaker demotes its primary.
  */
-export async function requireTicket(site: RegionSite): Promise<void> {
+export async function addTicketConstraint(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
   if (view.siteRole !== undefined) return;
   if (site.site === 'first') await runClusterProgram(site, grantTicketArgv);

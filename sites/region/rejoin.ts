@@ -6,7 +6,7 @@ import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/
 import { setUpstreamArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { waitUntil } from '../site/programs.ts';
 import { queryHostServer } from '../site/site-facts.ts';
 import {
@@ -17,7 +17,7 @@ import {
   startRegion,
   stopRegion,
 } from './cluster.ts';
-import { requireTicket } from './membership.ts';
+import { addTicketConstraint } from './membership.ts';
 
 /** The rejoin fails if a node still does not stream after this time without any rewind or clone, in ms. */
 const maxIdleMs = 300_000;
@@ -25,7 +25,7 @@ const maxIdleMs = 300_000;
 const rejoinTimeoutSeconds = 24 * 3600;
 
 /** Returns the nodes of this region that have no WAL receiver, or have not received the WAL up to `position`. */
-export async function listDetachedNodes(site: Site, position = 0n): Promise<readonly string[]> {
+export async function listNonStreamingNodes(site: Site, position = 0n): Promise<readonly string[]> {
   const nodes = listSiteHosts(site.spec[site.site]);
   const answers = await Promise.all(nodes.map((node) => queryHostServer(site, node)));
   const streams = (answer: (typeof answers)[number] | undefined): boolean =>
@@ -37,11 +37,11 @@ export async function listDetachedNodes(site: Site, position = 0n): Promise<read
 export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   expectAllNodesPresent(await readRegionView(site));
   // The ticket constraint may be missing, because `cfha sites remove` on one node deletes it for the whole region.
-  await requireTicket(site);
+  await addTicketConstraint(site);
   site.log(['INFO', 'Stopping PostgreSQL on all nodes of the region']);
   await stopRegion(site);
   const view = await readRegionView(site);
-  await runClusterProgram(site, setUpstreamArgv(view.resource, getOtherHost(site).address));
+  await runClusterProgram(site, setUpstreamArgv(view.resource, getOtherSiteSpec(site).address));
   // The attributes about earlier promotions are deleted, because they describe the region's former data. The data status DISCONNECT keeps
   // the nodes from electing a primary while they stream from the other site.
   const records = { timeline: undefined, promoting: undefined, handover: undefined, dataStatus: 'DISCONNECT' };
@@ -68,7 +68,7 @@ function expectAllNodesPresent(view: View): void {
 async function waitUntilAllStream(site: Site): Promise<void> {
   let activeMs = monotonicMs();
   const hasEnded = async (): Promise<boolean> => {
-    const detached = await listDetachedNodes(site);
+    const detached = await listNonStreamingNodes(site);
     const view = await readRegionView(site);
     if (view.nodes.some((node) => getAttribute(view, node, 'rejoin') !== undefined)) activeMs = monotonicMs();
     else if (detached.length > 0) throwIfStuck(view, { detached, idleMs: monotonicMs() - activeMs });

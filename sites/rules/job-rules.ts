@@ -49,11 +49,11 @@ function decidePrimaryStart(facts: Facts): Decision {
     const reason = runs ? 'is running as primary,' : 'has been promoted, according to the witnesses:';
     return createDecision(['INFO', `${getOtherHostName(facts)} ${reason} not starting local database`]);
   }
-  return startPrimary(facts, runs);
+  return createPrimaryStartDecision(facts, runs);
 }
 
 /** `isOtherPrimary`: whether the other site answers as a primary. */
-function startPrimary(facts: Facts, isOtherPrimary: boolean): Decision {
+function createPrimaryStartDecision(facts: Facts, isOtherPrimary: boolean): Decision {
   if (isOtherPrimary)
     return createDecision(
       [

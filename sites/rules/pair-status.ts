@@ -225,7 +225,7 @@ const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): s
  * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about the last
  * epoch.
  */
-function selectActionBesideStandby(facts: Facts): string {
+function selectActionForStoppedSite(facts: Facts): string {
   const { reports, site, state, startsAs } = facts;
   const there = getOtherHostName(facts);
   return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
@@ -253,7 +253,7 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
   return [
     [server === 'starting', 'the database here is starting or stopping: run cfha sites status again'],
     [server === 'hung', 'the database here runs, but does not answer: check its log'],
-    [server === 'stopped' && isOtherSiteStandby(facts), selectActionBesideStandby(facts)],
+    [server === 'stopped' && isOtherSiteStandby(facts), selectActionForStoppedSite(facts)],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
       `start the database here, because this site holds the last epoch (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without an epoch`,

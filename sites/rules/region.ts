@@ -150,19 +150,19 @@ function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
     [isOtherSiteLeading(facts, reports) && !isFollowing && server !== 'primary', `cfha sites rejoin on ${node}`],
     [disabledClone !== undefined, `start the region here, which is disabled: pcs resource enable ${disabledClone}`],
     [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
-    [isRegionServing(facts), selectActionBesidePrimary(facts, reports)],
+    [isRegionServing(facts), selectActionForRegionStandby(facts, reports)],
     [region.isPaused === true && role === 'following', 'cfha resume: a paused region does not take over'],
     [isStandbyWithinRegion(facts), `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`], // prettier-ignore
   ];
 }
 
-function selectActionBesidePrimary({ other }: Facts, reports: VoterReports): string {
+function selectActionForRegionStandby({ other }: Facts, reports: VoterReports): string {
   const isReady = other.answers && reports.own !== undefined && hasEnoughWitnessAnswers(reports);
   return isReady ? 'nothing' : 'the other site or a voter does not answer: run cfha sites status --both';
 }
 
 /** Whether the other site holds the last epoch, and has used it. */
-const hasOtherSiteLed = (site: Facts['site'], reports: VoterReports): boolean =>
+const hasOtherSiteRenewedLease = (site: Facts['site'], reports: VoterReports): boolean =>
   isHolderByMajority(reports, findOtherSite(site)) && findRenewedEpoch(reports, findOtherSite(site)) > 0;
 
 /**
@@ -186,7 +186,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
       `cfha sites rejoin on ${hosts[site]}, if this lasts: ${there} has failed over locally, and this site does not follow its new primary`,
     ],
     [
-      other.answers && other.inRecovery && hasOtherSiteLed(site, reports),
+      other.answers && other.inRecovery && hasOtherSiteRenewedLease(site, reports),
       `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
     ],
   ];

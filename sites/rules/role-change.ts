@@ -184,7 +184,7 @@ const describePromotionThere = ({ isOtherRegion }: Facts): string =>
  * Returns why the gate must stay closed after a promotion; undefined if the gate may open. With `failover.automatic: false`, the other site
  * may have started during the promotion, found this site as its standby, and opened its own gate.
  */
-export function findOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
+export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
   return needsConfirmation === true && other.answers && !other.inRecovery
     ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the gate of this site stays closed: run cfha sites status on both sites`
     : undefined;

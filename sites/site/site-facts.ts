@@ -15,7 +15,7 @@ import { selectSiteServer } from '../rules/region.ts';
 import { lookAtRegion } from '../region/cluster.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
-import { findOwnHost, getOtherHost, type Site } from '../config/site.ts';
+import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
 
@@ -91,11 +91,11 @@ async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer
 
 /** Checks all hosts of the other site. Returns the host that represents the site, with its answer: see `selectSiteServer`. */
 export async function lookAtOtherHosts(site: Site): Promise<{ host: SiteHost; server: OtherServer }> {
-  const hosts = listSiteHosts(getOtherHost(site));
+  const hosts = listSiteHosts(getOtherSiteSpec(site));
   const checks = hosts.map((host) => lookAtHostServer(site, host));
   const answers = await waitForEnoughAnswers(checks, (all) => all.some((one) => one?.answers === true && !one.inRecovery)); // prettier-ignore
   const server = selectSiteServer(answers);
-  return { host: hosts[answers.indexOf(server)] ?? getOtherHost(site), server };
+  return { host: hosts[answers.indexOf(server)] ?? getOtherSiteSpec(site), server };
 }
 
 /** Returns the role and WAL position of the other site's PostgreSQL, or why the check failed. */
@@ -144,7 +144,7 @@ export async function lookAtSite(site: Site): Promise<Facts> {
     limit: spec.failover.failures,
     needsConfirmation: spec.failover.automatic === false,
     passfile: checkPassfilePrivacy(spec.database.passfile, site.user),
-    isOtherRegion: isRegion(getOtherHost(site)),
+    isOtherRegion: isRegion(getOtherSiteSpec(site)),
     ...ofRegion,
   };
 }

@@ -30,7 +30,7 @@ async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Pr
     const { steps, log } = decideSiteSteps(facts, counted);
     log.forEach(site.log);
     checks.write(listPromotionCheckLines(facts, site.spec.database.passfile, log));
-    await takeSteps(steps, { ...site, log: (line) => logToBoth(line, site, checks) });
+    await takeSteps(steps, { ...site, log: (line) => logToSiteAndJobLogs(line, site, checks) });
     return { facts, steps };
   } finally {
     lock.release();
@@ -38,7 +38,7 @@ async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Pr
 }
 
 /** Logs a line of a step, or an error. On the second site, the line also goes to the log of `check-promote`. */
-function logToBoth(line: LogLine, site: Site, checks: LookLog): void {
+function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
   site.log(line);
   if (site.site === 'second') checks.write([line]);
 }
@@ -148,7 +148,7 @@ async function lookAndLogErrors(site: Site, counted: boolean, checks: LookLog): 
     return await lookAndActOnce(site, counted, checks);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    logToBoth(['ERROR', error.message], site, checks);
+    logToSiteAndJobLogs(['ERROR', error.message], site, checks);
     return undefined;
   }
 }

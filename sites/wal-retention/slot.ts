@@ -12,14 +12,14 @@ import {
   type RetainedWal,
 } from './policy.ts';
 import { listHostNames } from '../config/site-hosts.ts';
-import { getOtherHost, type Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 
 /** The parts of `Site` that are needed to connect to the local PostgreSQL and manage the retention slot. */
 type SlotSite = Pick<Site, 'spec' | 'site' | 'user'>;
 
 /** Returns which WAL PostgreSQL retains for the other site; undefined if PostgreSQL does not run or is starting. */
 export async function queryRetainedWal(site: SlotSite): Promise<RetainedWal | undefined> {
-  const row = await queryRow(site, buildRetentionSql(listHostNames(getOtherHost(site))));
+  const row = await queryRow(site, buildRetentionSql(listHostNames(getOtherSiteSpec(site))));
   return row && parseRetainedWal(row);
 }
 

@@ -5,7 +5,7 @@ import { holdLockScript } from '../../bootstrap/hosts/nodes-lock.ts';
 import { formatLookScript } from '../../bootstrap/look/look-script.ts';
 import { serviceUserPrograms, formatSettingTest } from '../../bootstrap/look/setting-test.ts';
 import { formatRequirementsScript, formatSourceScript, sourcePrograms } from '../../bootstrap/look/source-script.ts';
-import { archiveRoomProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
+import { measureArchiveSpaceProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
 import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
@@ -31,7 +31,7 @@ import { upgradeScripts } from '../../update/major.ts';
 import { procedureFileScripts } from '../../update/procedure.ts';
 import { clientScript } from '../../update/region.ts';
 import { directoryScripts } from '../../update/replacement.ts';
-import { installedExecutableScript, trialScript } from '../../bootstrap/look/installed-executable.ts';
+import { installedExecutableScript, tryExecutableScript } from '../../bootstrap/look/installed-executable.ts';
 import { formatMemberScript } from '../../sites/bootstrap/look.ts';
 import { listPairGoals } from '../../sites/bootstrap/plan.ts';
 import { aPairContext, bareFacts } from '../unit/sites/bootstrap/pretend-pair.ts';
@@ -144,10 +144,10 @@ export async function shellPrograms(): Promise<Programs> {
     Object.fromEntries(fire) as Programs,
     {
       survey: formatSurveyScript(['sh', 'pcs'], ['fence_vmware_soap']),
-      room: archiveRoomProgram,
+      room: measureArchiveSpaceProgram,
       lock: holdLockScript,
       installed: installedExecutableScript,
-      trial: trialScript,
+      trial: tryExecutableScript,
       publish: publishScript,
       ...installScripts,
     },

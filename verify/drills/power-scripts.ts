@@ -7,7 +7,7 @@ export type PowerAction = 'on' | 'off' | 'status';
 type FenceDevice = { readonly agent: string; readonly attributes: Readonly<Record<string, string>> };
 
 /** Returns a command that calls a fence agent. The options go to standard input, so ps shows no password. */
-export function buildAgentCommand(device: FenceDevice, plug: string, action: PowerAction): string {
+export function buildFenceAgentCommand(device: FenceDevice, plug: string, action: PowerAction): string {
   return `printf %s ${quoted(formatFenceOptions(device, plug, action))} | timeout 60 ${device.agent.replace('stonith:', '')}`;
 }
 

@@ -22,7 +22,7 @@ const freezeDetectionSeconds = 10;
 
 /** Returns the limits for a region, from its watchers, Corosync's timeouts and the fencing delay. */
 export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
-  const sbdSeconds = calculateSbdSeconds(cib);
+  const sbdSeconds = calculateSbdFencingSeconds(cib);
   if (nodes.some(({ watcher }) => watcher === undefined))
     return { ...limitsWithoutWatcher, nodeLoss: limitsWithoutWatcher.nodeLoss + sbdSeconds };
   const killsFrozen = nodes.every(({ watcher }) => watcher === 'full');
@@ -46,7 +46,7 @@ function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
  * Returns the longest time of a fencing by sbd; 0 without sbd. With a disk, a fencing takes sbd's `msgwait`, which is not in the CIB. The
  * fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so serves as an upper limit.
  */
-function calculateSbdSeconds(cib: CibFacts): number {
+function calculateSbdFencingSeconds(cib: CibFacts): number {
   const { primitives } = cib;
   const all = primitives
     .filter(isSbdDevice)

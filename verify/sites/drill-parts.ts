@@ -52,7 +52,7 @@ export const firewallTable = 'cfha_verify';
  * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' packet filters (gates) never block such a client,
  * so the client cannot test them. The client would also go down together with its site.
  */
-export const refuseOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
+export const refuseIfRunningOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
   runsOnSite
     ? 'a client on a site passes both gates, so it cannot measure this drill: run cfha on a third host'
     : undefined;

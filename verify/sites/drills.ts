@@ -1,7 +1,12 @@
 // The drills of a pair of sites, as data.
 import { remoteCommand } from '../../sites/paths.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { buildPromotionWaitStep, firewallTable, refuseOnSite, refuseWithoutAutomaticFailover } from './drill-parts.ts';
+import {
+  buildPromotionWaitStep,
+  firewallTable,
+  refuseIfRunningOnSite,
+  refuseWithoutAutomaticFailover,
+} from './drill-parts.ts';
 import type { PairBaseline, PairDrill, PairStep } from './drill-parts.ts';
 import { acceptsWrites } from './observation.ts';
 import { siteLossDrills } from './site-loss-drills.ts';
@@ -71,7 +76,7 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'for the same time as in the drill "stop"',
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md',
-    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
+    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
     steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.user)} postgres || true` }],
     expected: { ...roleChangeOutcome, loss: 'async' },
@@ -108,7 +113,7 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'not at all',
     undone: 'the table is deleted; if cfha does not delete it, a timer on the site does after twenty minutes',
     source: 'docs/sites.md, Split brain',
-    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses the drill would result in two primaries'),
+    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
     steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
     undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },

@@ -1,21 +1,26 @@
 // The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The fence agent runs on the
 // second site, so that the undo script there can switch the first site on even if cfha is killed.
-import { buildAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
+import { buildFenceAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
 import type { PowerAction } from '../drills/power-scripts.ts';
-import { buildPromotionWaitStep, firewallTable, refuseOnSite, refuseWithoutAutomaticFailover } from './drill-parts.ts';
+import {
+  buildPromotionWaitStep,
+  firewallTable,
+  refuseIfRunningOnSite,
+  refuseWithoutAutomaticFailover,
+} from './drill-parts.ts';
 import type { PairBaseline, PairDrill, PairStep } from './drill-parts.ts';
 import { acceptsWrites } from './observation.ts';
 
 /** How long a step waits for a boot: a physical server takes minutes. */
-const bootSeconds = 600;
+const bootTimeoutSeconds = 600;
 
 function buildFenceCommand({ fencing }: PairBaseline, host: string, action: PowerAction): string {
   const plug = fencing?.hosts[host];
-  return fencing === undefined || plug === undefined ? 'false' : buildAgentCommand(fencing, plug, action);
+  return fencing === undefined || plug === undefined ? 'false' : buildFenceAgentCommand(fencing, plug, action);
 }
 
 const refuseWithoutFenceDevice = (baseline: PairBaseline): string | undefined =>
-  refuseOnSite(baseline) ??
+  refuseIfRunningOnSite(baseline) ??
   (baseline.fencing === undefined
     ? 'global.yaml has no key fencing, so nothing could switch the site on again'
     : refuseWithoutAutomaticFailover(baseline));
@@ -29,7 +34,7 @@ const buildDeviceTestStep = (s: PairBaseline): PairStep => ({
   script: [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'status')} 2>&1`).join(' && '),
 });
 
-const buildSilenceWaitStep = ({ primary }: PairBaseline): PairStep => ({
+const buildPrimaryDownWaitStep = ({ primary }: PairBaseline): PairStep => ({
   ...{ do: 'wait', says: `${primary} does not answer`, seconds: 180 },
   until: ({ states }) => states[primary] === undefined,
 });
@@ -40,7 +45,7 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
     script: buildPowerOnScript(buildFenceCommand(s, s.primary, 'on'), buildFenceCommand(s, s.primary, 'status')),
   },
   {
-    ...{ do: 'wait', says: `${s.primary} has booted`, seconds: bootSeconds },
+    ...{ do: 'wait', says: `${s.primary} has booted`, seconds: bootTimeoutSeconds },
     until: ({ states }) => states[s.primary] !== undefined,
   },
 ];
@@ -75,7 +80,7 @@ export const siteLossDrills: readonly PairDrill[] = [
     clients: 'for the same time as in the drill "stop"',
     undone: 'the table is deleted, by cfha or by a timer after twenty minutes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md, Split brain',
-    refuse: (s) => (s.hasWitnesses ? refuseOnSite(s) : 'without witnesses the drill would result in two primaries'),
+    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
     steps: (s) => [
       { do: 'run', on: s.primary, says: `${s.primary} reaches no other host`, breaks: true, script: buildIsolationCommand(s.sshPort) },
       buildPromotionWaitStep(s),
@@ -96,13 +101,13 @@ export const siteLossDrills: readonly PairDrill[] = [
       buildDeviceTestStep(s),
       { do: 'run', on: s.primary, says: `${s.primary} shuts down`, breaks: true, mayFail: true, seconds: 60, script: 'systemctl poweroff' },
       buildPromotionWaitStep(s),
-      buildSilenceWaitStep(s),
+      buildPrimaryDownWaitStep(s),
       { do: 'run', on: s.standby, says: `the fence device reports ${s.primary}’s machine as off`, seconds: 600, script: buildWaitForPowerOffScript(buildFenceCommand(s, s.primary, 'status'), buildFenceCommand(s, s.standby, 'status'), 'fencing.hosts') },
       ...buildPowerOnSteps(s),
     ],
     undo: listPowerOnScripts,
     expected: rebootOutcome,
-    seconds: bootSeconds,
+    seconds: bootTimeoutSeconds,
   },
   {
     name: 'power',
@@ -117,11 +122,11 @@ export const siteLossDrills: readonly PairDrill[] = [
       buildDeviceTestStep(s),
       { do: 'run', on: s.standby, says: `the fence device cuts the power of ${s.primary}`, breaks: true, seconds: 90, script: `${buildFenceCommand(s, s.primary, 'off')} 2>&1` },
       buildPromotionWaitStep(s),
-      buildSilenceWaitStep(s),
+      buildPrimaryDownWaitStep(s),
       ...buildPowerOnSteps(s),
     ],
     undo: listPowerOnScripts,
     expected: rebootOutcome,
-    seconds: bootSeconds,
+    seconds: bootTimeoutSeconds,
   },
 ];

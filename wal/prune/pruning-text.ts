@@ -1,8 +1,8 @@
 // Formats the report of `cfha wal prune`, as text and as JSON. Pure.
-import { formatSegmentRange, type Pruning } from './pruning.ts';
+import { formatSegmentRange, type PruningDecision } from './pruning.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 
-export type PruningPlan = Exclude<Pruning, { refused: string }>;
+export type PruningPlan = Exclude<PruningDecision, { refused: string }>;
 
 type PruningReportOptions = { readonly directory: string; readonly dryRun: boolean };
 

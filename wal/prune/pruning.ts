@@ -27,7 +27,7 @@ export type PruningFacts = {
 export type RetentionLimits = { readonly keepDays: number; readonly standbyDays: number };
 
 /** The decision of `cfha wal prune`: which files are removed and which are retained, or why pruning is refused. */
-export type Pruning =
+export type PruningDecision =
   | { readonly refused: string }
   | {
       readonly remove: readonly WalFile[];
@@ -44,7 +44,7 @@ const dayMs = 86_400_000;
 const maxUnfinishedMs = 3_600_000;
 const lowestWalPosition = '0'.repeat(16);
 
-export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits): Pruning {
+export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits): PruningDecision {
   const { listing, server, nowMs } = found;
   const newer = listing.files.find(({ wal }) => wal.timeline > server.timeline);
   if (newer !== undefined)

@@ -32,13 +32,13 @@ export function listNodesWithoutPosition(context: RuleArguments): readonly strin
       (online || inMembership) &&
       isEligibleDataStatus(readAttribute(snapshot, call, { node, key: 'dataStatus' }), call) &&
       readPublishedPosition(node, context) === undefined &&
-      !isLeaving(node, call)
+      !isInstanceStopping(node, call)
     );
   });
 }
 
 /** Returns true if Pacemaker's notification shows that the node's instance stops, and does not start again. */
-export function isLeaving(node: string, { notification }: AgentCall): boolean {
+export function isInstanceStopping(node: string, { notification }: AgentCall): boolean {
   return notification?.stopping.includes(node) === true && !notification.starting.includes(node);
 }
 
@@ -50,7 +50,7 @@ export function isLeaving(node: string, { notification }: AgentCall): boolean {
 export function findElectionObstacle(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   if (call.parameters.election !== 'published') return undefined;
-  const lost = listPeers(call).find((peer) => awaitsFencing(peer, context));
+  const lost = listPeers(call).find((peer) => isAwaitingFencing(peer, context));
   if (lost !== undefined) return { code: 'UNPROVEN', peer: lost, why: `${lost} is lost and not fenced yet` };
   const starting = listPeers(call).find(
     (node) =>
@@ -64,12 +64,12 @@ export function findElectionObstacle(context: RuleArguments): Reason | undefined
  * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing costs no time, because Pacemaker promotes no
  * node before the fencing.
  */
-function awaitsFencing(peer: string, { snapshot }: RuleArguments): boolean {
+function isAwaitingFencing(peer: string, { snapshot }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);
   return snapshot.cluster?.fencing === true && node?.inMembership === false && node.expected === 'member';
 }
 
-function runsServer(node: string, { snapshot, call }: RuleArguments): boolean {
+function isServerRunningOn(node: string, { snapshot, call }: RuleArguments): boolean {
   const hasInstance = findNode(snapshot, node)?.role !== undefined;
   return hasInstance && readAttribute(snapshot, call, { node, key: 'status' }) !== 'STOP';
 }
@@ -83,7 +83,7 @@ export function awaitPositions(context: RuleArguments): Decision | undefined {
   const { call } = context;
   const maxWaitMs = call.notification === undefined ? monitorWaitMs : notificationWaitMs;
   const hasTime = calculateElapsedMs(context) < Math.min(maxWaitMs, call.timeoutMs / 2);
-  const canEnd = listNodesWithoutPosition(context).every((node) => runsServer(node, context));
+  const canEnd = listNodesWithoutPosition(context).every((node) => isServerRunningOn(node, context));
   if (call.probe || !hasTime || !canEnd || hasPromotableNode(context)) return undefined;
   return {
     ...lookAgainAfter({ do: 'wait', ms: pollMs, rereadsCib: true }),

@@ -33,7 +33,7 @@ export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: Age
   const published = readAttribute(snapshot, call, { node: call.node, key: 'xlogLoc' });
   const candidate = { position, history: formatTimelineId(answer), published, isReceiving: answer.walReceiver };
   const decision =
-    holdShortElection(candidate, { snapshot, call }) ?? countElectionRound(candidate, { snapshot, call });
+    holdElectionWithoutRounds(candidate, { snapshot, call }) ?? countElectionRound(candidate, { snapshot, call });
   return { ...decision, steps: [...compare, ...publish, ...decision.steps] };
 }
 
@@ -47,7 +47,7 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
   const obstacle: Reason | undefined =
     peer === undefined ? findElectionObstacle(context) : { code: 'UNPROVEN', ...peer };
   if (obstacle !== undefined) return exitAfter('success', steps, obstacle);
-  if (!isReplayingVoter(answer, context)) return undefined;
+  if (!isQuorumStandbyReplaying(answer, context)) return undefined;
   const mayWait = steps.length === 0 && context.call.parameters.election === 'published';
   return (mayWait ? awaitPositions(context) : undefined) ?? exitAfter('success', steps, { code: 'REPLAYING' });
 }
@@ -58,7 +58,7 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
  * reports no received position until then. A server with PGSQL.lock is exempt: it never tries to stream, and has replayed its WAL in a
  * crash recovery.
  */
-function isReplayingVoter({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
+function isQuorumStandbyReplaying({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
 }
 
@@ -82,18 +82,18 @@ type Candidate = {
  * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined if the rounds must
  * decide: a position is still missing after the wait, or this node still receives WAL.
  */
-function holdShortElection(candidate: Candidate, context: RuleArguments): Decision | undefined {
+function holdElectionWithoutRounds(candidate: Candidate, context: RuleArguments): Decision | undefined {
   const { position, published, isReceiving } = candidate;
   if (context.call.parameters.election !== 'published') return undefined;
   const isFinal = published === position || !isReceiving;
   if (isFinal && listNodesWithoutPosition(context).length === 0) return decideElection(candidate, context);
-  const isCounting = context.snapshot.notes.at(-1) === formatNote(position, context);
+  const isCounting = context.snapshot.notes.at(-1) === formatElectionFile(position, context);
   return isCounting || (published ?? position) !== position ? undefined : awaitPositions(context);
 }
 
 /** Counts one more round if no published position has changed, and decides the election after the last round. */
 function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
-  const note = formatNote(candidate.position, { snapshot, call });
+  const note = formatElectionFile(candidate.position, { snapshot, call });
   const last = snapshot.notes.length - 1;
   if (snapshot.notes[Math.max(last, 0)] !== note) {
     const steps: readonly Step[] = [
@@ -121,7 +121,7 @@ function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments)
   const steps: readonly Step[] = [
     ...setOwnAttribute(snapshot, call, { key: 'dataStatus', value: 'DISCONNECT', must: true }),
     ...deleteElectionFiles(snapshot),
-    { do: 'write file', file: 'xlog_note.0', content: formatNote(position, { snapshot, call }) },
+    { do: 'write file', file: 'xlog_note.0', content: formatElectionFile(position, { snapshot, call }) },
   ];
   const isVoter = call.parameters.synchronous_standbys > 0;
   return exitAfter('success', isVoter ? deleteElectionFiles(snapshot) : steps, { code: 'OUTVOTED', position, best });
@@ -150,7 +150,7 @@ function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArgum
 }
 
 /** Returns the content of xlog_note.N: the name and the end of WAL of every node that has published it, in the order of node_list. */
-function formatNote(own: string, context: RuleArguments): string {
+function formatElectionFile(own: string, context: RuleArguments): string {
   const lines = context.call.members.map((node) => {
     const value = node === context.call.node ? own : readPublishedPosition(node, context);
     return value === undefined ? '' : `${node} ${value}\n`;

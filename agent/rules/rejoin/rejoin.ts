@@ -266,7 +266,7 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
 function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
-  const source = getBackupSource(snapshot);
+  const source = getBaseBackupFacts(snapshot);
   const because: Reason = { code: 'CLONE_REFUSED', why, because: findBackupSourceObstacle(source) ?? '' };
   if ('unknown' in source)
     return hasPromotedNode(snapshot) ? waitOrFail(() => because)(snapshot, call) : exit('generic', because);
@@ -292,12 +292,12 @@ function buildBaseBackupStep(bytes: number, { snapshot, call }: RuleArguments): 
   return { do: 'take base backup', bytes, ...about };
 }
 
-function getBackupSource({ source }: Snapshot): NonNullable<Snapshot['source']> {
+function getBaseBackupFacts({ source }: Snapshot): NonNullable<Snapshot['source']> {
   return source ?? { unknown: 'the primary was not queried' };
 }
 
 export function findCloneObstacle(snapshot: Snapshot): string | undefined {
-  return findBackupSourceObstacle(getBackupSource(snapshot));
+  return findBackupSourceObstacle(getBaseBackupFacts(snapshot));
 }
 
 /** Returns why no base backup can be taken; undefined if one can. */

@@ -4,7 +4,7 @@ import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/p
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 
 /** From this major version on, libpq has target_session_attrs=primary. */
-const primaryTargetMajorVersion = 14;
+const firstVersionWithPrimaryTarget = 14;
 
 /** Returns the value of primary_conninfo. */
 export function formatReceiverConninfo(call: AgentCall): string {
@@ -20,7 +20,7 @@ function formatTargetSessionAttrs(call: AgentCall): string {
   const { parameters: p, serverMajor = 0 } = call;
   const isNeeded =
     isReplicated(call) && p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
-  return isNeeded && serverMajor >= primaryTargetMajorVersion ? ' target_session_attrs=primary' : '';
+  return isNeeded && serverMajor >= firstVersionWithPrimaryTarget ? ' target_session_attrs=primary' : '';
 }
 
 /** Returns the connection string for the server at master_ip, in the order and form of the pgsql agent. */

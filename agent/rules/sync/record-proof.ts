@@ -27,7 +27,7 @@ export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean 
 }
 
 /** Returns why commits must still wait for the standby on `peer`; undefined if they need not. */
-export function findGoAloneObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
+export function findWhyCommitsMustWait(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
   return findRecordProofObstacle(peer, snapshot) ?? findWhyRecordIsUnconfirmed(peer, { snapshot, call });
 }

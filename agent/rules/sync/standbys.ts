@@ -33,7 +33,7 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import {
-  findGoAloneObstacle,
+  findWhyCommitsMustWait,
   isKnownDown,
   isLostAndNotFenced,
   canProveRecord,
@@ -61,7 +61,7 @@ import {
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
 /** Returns true if the server hides the states of its standbys from monitor_user, because that user lacks the role pg_monitor. */
-export function hasUnreadableStandbys(answer: ServerStatus): boolean {
+export function hasHiddenStandbyStates(answer: ServerStatus): boolean {
   return answer.senders.some((sender) => sender.state === undefined);
 }
 
@@ -69,7 +69,7 @@ export function hasUnreadableStandbys(answer: ServerStatus): boolean {
  * The steps that record each standby's data status and promotion score, and whether the action needs another snapshot. `again` is
  * `at once`, or `settling` while a standby catches up.
  */
-export type StandbyRecording = {
+export type StandbyRecordPlan = {
   readonly steps: readonly Step[];
   readonly again?: 'at once' | 'settling' | undefined;
   /** Why logical replication waits; undefined if it does not wait. */
@@ -86,7 +86,7 @@ const pollMs = 200;
 /** Returns the decision to poll the standbys again while they catch up, so that this action can record them as synchronous. */
 export function awaitStandbys(
   then: ExitCodeName,
-  { steps, again }: StandbyRecording,
+  { steps, again }: StandbyRecordPlan,
   { snapshot, call }: RuleArguments,
 ): Decision {
   const otherwise = { exit: then, because: { code: 'SETTLING' } } as const;
@@ -97,8 +97,8 @@ export function awaitStandbys(
 }
 
 /** Returns the steps that record the data status and promotion score of every standby, and that change synchronous_standby_names. */
-export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): StandbyRecording {
-  if (hasUnreadableStandbys(answer)) return { steps: [] };
+export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): StandbyRecordPlan {
+  if (hasHiddenStandbyStates(answer)) return { steps: [] };
   const parts = updateStandbyRecords(answer, snapshot, call);
   const waiting = parts.flatMap(({ waits }) => (waits === undefined ? [] : [waits]));
   const awaited = waiting.map(({ peer }) => peer);
@@ -120,9 +120,9 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
  * look follows at once to prove that record.
  */
 function endLogicalWaits(
-  { steps, again }: StandbyRecording,
+  { steps, again }: StandbyRecordPlan,
   { answer, snapshot, call }: PrimaryContext,
-): StandbyRecording {
+): StandbyRecordPlan {
   if (!isSlotSyncEnabled(call)) return { steps, again };
   const release = releaseLogicalWait({ answer, snapshot: simulateSteps(steps, { snapshot, call }), call });
   const isRecorded = steps.some((step) => step.do === 'set attribute' && step.key === 'dataStatus');
@@ -132,7 +132,7 @@ function endLogicalWaits(
 }
 
 /** The steps for one standby. `waits`: set if commits must keep waiting for that standby. */
-type StandbyUpdate = StandbyRecording & { readonly waits?: BlockingPeer };
+type StandbyUpdate = StandbyRecordPlan & { readonly waits?: BlockingPeer };
 
 function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly StandbyUpdate[] {
   const parts: StandbyUpdate[] = [];
@@ -192,7 +192,9 @@ function keepCommitsWaitingForLostStandby(
     return undefined;
   const { written } = answer;
   const behind = written !== undefined && (sender.flushed === undefined || sender.flushed < written);
-  return behind ? { steps: [], waits: { peer, why: findGoAloneObstacle(peer, { snapshot, call }) ?? '' } } : undefined;
+  return behind
+    ? { steps: [], waits: { peer, why: findWhyCommitsMustWait(peer, { snapshot, call }) ?? '' } }
+    : undefined;
 }
 
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
@@ -309,7 +311,7 @@ function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContex
   if (counted !== undefined)
     return { steps: [], waits: { peer, why: `${counted} may have what no other standby has` } };
   const recording = canProveRecord(peer, seen) ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] : [];
-  const why = findGoAloneObstacle(peer, { snapshot: simulateSteps(recording, seen), call });
+  const why = findWhyCommitsMustWait(peer, { snapshot: simulateSteps(recording, seen), call });
   if (why === undefined)
     return { steps: [...recording, ...(hasExternalStandbys(call) ? [] : changeSyncNames(others, call))] };
   return { steps: recording, waits: { peer, why }, ...(recording.length > 0 ? { again: 'at once' } : {}) };

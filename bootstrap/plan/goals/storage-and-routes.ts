@@ -5,7 +5,7 @@ import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '
 import type { Command, Goal } from '../goal.ts';
 import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
 import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
-import { listArchiveRoomFindings } from '../../preflight/findings/sizing.ts';
+import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
@@ -49,7 +49,7 @@ export function buildArchiveMountedGoals(context: RegionContext): Goal[] {
   const mount = findArchiveMount(context.spec);
   if (mount === undefined) return [];
   const goal = buildFileSystemMountedGoal(context, 'archive/mounted', () => mount);
-  return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveRoomCommands(context)] }];
+  return [{ ...goal, commands: (facts) => [...goal.commands(facts), ...listArchiveSpaceCheckCommands(context)] }];
 }
 
 /**
@@ -68,7 +68,7 @@ export function buildSiteArchiveMountedGoals(context: RegionContext, archive: 'w
  * Returns the command that compares the capacity of the WAL archive with `postgres.archive.space`. The command runs after the mount,
  * because the preflight cannot measure an archive that is not mounted yet.
  */
-function listArchiveRoomCommands({ spec, layout: { first } }: RegionContext): Command[] {
+function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContext): Command[] {
   if (spec.postgres.archive?.space === undefined) return [];
   return [
     {
@@ -76,7 +76,7 @@ function listArchiveRoomCommands({ spec, layout: { first } }: RegionContext): Co
       summary: 'compare the room in the WAL archive with postgres.archive.space',
       run: ['sh', '-s'],
       input: formatCapacityScript(spec),
-      readNotes: (result) => listArchiveRoomFindings(spec, first.name, parseCapacity(result)),
+      readNotes: (result) => listArchiveSpaceFindings(spec, first.name, parseCapacity(result)),
     },
   ];
 }

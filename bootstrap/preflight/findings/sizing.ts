@@ -25,7 +25,7 @@ export function listSizingFindings(spec: RegionSpec, capacities: CapacitiesByHos
       ...listMemoryFindings(spec, host, capacity),
       ...listSystemSpaceNotes(host, capacity),
       ...(hosts[host]?.storage?.state === 'blank' ? listDeviceSizeFindings(spec, host, capacity) : []),
-      ...listArchiveRoomFindings(spec, host, capacity),
+      ...listArchiveSpaceFindings(spec, host, capacity),
     ]),
     ...listSizeDifferenceNotes(capacities),
   ];
@@ -57,7 +57,7 @@ function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string,
   return [{ code: 'SPACE_SHORT', host, at: storage.device, free: formatSize(device), wanted: formatSize(wanted) }];
 }
 
-export function listArchiveRoomFindings({ postgres }: RegionSpec, host: string, { archiveRoom }: Capacity): Message[] {
+export function listArchiveSpaceFindings({ postgres }: RegionSpec, host: string, { archiveRoom }: Capacity): Message[] {
   const { directory: at, space } = postgres.archive ?? {};
   if (at === undefined || space === undefined || archiveRoom === undefined) return [];
   const wanted = parseSize(space);

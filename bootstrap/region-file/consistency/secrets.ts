@@ -1,12 +1,17 @@
 // Checks that each password of the region file has exactly one source: `file`, `env` or `prompt`.
 import { formatKeyPath, findValueAt, type Problem } from '../../../lib/config-file/yaml-file.ts';
-import { devicePasswordPath, rolePasswordPath, singleDevicePasswordPath, secretPaths } from '../secret-paths.ts';
+import {
+  buildDevicePasswordKeyPath,
+  buildRolePasswordKeyPath,
+  singleDevicePasswordKeyPath,
+  passwordKeyPaths,
+} from '../secret-paths.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
 export function findSecretProblems(top: UntypedMapping): Problem[] {
-  const devices = toList(toMapping(top['fencing'])['devices']).map((_, i) => devicePasswordPath(i));
-  const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => rolePasswordPath(i));
-  return [singleDevicePasswordPath, ...devices, ...roles, ...Object.values(secretPaths)].flatMap((path) => {
+  const devices = toList(toMapping(top['fencing'])['devices']).map((_, i) => buildDevicePasswordKeyPath(i));
+  const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => buildRolePasswordKeyPath(i));
+  return [singleDevicePasswordKeyPath, ...devices, ...roles, ...Object.values(passwordKeyPaths)].flatMap((path) => {
     const secret = findValueAt(top, path);
     const ways = ['file', 'env', 'prompt'].filter((way) => toMapping(secret)[way] !== undefined);
     // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.

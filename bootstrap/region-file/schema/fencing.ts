@@ -2,7 +2,15 @@
 import type * as z from 'zod';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../../lib/config-file/fence-values.ts';
 import { nodeName } from '../../../lib/config-file/network-values.ts';
-import { key, valueList, mapping, oneOf, password, text, integer } from '../../../lib/config-file/values.ts';
+import {
+  key,
+  valueList,
+  mapping,
+  oneOf,
+  passwordSourceSchema,
+  text,
+  integer,
+} from '../../../lib/config-file/values.ts';
 
 const requiredWithoutDevicesText = 'required, unless `devices` or `sbd` are given';
 
@@ -21,7 +29,7 @@ const fenceDeviceSchema = mapping({
   ),
   agent: key(fenceAgentName, 'fence agent'),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
-  password: key(password.optional(), 'password of the device', 'the device needs no password'),
+  password: key(passwordSourceSchema.optional(), 'password of the device', 'the device needs no password'),
   hosts: key(
     machinesByNode.optional(),
     'the nodes whose power the device controls, each with the name of its machine in the device',
@@ -61,7 +69,7 @@ export const calculateMessageWait = ({ watchdog_timeout: timeout }: SbdSpec): nu
 export const fencingSchema = mapping({
   agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', requiredWithoutDevicesText),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
-  password: key(password.optional(), 'password of the fence device', requiredWithoutDevicesText),
+  password: key(passwordSourceSchema.optional(), 'password of the fence device', requiredWithoutDevicesText),
   hosts: key(
     machinesByNode.optional(),
     'the name of each node’s machine in the fence device',

@@ -13,7 +13,7 @@ import {
   valueList,
   mapping,
   oneOf,
-  password,
+  passwordSourceSchema,
   text,
   integer,
   flag,
@@ -36,7 +36,7 @@ const replicationSchema = mapping({
     'logical slots exist on the primary only',
   ),
   user: key(roleName, 'role that standbys connect with'),
-  password: key(password, 'password of the role'),
+  password: key(passwordSourceSchema, 'password of the role'),
   vip: key(
     virtualIp.optional(),
     'a separate virtual IP for the connections of standbys, for example in a replication network',
@@ -47,7 +47,7 @@ const replicationSchema = mapping({
 const applicationDatabaseSchema = mapping({
   name: key(databaseName, 'name of the database'),
   owner: key(roleName, 'role that owns the database'),
-  password: key(password, 'password of the owner'),
+  password: key(passwordSourceSchema, 'password of the owner'),
   extensions: extensionsKey,
 });
 
@@ -71,7 +71,7 @@ const sourceSchema = mapping({
     mapping({
       ...serverAddressKeys,
       user: key(anyRoleName, 'role with the REPLICATION attribute'),
-      password: key(password, 'password of the role'),
+      password: key(passwordSourceSchema, 'password of the role'),
     }).optional(),
     'take a base backup of a running server',
     'no server',
@@ -80,7 +80,7 @@ const sourceSchema = mapping({
     mapping({
       ...serverAddressKeys,
       user: key(anyRoleName, 'superuser of the server'),
-      password: key(password, 'password of the superuser'),
+      password: key(passwordSourceSchema, 'password of the superuser'),
     }).optional(),
     'copy all roles and databases of a running server with pg_dump; its version is 9.2 or later, and not newer than the region’s',
     'no server',

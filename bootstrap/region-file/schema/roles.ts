@@ -6,7 +6,7 @@ import {
   valueList,
   mapping,
   oneOf,
-  password,
+  passwordSourceSchema,
   text,
 } from '../../../lib/config-file/values.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
@@ -17,7 +17,7 @@ export const rolesSchema = valueList(
   mapping({
     name: key(roleName, 'name of the role; the owner of `postgres.database` may be listed too, without a password'),
     password: key(
-      password.optional(),
+      passwordSourceSchema.optional(),
       'password of the role; the server gets a SCRAM verifier',
       'the role has no password',
     ),

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
 import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
 import type { CommandContext } from '../../context.ts';
-import { addProcedureOptions, formatExitCodes } from '../../help.ts';
+import { addUpdateAndRestoreOptions, formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions } from '../../job-options.ts';
 import { runBackupCommand } from './job.ts';
 
@@ -59,7 +59,7 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
     'restore-region <file>',
     'Restore the whole region to a point in time; the former data are kept until --accept',
     (command) =>
-      addProcedureOptions(command)
+      addUpdateAndRestoreOptions(command)
         .option('to', {
           type: 'string',
           requiresArg: true,

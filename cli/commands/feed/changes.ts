@@ -5,7 +5,7 @@ import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, yesOption } from './options.ts';
 
 /** The table of exit codes in the help of the commands that change a feed. */
-export const changeExitCodes = formatExitCodes({
+export const feedChangeExitCodes = formatExitCodes({
   0: 'done, or nothing to do',
   1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
@@ -20,7 +20,7 @@ export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandConte
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed pause --region 10', 'before an upgrade of the application in region 10')
-        .epilogue(changeExitCodes),
+        .epilogue(feedChangeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedPauseCommand({ file, regions: region, yes, json }, terminal()));
@@ -36,7 +36,7 @@ export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandCont
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed resume', 'after the upgrade of all databases')
-        .epilogue(changeExitCodes),
+        .epilogue(feedChangeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedResumeCommand({ file, regions: region, yes, json }, terminal()));
@@ -56,7 +56,7 @@ export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContex
           'if a row in the global database causes a conflict, and its value does not matter',
         )
         .example('$0 feed repair --region 10', 'afterwards: copies the rows of the transaction')
-        .epilogue(changeExitCodes),
+        .epilogue(feedChangeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
       exitWith(await feedSkipCommand({ file, regions: region, yes, json }, terminal()));
@@ -77,7 +77,7 @@ export function addRemoveCommand(feed: Argv, { terminal, exitWith }: CommandCont
         })
         .option('yes', yesOption)
         .example('$0 feed remove --region 10', 'region 10 leaves the global database')
-        .epilogue(changeExitCodes),
+        .epilogue(feedChangeExitCodes),
     async ({ file, region, abandonSlots, yes, json }) => {
       const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal()));

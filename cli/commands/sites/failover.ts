@@ -4,7 +4,7 @@ import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
 import { getConfigOption } from './config-option.ts';
 
-const declareConsent = (command: Argv) =>
+const addFailoverOptions = (command: Argv) =>
   command
     .option('accept-loss', {
       type: 'boolean',
@@ -20,7 +20,7 @@ export function addFailoverCommand(sites: Argv, context: CommandContext): Argv {
     'failover',
     'Make this standby the primary if the other site is lost and no automatic failover happens',
     (command) =>
-      declareConsent(command).example(
+      addFailoverOptions(command).example(
         '$0 sites failover',
         'on the first site, if the second is lost before the failback',
       ),
@@ -37,7 +37,7 @@ function addConfirmOffCommand(sites: Argv, { terminal, exitWith }: CommandContex
     'confirm-off <host>',
     'Confirm that the other site is switched off, and make this site the primary; refuses if the other site shows that it runs',
     (command) =>
-      declareConsent(command)
+      addFailoverOptions(command)
         .positional('host', {
           type: 'string',
           demandOption: true,

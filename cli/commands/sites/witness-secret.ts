@@ -19,7 +19,7 @@ const addressArgument = {
   demandOption: true,
   describe: 'Address of the witness, as in witnesses.hosts',
 } as const;
-const printExitCodes = formatExitCodes({ 0: 'printed', 2: 'the address or this host is invalid' });
+const exitCodesOfPrintCommands = formatExitCodes({ 0: 'printed', 2: 'the address or this host is invalid' });
 const loadWitnessCommands = () => import('../../../sites/witness/commands.ts');
 
 function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -31,7 +31,7 @@ function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext
         command
           .positional('address', addressArgument)
           .example(`$0 sites ${installExample}`, 'set up that witness')
-          .epilogue(printExitCodes),
+          .epilogue(exitCodesOfPrintCommands),
       async ({ address, ...options }) => {
         const { printWitnessCommand } = await import('../../../sites/host-commands.ts');
         exitWith(printWitnessCommand(address, { part: 'file', config: getConfigOption(options) }, terminal()));
@@ -72,7 +72,7 @@ function addWitnessSecretCommand(sites: Argv, { terminal, exitWith }: CommandCon
       command
         .positional('address', addressArgument)
         .example('$0 sites witness-secret 10.77.0.13', 'for the file witnesses.secret on that witness')
-        .epilogue(printExitCodes),
+        .epilogue(exitCodesOfPrintCommands),
     async ({ address, ...options }) => {
       const { printWitnessCommand } = await import('../../../sites/host-commands.ts');
       exitWith(printWitnessCommand(address, { part: 'secret', config: getConfigOption(options) }, terminal()));

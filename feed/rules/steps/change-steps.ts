@@ -1,7 +1,7 @@
 // Decides the statements that pause, resume and remove the feed of a region.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
-import type { CandidateRegion } from '../findings.ts';
+import type { InspectedRegion } from '../findings.ts';
 import type { Step } from './init-steps.ts';
 import { formatWriteRecordSql } from '../continuity.ts';
 
@@ -90,7 +90,7 @@ export function listDropWithoutSlotSql(name: string): readonly string[] {
 }
 
 /** Returns the steps that remove a feed: subscription, origin, slot, and what `cfha feed init` has created in the region. */
-export function planFeedRemoval(region: CandidateRegion, global: GlobalFacts): readonly Step[] {
+export function planFeedRemoval(region: InspectedRegion, global: GlobalFacts): readonly Step[] {
   const { number, name, facts } = region;
   const subscription = findSubscription(global, name);
   return [
@@ -112,7 +112,7 @@ function planSubscriptionDrop(region: number, subscription: Subscription, { slot
   ];
 }
 
-function planRegionCleanup(region: CandidateRegion, ownSlot: string | undefined): readonly Step[] {
+function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined): readonly Step[] {
   const { facts, publication, number } = region;
   // The publication and the role stay if the region has another logical slot: a second global database may be using them.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
@@ -144,7 +144,7 @@ function planRoleRemoval({
   tables,
   login,
   user,
-}: CandidateRegion): readonly Pick<Step, 'summary' | 'statements'>[] {
+}: InspectedRegion): readonly Pick<Step, 'summary' | 'statements'>[] {
   if (facts.login === undefined || login === user) return [];
   const role = quoteIdentifier(login);
   if (facts.login.isOurs)

@@ -5,7 +5,7 @@ import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { formatTableWithoutChildren } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
-import { formatNames, type CandidateRegion } from '../findings.ts';
+import { formatNames, type InspectedRegion } from '../findings.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
@@ -39,7 +39,7 @@ export type LoginSecrets = {
   readonly verifier: string;
 };
 
-export function planFeedSetup(region: CandidateRegion, global: GlobalFacts, secrets: LoginSecrets): readonly Step[] {
+export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secrets: LoginSecrets): readonly Step[] {
   const existing = findSubscription(global, region.name);
   const steps =
     existing === undefined
@@ -63,7 +63,7 @@ type StepWithoutRegion = Omit<Step, 'region'>;
  * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys
  * are not checked.
  */
-export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion): readonly StepWithoutRegion[] {
+export function planRegionRowDeletion({ merge, number, tables }: InspectedRegion): readonly StepWithoutRegion[] {
   if (merge.occupied.length === 0) return [];
   const deletions = tables
     .filter(({ name }) => merge.occupied.includes(name))
@@ -78,7 +78,7 @@ export function planRegionRowDeletion({ merge, number, tables }: CandidateRegion
 }
 
 function planRoleCreation(
-  { facts, login, number }: CandidateRegion,
+  { facts, login, number }: InspectedRegion,
   { verifier }: LoginSecrets,
 ): readonly StepWithoutRegion[] {
   if (facts.login !== undefined) return [];
@@ -99,7 +99,7 @@ function planRoleCreation(
 }
 
 /** Returns the step that creates the publication if it is missing, and lets the global server read its tables for the initial copy. */
-function planPublication(region: CandidateRegion): readonly StepWithoutRegion[] {
+function planPublication(region: InspectedRegion): readonly StepWithoutRegion[] {
   const { facts, tables, publication, filters, login, user, number } = region;
   const names = tables.map(({ name }) => name);
   const isNew = facts.publication === undefined;
@@ -127,7 +127,7 @@ type SubscriptionOptions = { readonly conninfo: string; readonly options?: reado
 
 /** Returns the statement that creates a subscription and its slot. PostgreSQL creates both or neither. */
 export function formatSubscriptionSql(
-  { name, publication, facts }: CandidateRegion,
+  { name, publication, facts }: InspectedRegion,
   global: GlobalFacts,
   { conninfo, options = [] }: SubscriptionOptions,
 ): string {
@@ -140,7 +140,7 @@ export function formatSubscriptionSql(
   return `create subscription ${quoteIdentifier(name)} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)}${suffix}`;
 }
 
-function planSubscription(region: CandidateRegion, global: GlobalFacts, secrets: LoginSecrets): StepWithoutRegion {
+function planSubscription(region: InspectedRegion, global: GlobalFacts, secrets: LoginSecrets): StepWithoutRegion {
   return {
     on: 'global',
     summary: `create the subscription ${region.name} in the global database, which copies all rows of region ${region.number}`,
@@ -149,7 +149,7 @@ function planSubscription(region: CandidateRegion, global: GlobalFacts, secrets:
 }
 
 /** Returns the step that writes the first `FeedRecord` of a feed; no step if the subscription already has a record. */
-export function planFirstRecord({ name, number, facts }: CandidateRegion, global: GlobalFacts): readonly Step[] {
+export function planFirstRecord({ name, number, facts }: InspectedRegion, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
   return [
@@ -166,7 +166,7 @@ export function planFirstRecord({ name, number, facts }: CandidateRegion, global
  * Returns the step that sets `failover = true` on an existing subscription, without copying the tables again. From PostgreSQL 17 on, a slot
  * needs this option to survive a failover. PostgreSQL sets the option only while the subscription is disabled, and not in a transaction.
  */
-function planFailoverSlot({ facts, number }: CandidateRegion, existing: Subscription): readonly StepWithoutRegion[] {
+function planFailoverSlot({ facts, number }: InspectedRegion, existing: Subscription): readonly StepWithoutRegion[] {
   if (existing.failover !== false || facts.version < 170000) return [];
   const name = quoteIdentifier(existing.name);
   return [

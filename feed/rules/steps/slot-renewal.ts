@@ -6,18 +6,18 @@ import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-sta
 import { listDropWithoutSlotSql } from './change-steps.ts';
 import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
-import type { CandidateRegion } from '../findings.ts';
+import type { InspectedRegion } from '../findings.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
 
-const getTemporarySubscriptionName = ({ number }: CandidateRegion): string => `cfha_feed_new_${number}`;
+const getTemporarySubscriptionName = ({ number }: InspectedRegion): string => `cfha_feed_new_${number}`;
 
 /** Returns the name of the slot of a region's feed, even if the slot does not exist. */
-export function getSlotName({ name }: CandidateRegion, global: GlobalFacts): string {
+export function getSlotName({ name }: InspectedRegion, global: GlobalFacts): string {
   return findSubscription(global, name)?.slot ?? name;
 }
 
 /** Returns the step that stops the feed and drops its slot. The step also drops the temporary subscription of an interrupted repair. */
-export function planSlotRemoval(region: CandidateRegion, global: GlobalFacts, conninfo: string): Step {
+export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts, publication } = region;
   const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
   const record = { ...createFeedRecord(facts, global), timeline: 0, isCompared: false };
@@ -42,7 +42,7 @@ export function planSlotRemoval(region: CandidateRegion, global: GlobalFacts, co
 }
 
 /** Returns the step that creates the slot, and replaces the subscription in one transaction. */
-export function planSlotCreation(region: CandidateRegion, global: GlobalFacts, conninfo: string): Step {
+export function planSlotCreation(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts } = region;
   const temporary = getTemporarySubscriptionName(region);
   const options = ['copy_data = false', 'enabled = false', `slot_name = ${quoteLiteral(getSlotName(region, global))}`];

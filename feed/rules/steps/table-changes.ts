@@ -1,7 +1,7 @@
 // Decides the statements that make a region's publication contain the tables that the feed file selects.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { Subscription } from '../facts.ts';
-import { formatNames, type CandidateRegion } from '../findings.ts';
+import { formatNames, type InspectedRegion } from '../findings.ts';
 import { planRegionRowDeletion, type Step } from './init-steps.ts';
 import { formatPublishedTable } from '../publication.ts';
 
@@ -10,7 +10,7 @@ import { formatPublishedTable } from '../publication.ts';
  * refreshed whenever its tables differ from the publication, so a repeated command completes an interrupted one.
  */
 export function planTableChanges(
-  region: CandidateRegion,
+  region: InspectedRegion,
   removed: readonly string[],
   subscription: Subscription,
 ): readonly Step[] {
@@ -31,7 +31,7 @@ export function planTableChanges(
   ].map((step) => ({ ...step, region: number }));
 }
 
-function planPublicationChange(region: CandidateRegion, removed: readonly string[]): readonly Omit<Step, 'region'>[] {
+function planPublicationChange(region: InspectedRegion, removed: readonly string[]): readonly Omit<Step, 'region'>[] {
   const { number, publication, login, user, filters } = region;
   const added = region.tables.map(({ name }) => name);
   if (added.length + removed.length === 0) return [];

@@ -67,7 +67,7 @@ export function parseGateState({ code, stdout, stderr, failure }: Result, port: 
   const parts = code === 0 ? parseRuleset(stdout) : undefined;
   if (parts === undefined) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const open = parts.map((part) => part['set'] as NftSet | undefined).find((set) => set?.name === 'open');
-  return hasAllRules(parts) && open !== undefined ? classifyOpenSet(open, port) : 'absent';
+  return hasAllRules(parts) && open !== undefined ? readGateStateFromSet(open, port) : 'absent';
 }
 
 /** Returns true if the table has at least the 2 chains and 11 rules that `buildGateRuleset` creates. */
@@ -75,7 +75,7 @@ function hasAllRules(parts: readonly Record<string, unknown>[]): boolean {
   return parts.filter((part) => 'chain' in part).length >= 2 && parts.filter((part) => 'rule' in part).length >= 11;
 }
 
-function classifyOpenSet({ elem = [] }: NftSet, port: number): GateState {
+function readGateStateFromSet({ elem = [] }: NftSet, port: number): GateState {
   return elem.some((element) => readElementPort(element) === port) ? 'open' : 'closed';
 }
 

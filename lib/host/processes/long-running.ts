@@ -30,13 +30,13 @@ export async function startLongRunning(argv: Argv): Promise<LongRunningStartResu
 }
 
 /** `end` closes the program's input and waits for its exit. `end` returns the error output after a failure, otherwise undefined. */
-type LineReader = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
+type LineInputProgram = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
 
 /**
  * Starts a program that reads lines from its standard input. The program keeps the present privileges of this process, even after this
  * process has dropped them.
  */
-export function startLineReader(argv: Argv): LineReader {
+export function startLineInputProgram(argv: Argv): LineInputProgram {
   const child = startWithPipe(argv);
   return {
     write: (line) => void child.stdin.write(`${line}\n`),

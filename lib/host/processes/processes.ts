@@ -177,7 +177,7 @@ export function listServerProcesses(server: ServerIdentity): readonly Process[] 
 }
 
 /** Returns the processes of a user whose working directory begins with this prefix. The directory may have been removed. */
-export function listProcessesUnder(prefix: string, uid: number): readonly Process[] {
+export function listProcessesInDirectory(prefix: string, uid: number): readonly Process[] {
   return listPids()
     .filter((pid) => readOrUndefined(() => readlinkSync(`/proc/${pid}/cwd`))?.startsWith(prefix) === true)
     .filter((pid) => isUserProcess(pid, uid))

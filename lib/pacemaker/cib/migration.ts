@@ -37,10 +37,10 @@ export function setAgentInFileArgv(file: string, resource: string, agent: AgentN
  * The CIB before and after `cfha adopt`, as two files. `cfha migrate` applies the difference between the files to the cluster when it
  * replaces the agent.
  */
-export type CibPair = { readonly former: string; readonly adopted: string };
+export type AdoptionCibFiles = { readonly former: string; readonly adopted: string };
 
 /** Returns the names of the two CIB files that `cfha adopt` keeps in a folder. */
-export function buildCibPairPaths(folder: string): CibPair {
+export function buildAdoptionCibPaths(folder: string): AdoptionCibFiles {
   return { former: `${folder}/former.xml`, adopted: `${folder}/adopted.xml` };
 }
 

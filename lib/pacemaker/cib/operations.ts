@@ -26,7 +26,7 @@ export function selectFinishedOperations(operations: readonly Values[]): readonl
 }
 
 /** Returns true for a non-recurring operation, whose interval is 0. Pacemaker records only the last such operation and the last failure. */
-export function hasNoInterval({ interval }: Values): boolean {
+export function isNonRecurring({ interval }: Values): boolean {
   return (Number(interval ?? '0') || 0) === 0;
 }
 
@@ -64,7 +64,7 @@ export function hasFailedStart(nodeState: Element, resource: string): boolean {
 
 /** Returns the name of the operation that Pacemaker waits for: start, promote, demote or stop. */
 export function findPendingOperation(nodeState: Element | undefined, resource: string): string | undefined {
-  const isPending = (one: Values) => readCallId(one) < 0 && hasNoInterval(one) && one['operation'] !== 'monitor';
+  const isPending = (one: Values) => readCallId(one) < 0 && isNonRecurring(one) && one['operation'] !== 'monitor';
   return listOperations(nodeState, resource).find(isPending)?.['operation'];
 }
 
@@ -73,7 +73,7 @@ export type OperationTime = { readonly operation: string; readonly seconds: numb
 
 /** Returns the duration of a resource's last non-recurring operation on a node, such as a start; undefined unless its exit code was 0. */
 export function findLastOperationTime(nodeState: Element | undefined, resource: string): OperationTime | undefined {
-  const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast(hasNoInterval);
+  const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast(isNonRecurring);
   const milliseconds = Number(last?.['exec-time'] ?? 'none');
   if (last?.['rc-code'] !== '0' || Number.isNaN(milliseconds)) return undefined;
   return { operation: last['operation'] ?? '', seconds: milliseconds / 1000 };
@@ -85,9 +85,9 @@ export function findLastOperationTime(nodeState: Element | undefined, resource: 
  */
 export function isMonitored(operations: readonly Values[]): boolean {
   const last = selectFinishedOperations(operations).findLast(
-    (one) => one['operation'] !== 'notify' && hasNoInterval(one),
+    (one) => one['operation'] !== 'notify' && isNonRecurring(one),
   );
-  return operations.some((one) => !hasNoInterval(one) && (last === undefined || readCallId(one) > readCallId(last)));
+  return operations.some((one) => !isNonRecurring(one) && (last === undefined || readCallId(one) > readCallId(last)));
 }
 
 /**
@@ -123,7 +123,7 @@ export function findLastFailureTime(transient: Values, resource: string): number
 export function findInstanceRole(operations: readonly Values[]): InstanceRole | undefined {
   const finished = selectFinishedOperations(operations);
   const role = finished.reduce<InstanceRole | undefined>(findRoleAfter, undefined);
-  const pending = operations.find((operation) => readCallId(operation) < 0 && hasNoInterval(operation));
+  const pending = operations.find((operation) => readCallId(operation) < 0 && isNonRecurring(operation));
   return pending === undefined ? role : findRoleDuring(pending, role, finished.at(-1));
 }
 

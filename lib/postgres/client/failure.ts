@@ -1,7 +1,7 @@
 // Classifies failed sessions by SQLSTATE and errno, because the messages of a server can be in any language.
 // https://www.postgresql.org/docs/current/errcodes-appendix.html
 import { cleanLine } from '../../host/foreign-text.ts';
-import { BadServer, InsecureServer } from './guarded-socket.ts';
+import { InvalidServerDataError, ForbiddenAuthMethodError } from './guarded-socket.ts';
 
 /**
  * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
@@ -71,8 +71,8 @@ const hungSessionMessages = [
 function classifySessionError(error: unknown): SessionFailure['kind'] {
   const state = readSqlState(error);
   if (state !== undefined) return kindsBySqlState[state] ?? 'failed';
-  if (error instanceof InsecureServer) return 'insecure';
-  if (error instanceof BadServer) return 'failed';
+  if (error instanceof ForbiddenAuthMethodError) return 'insecure';
+  if (error instanceof InvalidServerDataError) return 'failed';
   const errno = kindsByErrno[readErrorCode(error)];
   return errno ?? (error instanceof Error && hungSessionMessages.includes(error.message) ? 'hung' : 'failed');
 }

@@ -5,13 +5,13 @@ import { Socket } from 'node:net';
 import { AuthenticationReader, formatAuthRefusal, type PasswordMethod } from './authentication.ts';
 
 /** The error of a session that was ended because the server has sent invalid data or too much data. */
-export class BadServer extends Error {
-  override readonly name = 'BadServer';
+export class InvalidServerDataError extends Error {
+  override readonly name = 'InvalidServerDataError';
 }
 
 /** The error of a session that was ended because the server requested a password by a forbidden method. No password was sent. */
-export class InsecureServer extends Error {
-  override readonly name = 'InsecureServer';
+export class ForbiddenAuthMethodError extends Error {
+  override readonly name = 'ForbiddenAuthMethodError';
 }
 
 type SocketLimits = {
@@ -59,9 +59,9 @@ export class GuardedSocket extends Socket {
     try {
       return deliver();
     } catch (error) {
-      if (error instanceof BadServer) return this.#refuse(error);
+      if (error instanceof InvalidServerDataError) return this.#refuse(error);
       return this.#refuse(
-        new BadServer(
+        new InvalidServerDataError(
           `the server’s answer violates PostgreSQL’s protocol: ${error instanceof Error ? error.message : String(error)}`,
         ),
       );
@@ -71,12 +71,12 @@ export class GuardedSocket extends Socket {
   #problemIn(data: Uint8Array): Error | undefined {
     const { maxBytes, passwords, where } = this.#guard;
     this.#bytes += data.byteLength;
-    if (this.#bytes > maxBytes) return new BadServer(`the server sent more than ${maxBytes} bytes`);
+    if (this.#bytes > maxBytes) return new InvalidServerDataError(`the server sent more than ${maxBytes} bytes`);
     const problem = this.#authentication.read(data);
     if (problem === undefined) return undefined;
     return 'insecure' in problem
-      ? new InsecureServer(formatAuthRefusal(where, problem.insecure, passwords))
-      : new BadServer(problem.unreadable);
+      ? new ForbiddenAuthMethodError(formatAuthRefusal(where, problem.insecure, passwords))
+      : new InvalidServerDataError(problem.unreadable);
   }
 
   #refuse(error: Error): false {

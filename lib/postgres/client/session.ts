@@ -51,7 +51,7 @@ export type Row = Readonly<Record<string, unknown>>;
 export type QueryResult = { readonly rows: readonly Row[] } | { readonly failure: SessionFailure };
 
 /** Receives the rows of all earlier statements, and returns the next SQL statement; undefined if there is none. */
-export type QueryPlan = (answers: readonly (readonly Row[])[]) => string | undefined;
+export type NextStatementSelector = (answers: readonly (readonly Row[])[]) => string | undefined;
 
 export type Session = {
   /** Runs SQL and returns the rows of the last statement. */
@@ -209,7 +209,7 @@ function selectColumnReader(type: number): ColumnReader {
 }
 
 /** Runs several statements in one session, one after the other. Returns the rows of each; the last result may be a failure. */
-export async function query(target: ConnectionTarget, plan: QueryPlan): Promise<readonly QueryResult[]> {
+export async function query(target: ConnectionTarget, plan: NextStatementSelector): Promise<readonly QueryResult[]> {
   const rows: (readonly Row[])[] = [];
   let session: Session | undefined;
   let failure: SessionFailure | undefined;

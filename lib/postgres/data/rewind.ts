@@ -57,12 +57,12 @@ export function singleUserArgv({ pgctl, data }: RewindTarget, config: string): A
 }
 
 /** The options of a crash recovery. `config`: the path of postgresql.conf. */
-type Recovery = { readonly data: string; readonly config: string; readonly timeoutMs: number };
+type CrashRecoveryOptions = { readonly data: string; readonly config: string; readonly timeoutMs: number };
 
 /** Recovers a crashed server and shuts it down, because pg_rewind needs a clean shutdown. Throws `OperationalError`. */
 export async function recoverInSingleUserMode(
   { pgctl, user, exec }: ServerPrograms,
-  { data, config, timeoutMs }: Recovery,
+  { data, config, timeoutMs }: CrashRecoveryOptions,
 ): Promise<void> {
   const argv = singleUserArgv({ pgctl, data }, config);
   expectSuccess('crash recovery', await execAs(user, exec)({ argv, input: '', cwd: data, timeoutMs }));

@@ -96,24 +96,26 @@ export function findSharedSpan(local: TimelineHistory, other: TimelineHistory): 
   return last && { ...last.mine, to: last.mine.to < last.yours.to ? last.mine.to : last.yours.to };
 }
 
-type LastSharedTimeline = { readonly mine: WalSpan; readonly yours: WalSpan; readonly ends: IsCurrentTimeline };
+type LastSharedTimeline = { readonly mine: WalSpan; readonly yours: WalSpan; readonly ends: CurrentTimelineFlags };
 
 /** Returns the last timeline that both servers have; undefined if they have none in common. */
 function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory): LastSharedTimeline | undefined {
   const [ours, theirs] = [listTimelineSpans(local), listTimelineSpans(other)];
-  const last = ours.findLastIndex((_, n) => ours.slice(0, n + 1).every((one, m) => isSameSpan(one, theirs[m])));
+  const last = ours.findLastIndex((_, n) =>
+    ours.slice(0, n + 1).every((one, m) => hasSameTimelineAndStart(one, theirs[m])),
+  );
   const [mine, yours] = [ours[last], theirs[last]];
   if (local.systemId !== other.systemId || mine === undefined || yours === undefined) return undefined;
   return { mine, yours, ends: { ours: last === ours.length - 1, theirs: last === theirs.length - 1 } };
 }
 
 /** For the local server (`ours`) and the other server (`theirs`): true if the last shared timeline is its current timeline. */
-type IsCurrentTimeline = { readonly ours: boolean; readonly theirs: boolean };
+type CurrentTimelineFlags = { readonly ours: boolean; readonly theirs: boolean };
 
 /** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
 function classifySpanEnds(
   { mine, yours }: { mine: WalSpan; yours: WalSpan },
-  ends: IsCurrentTimeline,
+  ends: CurrentTimelineFlags,
 ): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
   // Either the other server has lost WAL, or two servers have written this timeline. A rewind repairs neither case.
@@ -122,6 +124,6 @@ function classifySpanEnds(
 }
 
 /** Returns true if two spans have the same timeline and the same start. The ends may differ. */
-function isSameSpan(a: WalSpan, b: WalSpan | undefined): boolean {
+function hasSameTimelineAndStart(a: WalSpan, b: WalSpan | undefined): boolean {
   return a.timeline === b?.timeline && a.from === b.from;
 }

@@ -32,7 +32,7 @@ export async function queryTimelineHistory(
   const { timeoutMs } = from;
   const first = await primary.run(identifySystemArgv(from), { timeoutMs });
   if (hasNoConnection(first)) return explainFailedConnection(first, from);
-  const timeline = parseSystemTimeline(first);
+  const timeline = parseIdentifySystemTimeline(first);
   const whole = await primary.run(queryHistoryArgv(from, timeline), { timeoutMs });
   return hasNoConnection(whole) ? explainFailedConnection(whole, from) : parseHistoryAnswer(whole, timeline);
 }
@@ -103,7 +103,7 @@ const historyAnswerPattern = new RegExp(
   `^${identifySystemRowSource}standby\n(?<standby>[^]*?)readonly\n(?<readonly>[^]*?)history\n(?<history>[^]*)end\n$`,
 );
 
-function parseSystemTimeline(result: Result): number {
+function parseIdentifySystemTimeline(result: Result): number {
   const found = result.code === 0 ? identifySystemRowPattern.exec(result.stdout)?.groups?.['timeline'] : undefined;
   return found === undefined ? throwInvalidAnswer(result) : Number(found);
 }

@@ -21,7 +21,7 @@ import { expectThat, type Case } from './case.ts';
 import { parseServerFigures, serverFiguresSql } from '../../../operate/check/server-figures.ts';
 import { feedSchema } from '../../../feed/file/schema.ts';
 import { readFeedFacts } from '../../../feed/look/feed-facts.ts';
-import { readStreams } from '../../../feed/look/stream-facts.ts';
+import { readStreamFacts } from '../../../feed/look/stream-facts.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
 const huge = 300 * 1024 * 1024;
@@ -168,7 +168,7 @@ const clients: readonly Client[] = [
       const spec = feedSchema.parse({ passfile: 'none', global: server, regions: [{ number: 1, ...server }] });
       const file = { spec, passwords: '' };
       await readFeedFacts(file, []);
-      return readStreams(file);
+      return readStreamFacts(file);
     },
   },
   {

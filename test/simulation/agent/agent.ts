@@ -1,7 +1,7 @@
 // The agent on a node: its real course of turns, one after the other, each taking its time; it may be killed after any.
 import type { AgentCall, Notification } from '../../../agent/invocation.ts';
 import type { Action } from '../../../agent/decide.ts';
-import { refreshCluster } from '../../../agent/look/peer-records.ts';
+import { mergeWithCachedCib } from '../../../agent/look/peer-records.ts';
 import {
   isProbeWithoutQuorum,
   needsFreshMembership,
@@ -129,7 +129,7 @@ function seen(running: Running, found: Snapshot): void {
 function clusterNow(running: Running): Cluster {
   const { world, node, call, cluster, again } = running;
   const isCached = cluster !== undefined && !again && !isProbeWithoutQuorum(cluster, call);
-  return isCached ? cluster : refreshCluster(cluster, clusterOf(world, node), running);
+  return isCached ? cluster : mergeWithCachedCib(cluster, clusterOf(world, node), running);
 }
 
 function confirmed({ world, node }: Running, found: Snapshot): Snapshot {

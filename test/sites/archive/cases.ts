@@ -1,5 +1,5 @@
 // The archives of both sites through a failover and a failback. Here a mirror is a read-only mount of the folder that rsync fills.
-import { mirroredFile } from '../../../sites/archive/records.ts';
+import { mirroredBackupsMarkFile } from '../../../sites/archive/records.ts';
 import type { ArchiveReport } from '../../../sites/archive/report.ts';
 import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import type { Case } from '../cases.ts';
@@ -106,7 +106,7 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
   pair.say((await pair.on('db1', ['cfha', 'sites', 'archive'])).stdout);
   await query(pair, 'db1', 'drop table story');
   for (const node of sites)
-    await pair.sh(node, `umount ${mirror}; rm -rf ${volume} ${archive}/backups ${mirroredFile}`);
+    await pair.sh(node, `umount ${mirror}; rm -rf ${volume} ${archive}/backups ${mirroredBackupsMarkFile}`);
 }
 
 export const archiveCases: readonly Case[] = [

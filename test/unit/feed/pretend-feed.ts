@@ -1,6 +1,6 @@
 // Facts of a feed that can be created: one region with one table, and an empty global database.
 import type { GlobalFacts, RegionFacts, Table } from '../../../feed/rules/facts.ts';
-import type { CandidateRegion } from '../../../feed/rules/findings.ts';
+import type { InspectedRegion } from '../../../feed/rules/findings.ts';
 
 export const vms: Table = {
   name: 'vms',
@@ -57,7 +57,7 @@ export const aSubscription: GlobalFacts['subscriptions'][number] = {
 
 export const aLink = { address: '10.1.0.100 port 5432, database vmdb', isVerified: true };
 
-export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}): CandidateRegion {
+export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}): InspectedRegion {
   return {
     ...{ number: 10, name: 'region_10_subscription', publication: 'miq', user: 'cloudforms', login: 'cfha_feed' },
     ...{ hasPassword: true, filters: {}, mayReplace: false, tables: [vms], changes: { added: [], removed: [] } },
@@ -68,7 +68,7 @@ export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}):
   };
 }
 
-type Changes = Partial<Omit<CandidateRegion, 'facts' | 'merge'>> & {
+type Changes = Partial<Omit<InspectedRegion, 'facts' | 'merge'>> & {
   readonly facts?: Partial<RegionFacts>;
-  readonly merge?: Partial<CandidateRegion['merge']>;
+  readonly merge?: Partial<InspectedRegion['merge']>;
 };

@@ -15,7 +15,7 @@ import {
 } from '../../../operate/switchover/schedule.ts';
 import { describeScheduledSwitchover } from '../../../operate/status/pause-text.ts';
 import { parseStartTime } from '../../../operate/time-input.ts';
-import { findHealthObstacle, captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
+import { findReasonToCancelSwitchover, captureLastMessage } from '../../../operate/switchover/scheduled-run.ts';
 import { aView, play, primary, standby } from './pretend-view.ts';
 
 const at = Date.UTC(2026, 11, 19, 2);
@@ -82,9 +82,9 @@ describe('cfha switchover --at', () => {
   });
 
   it('has the reason in its plan if it would be cancelled now', () => {
-    const obstacle = findHealthObstacle({ code: 3, write: 'yes', failover: ['no: fencing is off'] });
+    const obstacle = findReasonToCancelSwitchover({ code: 3, write: 'yes', failover: ['no: fencing is off'] });
     expect(JSON.stringify(scheduleSwitchover(wanted, '', obstacle).plan(aView()))).toContain('CANCELLED: fencing is off');
-    expect(findHealthObstacle({ code: 0, write: 'yes', failover: ['yes'] })).toBeUndefined();
+    expect(findReasonToCancelSwitchover({ code: 0, write: 'yes', failover: ['yes'] })).toBeUndefined();
   });
 
   it('changes nothing if its time has passed during the question', () => {

@@ -6,7 +6,7 @@ import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fence-device.ts';
-import { buildAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
+import { buildFenceAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
 
 export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120): RegionStep {
   return {
@@ -80,7 +80,7 @@ export function buildFenceCommand({ cib }: RegionBaseline, node: string, action:
   const found = listFenceDevices(cib).find((one) => !isSbdDevice(one) && findFirstPlug(one, node) !== undefined);
   const plug = found && findFirstPlug(found, node);
   if (found === undefined || plug === undefined) return undefined;
-  return buildAgentCommand(found, plug, action);
+  return buildFenceAgentCommand(found, plug, action);
 }
 
 /** Returns the IP addresses of the fence devices. Devices that are configured by host name are left out. */

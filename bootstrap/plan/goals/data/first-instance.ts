@@ -8,7 +8,7 @@ import { formatConnectionString } from '../../../look/probe.ts';
 import { parseSourceFacts } from '../../../look/source-facts.ts';
 import { describeDatabasesArgv } from '../../../look/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
-import { listUnreadNotes } from '../../../preflight/findings/source/source.ts';
+import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
   psqlAsServiceUserArgv,
@@ -42,7 +42,7 @@ function buildCollationCommand(context: RegionContext, summary: string, run: Com
     ...buildFirstNodeCommand(context, summary, asServiceUserArgv(...run)),
     readNotes: (result) => {
       const source = parseSourceFacts(result);
-      return [...listUnreadNotes(source), ...listCollationFindings(context, source)];
+      return [...listUnreadableSourceNotes(source), ...listCollationFindings(context, source)];
     },
   };
 }

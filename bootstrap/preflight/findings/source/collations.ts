@@ -8,7 +8,11 @@ import type { Message } from '../../../messages/messages.ts';
 
 type UsedCollation = SourceDatabase['collations'][number];
 type Collation = { readonly provider: string; readonly locale: string; readonly recorded: string | undefined };
-type Versions = { readonly library: string; readonly built: string | undefined; readonly present: string | undefined };
+type CollationVersions = {
+  readonly library: string;
+  readonly built: string | undefined;
+  readonly present: string | undefined;
+};
 
 /**
  * Returns a note for each collation that indexes use. A collation gets no note if its recorded library version equals the version on the
@@ -20,7 +24,7 @@ export function listCollationFindings(
 ): Message[] {
   return databases.flatMap((database) =>
     database.collations.flatMap((used): Message[] => {
-      const versions = findVersions(database, used, glibc);
+      const versions = findCollationVersions(database, used, glibc);
       if (versions === undefined || (versions.built !== undefined && versions.built === versions.present)) return [];
       const { library, built = 'of an unknown version', present = 'an unknown version' } = versions;
       const more = used.total - used.indexes.length;
@@ -42,7 +46,11 @@ export function listCollationFindings(
  * Returns a collation's library (glibc or ICU), with its recorded and its present version. Returns undefined if PostgreSQL itself sorts, as
  * it does for C.
  */
-function findVersions(database: SourceDatabase, used: UsedCollation, glibc: string): Versions | undefined {
+function findCollationVersions(
+  database: SourceDatabase,
+  used: UsedCollation,
+  glibc: string,
+): CollationVersions | undefined {
   const { provider, locale, recorded } =
     used.entry.collname === 'default' ? toDefaultCollation(database) : toNamedCollation(used);
   if (provider === 'i') return { library: 'ICU collation', built: recorded, present: used.actual ?? undefined };

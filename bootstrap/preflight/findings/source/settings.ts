@@ -10,7 +10,7 @@ import { reservedSettings, settingsSchema } from '../../../region-file/schema/se
 type Settings = Readonly<Record<string, string>>;
 
 /** Settings that PostgreSQL has removed since 9.2, each with the setting that took over its task. */
-const successors = new Map([
+const successorsByRemovedSetting = new Map([
   ['checkpoint_segments', 'max_wal_size'],
   ['force_parallel_mode', 'debug_parallel_query'],
   ['min_parallel_relation_size', 'min_parallel_table_scan_size'],
@@ -19,7 +19,7 @@ const successors = new Map([
 ]);
 
 /** Returns the region-file key or the program that determines a setting; undefined if an administrator is free to set it. */
-const findOwner = (name: string): string | undefined =>
+const findSettingOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
 
 /** Whether a setting may be printed, and passed on a command line. Settings of extensions often hold passwords. */
@@ -28,13 +28,15 @@ const isPrintable = (name: string, value: string): boolean =>
   !/passphrase|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) &&
   !/\p{Cc}|password\s*=/iu.test(value);
 
-const listUnsetSettings = ({ spec }: RegionContext, settings: Settings) =>
+const listSettingsNotInRegionFile = ({ spec }: RegionContext, settings: Settings) =>
   Object.entries(settings).filter(([name]) => !Object.hasOwn(spec.postgres.settings, name));
 
 /** Returns the settings of the source that the nodes have to test: those that `postgres.settings` allows and does not have yet. */
 export function selectSettingsToTest(context: RegionContext, settings: Settings): Settings {
   return Object.fromEntries(
-    listUnsetSettings(context, settings).filter(([name, value]) => !findOwner(name) && isPrintable(name, value)),
+    listSettingsNotInRegionFile(context, settings).filter(
+      ([name, value]) => !findSettingOwner(name) && isPrintable(name, value),
+    ),
   );
 }
 
@@ -42,7 +44,9 @@ export function selectSettingsToTest(context: RegionContext, settings: Settings)
 function findRefusal(name: string, value: string, checks: readonly SettingCheckResult[]): string | undefined {
   const error = checks.flatMap(({ refused }) => refused).find((one) => one.name === name)?.error;
   if (error?.startsWith('unrecognized configuration parameter') === true)
-    return successors.has(name) ? `replaced by ${successors.get(name) ?? ''}` : 'removed';
+    return successorsByRemovedSetting.has(name)
+      ? `replaced by ${successorsByRemovedSetting.get(name) ?? ''}`
+      : 'removed';
   const missing = checks.flatMap(({ missingLibraries }) => missingLibraries);
   const lacksLibrary = listLibraries({ [name]: value }).some((one) => missing.includes(one));
   return lacksLibrary ? 'a library is missing' : error;
@@ -59,7 +63,7 @@ export function listSourceSettingNotes(
 ): Message[] {
   const defaults = parseConfigText(formatServerSettings(context.spec, context.layout));
   const sort = ([name, value]: readonly [string, string]): readonly [group: string, text: string] => {
-    const owner = findOwner(name);
+    const owner = findSettingOwner(name);
     if (owner !== undefined) return ['owned', `${name} (${owner})`];
     if (!isPrintable(name, value)) return ['refused', `${name} (its value is not printed)`];
     const refusal = findRefusal(name, value, checks);
@@ -68,7 +72,7 @@ export function listSourceSettingNotes(
     if (own === undefined) return ['usable', `    ${name}: ${JSON.stringify(value)}`];
     return [own.value === value ? 'same' : 'owned', `${name} = ${value} (cfha’s default is ${own.value})`];
   };
-  const sorted = listUnsetSettings(context, settings)
+  const sorted = listSettingsNotInRegionFile(context, settings)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(sort);
   const join = (group: string, by: string) => sorted.flatMap(([is, text]) => (is === group ? text : [])).join(by);

@@ -1,7 +1,7 @@
 // Findings about what the databases of `postgres.source` need from the nodes. With --plan, an administrator gets these findings before
 // stopping the application for the migration.
 import type { RegionContext } from '../../../context.ts';
-import type { NodeOffer, SourceFacts } from '../../../look/source-facts.ts';
+import type { NodeSourceSupport, SourceFacts } from '../../../look/source-facts.ts';
 import type { Message } from '../../../messages/messages.ts';
 import { isSameLocale } from '../hosts.ts';
 import type { SettingChecksByHost } from '../settings/settings.ts';
@@ -10,13 +10,13 @@ import { listSourceSettingNotes } from './settings.ts';
 
 export type SourceInspection = {
   readonly source: SourceFacts;
-  readonly offers: Readonly<Record<string, NodeOffer>>;
+  readonly offers: Readonly<Record<string, NodeSourceSupport>>;
   /** The results of the test of the source's settings. */
   readonly checks: SettingChecksByHost;
 };
 
 /** Whether an extension's name is safe to pass to a shell script on a node. An extension with any other name counts as missing. */
-export const isExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
+export const isSafeExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
 /** Returns what the nodes lack for the source, and the notes about its settings and collations. */
 export function listSourceContentFindings(
@@ -26,8 +26,8 @@ export function listSourceContentFindings(
   const { dump, upgrade } = context.spec.postgres.source ?? {};
   const dropsSettings = (dump ?? upgrade) !== undefined;
   return [
-    ...listUnreadNotes(source),
-    ...Object.entries(offers).flatMap(([host, offer]) => listMissingParts(host, source, offer)),
+    ...listUnreadableSourceNotes(source),
+    ...Object.entries(offers).flatMap(([host, offer]) => listMissingExtensionAndLocaleFindings(host, source, offer)),
     ...Object.entries(checks).flatMap(([host, { missingLibraries }]) =>
       missingLibraries.map((library) => ({ code: 'SOURCE_LIBRARY_MISSING', host, library }) as const),
     ),
@@ -38,17 +38,17 @@ export function listSourceContentFindings(
 }
 
 /** Returns a note with the first error if the source, or one of its databases, returned no answer. */
-export function listUnreadNotes({ errors }: SourceFacts): Message[] {
+export function listUnreadableSourceNotes({ errors }: SourceFacts): Message[] {
   return errors.slice(0, 1).map((because) => ({ code: 'SOURCE_UNREAD', because }));
 }
 
-function listMissingParts(host: string, source: SourceFacts, offer: NodeOffer): Message[] {
+function listMissingExtensionAndLocaleFindings(host: string, source: SourceFacts, offer: NodeSourceSupport): Message[] {
   const describeExtension = (name: string): string => {
     const users = source.databases.filter(({ extensions }) => extensions.includes(name));
     return users.length === 0 ? name : `${name} (in ${users.map(({ entry }) => entry.datname).join(', ')})`;
   };
   const extensions = source.extensions
-    .filter((name) => !isExtensionName(name) || offer.missingExtensions.includes(name))
+    .filter((name) => !isSafeExtensionName(name) || offer.missingExtensions.includes(name))
     .map(describeExtension);
   const locales = [...new Set(source.databases.flatMap(({ entry }) => [entry.datcollate, entry.datctype]))].filter(
     (name) => !offer.locales.some((one) => isSameLocale(one, name)),

@@ -23,7 +23,7 @@ export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): C
     : { ...conninfo, require_auth: requirement };
 }
 
-type GuardOptions = {
+type AuthRestrictionOptions = {
   /** A directory that `user` owns, for the service files and the sockets of the relays. */
   readonly folder: string;
   readonly user: User;
@@ -42,7 +42,7 @@ export type AuthRestrictedRunner = {
  * Writes a libpq service file, and returns a runner whose programs use that file and refuse weak authentication methods. If a program's
  * libpq is older than 16, the program connects through relays. The relays start when the first such program needs them.
  */
-export function createAuthRestrictedRunner(options: GuardOptions): AuthRestrictedRunner {
+export function createAuthRestrictedRunner(options: AuthRestrictionOptions): AuthRestrictedRunner {
   const { folder, passwords, services } = options;
   const file = join(folder, 'services');
   writeServiceFile(
@@ -81,7 +81,7 @@ const hasRejectedRequireAuth = ({ code, stderr }: Result): boolean =>
  * Throws if libpq has refused an authentication method that `require_auth` forbids.
  * https://github.com/postgres/postgres/blob/REL_16_STABLE/src/interfaces/libpq/fe-auth.c, check_expected_areq
  */
-function expectPermittedMethod(result: Result, { services, passwords }: GuardOptions): Result {
+function expectPermittedMethod(result: Result, { services, passwords }: AuthRestrictionOptions): Result {
   const [, what] = /authentication method requirement "[^"\n]*" failed: ([^\n]{1,120})/.exec(result.stderr) ?? [];
   if (result.code === 0 || what === undefined) return result;
   const where = Object.values(services)[0] ?? {};
@@ -97,7 +97,7 @@ function expectPermittedMethod(result: Result, { services, passwords }: GuardOpt
 /** The running relays, and the libpq service file whose entries point to them. */
 type RelayedServices = { readonly file: string; readonly relays: readonly Relay[] };
 
-async function openRelays(options: GuardOptions): Promise<RelayedServices> {
+async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServices> {
   const { folder, user, passwords, services } = options;
   const relays: Relay[] = [];
   const changed: Record<string, Conninfo> = {};
@@ -120,13 +120,17 @@ async function openRelays(options: GuardOptions): Promise<RelayedServices> {
 }
 
 function mapServices(
-  services: GuardOptions['services'],
+  services: AuthRestrictionOptions['services'],
   change: (pairs: Conninfo) => Conninfo,
-): GuardOptions['services'] {
+): AuthRestrictionOptions['services'] {
   return Object.fromEntries(Object.entries(services).map(([name, pairs]) => [name, change(pairs)] as const));
 }
 
-function writeServiceFile(file: string, { user }: GuardOptions, services: GuardOptions['services']): void {
+function writeServiceFile(
+  file: string,
+  { user }: AuthRestrictionOptions,
+  services: AuthRestrictionOptions['services'],
+): void {
   asServiceUser(user, () => replaceFile(file, formatServiceFile(services), { ...user, mode: 0o600 }));
 }
 

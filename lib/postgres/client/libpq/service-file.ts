@@ -5,7 +5,7 @@ import { createTemporaryDirectory, removeDirectoryTree } from '../../../host/fil
 import { listDirectory } from '../../../host/files/disk.ts';
 import type { Argv, Command, Exec, Result } from '../../../host/processes/exec.ts';
 import { asUserArgv, type User } from '../../../host/identity.ts';
-import { isPidInUse, getOwnPid, listProcessesUnder, sendSignal } from '../../../host/processes/processes.ts';
+import { isPidInUse, getOwnPid, listProcessesInDirectory, sendSignal } from '../../../host/processes/processes.ts';
 import { asPathOwner } from '../../../host/files/as-owner.ts';
 import type { PasswordMethod } from '../authentication.ts';
 import type { Conninfo } from '../conninfo.ts';
@@ -87,7 +87,7 @@ function separateSessionOptions(services: Services): { readonly services: Servic
 
 function removeFolder(folder: string, user: User): void {
   // A timeout kills runuser but not its child, so the child may still run in this directory and is killed here.
-  listProcessesUnder(folder, user.uid).forEach((left) => sendSignal(left, 'SIGKILL'));
+  listProcessesInDirectory(folder, user.uid).forEach((left) => sendSignal(left, 'SIGKILL'));
   removeDirectoryTree(folder, user);
 }
 

@@ -4,7 +4,7 @@ import type { Decision } from '../../../../agent/decision.ts';
 import {
   awaitMonitorSql,
   findMonitorSqlFailure,
-  monitorFullServer,
+  monitorServerAtConnectionLimit,
   monitorPrimary,
   monitorSingleServer,
   monitorStandby,
@@ -250,7 +250,7 @@ describe('the monitor of a single server', () => {
 
 describe('a server without a free connection', () => {
   const full = (given: Record<string, string>, changes: Partial<Snapshot> = {}, nodes: readonly ClusterNode[] = []) =>
-    monitorFullServer(inRegion('full', nodes, changes), aCall(given));
+    monitorServerAtConnectionLimit(inRegion('full', nodes, changes), aCall(given));
 
   it('keeps the role that its files show', () => {
     expect(full({})).toEqual({ steps: [], then: 'promoted', because: { code: 'FULL', role: 'primary' } });

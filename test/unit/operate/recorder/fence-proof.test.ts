@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { Command } from '../../../../lib/host/processes/exec.ts';
 import { parseCib } from '../../../../lib/pacemaker/cib/sections.ts';
-import { listPowerQueries, proveFencing } from '../../../../operate/recorder/fence-proof.ts';
+import { listPowerQueries, testFenceDevices } from '../../../../operate/recorder/fence-proof.ts';
 import { recorded } from '../../verify/pretend-nodes.ts';
 
 it('the test of fencing only queries, and shows no password', async () => {
@@ -12,7 +12,7 @@ it('the test of fencing only queries, and shows no password', async () => {
   const calls: Command[] = [];
   const logged: string[] = [];
   const { failures = [] } =
-    (await proveFencing(queries, {
+    (await testFenceDevices(queries, {
       mayQuery: () => true,
       log: (line) => logged.push(line),
       exec: (command) => Promise.resolve({ code: calls.push(command) - 1, stdout: '', stderr: 'open-sesame is wrong' }),

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { execa } from 'execa';
 import { closeSync, constants, existsSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { selectSteadyExit, type SteadyExit } from '../../../../agent/steady-monitor.ts';
+import { selectHealthyMonitorExit, type HealthyMonitorExit } from '../../../../agent/steady-monitor.ts';
 import { exit, exitAfter, lookAgainAfter } from '../../../../agent/decision.ts';
 import { replaceWithSymlink } from '../../../../lib/host/files/disk.ts';
 import { isProgramRunning, readEnvironment } from '../../../../lib/host/processes/processes.ts';
@@ -77,8 +77,8 @@ describe('a monitor with a watcher', () => {
   });
 
   it('never takes the late reply to an earlier monitor for its own', async () => {
-    let answerLate: (result: SteadyExit) => void = () => undefined;
-    const results = [new Promise<SteadyExit>((resolve) => (answerLate = resolve))];
+    let answerLate: (result: HealthyMonitorExit) => void = () => undefined;
+    const results = [new Promise<HealthyMonitorExit>((resolve) => (answerLate = resolve))];
     await startWatcher(() => results.pop() ?? Promise.resolve(undefined));
     expect(await callLauncher()).toBe(agentCode);
     answerLate('promoted');
@@ -117,7 +117,7 @@ describe('a monitor with a watcher', () => {
 });
 
 describe('the pace of the watcher', () => {
-  type Look = { readonly atMs: number; readonly exit?: SteadyExit; readonly lastsMs?: number };
+  type Look = { readonly atMs: number; readonly exit?: HealthyMonitorExit; readonly lastsMs?: number };
 
   /** Returns the result of each monitor, if the look at that time has that result. */
   async function playMonitors(looks: readonly Look[]): Promise<readonly string[]> {
@@ -175,5 +175,5 @@ describe('a steady monitor', () => {
     ['a step', exitAfter('promoted', [{ do: 'reload server' }]), undefined],
     ['another look', lookAgainAfter(), undefined],
     ['a line for the log', exit('success', { code: 'COMPARE_FIRST' }), undefined],
-  ] as const)('%s', (_, decision, result) => expect(selectSteadyExit(decision)).toBe(result));
+  ] as const)('%s', (_, decision, result) => expect(selectHealthyMonitorExit(decision)).toBe(result));
 });

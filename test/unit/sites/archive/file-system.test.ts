@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { withRenameForLink } from '../../../../sites/archive/file-system.ts';
+import { addRenameFallback } from '../../../../sites/archive/file-system.ts';
 import { archiveFile } from '../../../../wal/archive.ts';
 import { nodeFileSystem } from '../../../../wal/disk.ts';
 import { fault, first, place, remove, segment, type Place } from '../../wal/archive-of.ts';
@@ -19,7 +19,7 @@ function archiveWithoutLinks(meanwhile: () => void = () => undefined) {
     throw fault('EOPNOTSUPP');
   };
   const request = { path: join(at.data, first), name: first, directory: at.directory, writer: 'db1.1' };
-  return archiveFile(request, withRenameForLink({ ...nodeFileSystem, linkSync }));
+  return archiveFile(request, addRenameFallback({ ...nodeFileSystem, linkSync }));
 }
 
 it('a site archives without hard links', () => {

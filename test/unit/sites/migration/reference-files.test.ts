@@ -18,8 +18,8 @@ import {
   findReferenceProblems,
   findUnfinishedMigration,
   listReferenceChanges,
-  restoreReference,
-  retireReference,
+  restoreReferenceScripts,
+  disableReferenceScripts,
 } from '../../../../sites/migration/reference-files.ts';
 
 let root = '';
@@ -59,20 +59,20 @@ it('install is refused for each line and each file, until they are set aside', (
     '/usr/sbin/pgsql-standby-check-promote belongs to the former scripts',
     expect.stringContaining('Run cfha sites migrate'),
   ]);
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
   expect(findReferenceProblems(cfha, root)).toEqual([]);
 });
 
 it('a migration is unfinished from the retirement until the links to cfha exist', () => {
   expect(findUnfinishedMigration(root)).toEqual([]);
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
   expect(findUnfinishedMigration(root)).toHaveLength(1);
   symlinkSync(cfha, `${root}/usr/sbin/pgsql-standby-check-promote`);
   expect(findUnfinishedMigration(root)).toEqual([]);
 });
 
 it('other jobs stay, and only the script of archive_command leads to cfha', () => {
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
   expect(read('/etc/cron.d/pgsql-replication')).toBe(
     '#cfha-migrate# * * * * * root pgsql-standby-check-promote\n@daily root backup\n',
   );
@@ -85,24 +85,24 @@ it('other jobs stay, and only the script of archive_command leads to cfha', () =
 
 it('every file returns with its text and its mode, also after repeated steps', () => {
   const before = describeTree();
-  retireReference(cfha, root);
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
+  disableReferenceScripts(cfha, root);
   expect(listReferenceChanges(cfha, root).toRestore).toHaveLength(5);
-  restoreReference(root);
-  restoreReference(root);
+  restoreReferenceScripts(root);
+  restoreReferenceScripts(root);
   expect(describeTree()).toEqual(before);
   expect(listReferenceChanges(cfha, root).toRestore).toEqual([]);
 });
 
 it('a line that was added after the migration survives the release', () => {
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
   write('/etc/rc.local', `mount /srv\n${read('/etc/rc.local')}`);
-  restoreReference(root);
+  restoreReferenceScripts(root);
   expect(read('/etc/rc.local')).toBe('mount /srv\nif true; then\n  /usr/sbin/pgsql-standby-check-access\nfi\n');
 });
 
 it('a script that a package has installed again is a conflict', () => {
-  retireReference(cfha, root);
+  disableReferenceScripts(cfha, root);
   expect(listReferenceChanges(cfha, root).conflicts).toEqual([]);
   write('/usr/sbin/pgsql-standby-check-promote', 'newer');
   expect(listReferenceChanges(cfha, root).conflicts).toEqual([expect.stringContaining('both exist')]);

@@ -7,7 +7,7 @@ import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import {
   findConfirmationObstacle,
   findFailoverObstacle,
-  findOpeningObstacle,
+  findGateOpeningObstacle,
   planRejoin,
   type SignsOfLife,
 } from '../../../../sites/rules/role-change.ts';
@@ -28,9 +28,9 @@ const confirm = (facts: Facts, signs = noSigns): string =>
   'accepted';
 
 it('a promoted site opens its gate unless the other site has started as a primary meanwhile', () => {
-  expect(findOpeningObstacle(returned)).toBeUndefined();
-  expect(findOpeningObstacle({ ...returned, other: aPrimary.other })).toBeUndefined();
-  expect(findOpeningObstacle({ ...returned, other: aStandby.other })).toContain('stays closed');
+  expect(findGateOpeningObstacle(returned)).toBeUndefined();
+  expect(findGateOpeningObstacle({ ...returned, other: aPrimary.other })).toBeUndefined();
+  expect(findGateOpeningObstacle({ ...returned, other: aStandby.other })).toContain('stays closed');
 });
 
 describe('confirm-off', () => {

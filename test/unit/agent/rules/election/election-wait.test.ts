@@ -1,7 +1,7 @@
 // With election=published, one action holds the whole election.
 import { describe, expect, it } from '@jest/globals';
 import { decide } from '../../../../../agent/decide.ts';
-import { refreshCluster } from '../../../../../agent/look/peer-records.ts';
+import { mergeWithCachedCib } from '../../../../../agent/look/peer-records.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { ClusterNode } from '../../../../../lib/pacemaker/cib/state.ts';
 import { aCall, aNode, anAnswer, aSnapshotOfEachState, history } from '../../pretend-region.ts';
@@ -110,7 +110,7 @@ describe('an election that reads the CIB again', () => {
   it('keeps only the transient attributes of its own node', () => {
     const known = buildCluster([standby('db1', published), standby('db2')]);
     const now = buildCluster([standby('db1', { dataStatus: 'DISCONNECT' }), standby('db2', published)]);
-    expect(refreshCluster(known, now, { action: 'monitor', call: aCall() })).toEqual(
+    expect(mergeWithCachedCib(known, now, { action: 'monitor', call: aCall() })).toEqual(
       buildCluster([standby('db1', { ...published, dataStatus: 'DISCONNECT' }), standby('db2', published)]),
     );
   });

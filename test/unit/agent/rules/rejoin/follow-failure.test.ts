@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { readParameters } from '../../../../../agent/invocation.ts';
 import { runAction } from '../../../../../agent/loop.ts';
 import { needsStandbyDivergenceCheck } from '../../../../../agent/rules/rejoin/follow-failure.ts';
-import type { Snapshot, BackupSource } from '../../../../../agent/snapshot.ts';
+import type { Snapshot, BaseBackupFacts } from '../../../../../agent/snapshot.ts';
 import {
   aCall,
   aNode,
@@ -17,7 +17,7 @@ import {
 
 const message = 'requested WAL segment 000000010000000000000003 has already been removed';
 const gone = { ...sameHistory, walGone: message } as const;
-const room: BackupSource = { bytes: 1e9, tablespaces: [], freeBytes: 1e10, obstacle: undefined };
+const room: BaseBackupFacts = { bytes: 1e9, tablespaces: [], freeBytes: 1e10, obstacle: undefined };
 const missed = { dataStatus: 'DISCONNECT', status: 'HS:alone' } as const;
 
 /** db1, missed by the primary db2 for a while. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Action } from '../../../../../agent/decide.ts';
 import { runAction, type ActionResult } from '../../../../../agent/loop.ts';
-import type { Snapshot, BackupSource } from '../../../../../agent/snapshot.ts';
+import type { Snapshot, BaseBackupFacts } from '../../../../../agent/snapshot.ts';
 import { readParameters } from '../../../../../agent/invocation.ts';
 import { aCall, aNode, aSnapshot, diverged, foreign, PretendRegion, sameHistory } from '../../pretend-region.ts';
 
@@ -10,7 +10,7 @@ const gone = {
   ...sameHistory,
   walGone: 'requested WAL segment 000000010000000000000003 has already been removed',
 } as const;
-const room: BackupSource = { bytes: 1e9, tablespaces: [], freeBytes: 1e10, obstacle: undefined };
+const room: BaseBackupFacts = { bytes: 1e9, tablespaces: [], freeBytes: 1e10, obstacle: undefined };
 const noRewind = { complete: true, rewound: false, noRewind: 'pg_rewind: could not find previous WAL record' };
 
 /** With a primary, unless `changes` has another cluster. `word`: the administrator's consent. */

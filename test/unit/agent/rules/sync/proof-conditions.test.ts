@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
   findConcurrentPromotion,
-  findGoAloneObstacle,
+  findWhyCommitsMustWait,
   findMemberWithoutRecord,
   findPossiblePrimary,
   findWhyPeerMayBePromoted,
@@ -85,7 +85,7 @@ describe('commits need not wait for a standby', () => {
     ['that is fenced and recorded as out', { nodes: { db2: aNode('db2', out, fenced) }, copies }, undefined],
     ['that the cluster does not have', { nodes: { db2: undefined as never } }, undefined],
     ['with go_alone=unproven', { parameters: unproven }, undefined],
-  ])('%s', (_, world, why) => expect(findGoAloneObstacle('db2', aContext(world))).toBe(why));
+  ])('%s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why));
 
   it.each<[string, World, string]>([
     ['without a record', { copies }, 'the record is not written yet'],
@@ -96,10 +96,10 @@ describe('commits need not wait for a standby', () => {
     ['without fencing', { nodes: recorded, copies, cluster: { fencing: false } }, 'fencing is off, so a lost node may still run (go_alone=unproven would accept that)'],
     ['whose Pacemaker is silent', { nodes: { db2: aNode('db2', out, silent) }, copies }, 'Pacemaker on db2 does not answer'],
     ['that is lost', { nodes: { db2: aNode('db2', out, lost) }, copies }, 'db2 is lost and not fenced yet'],
-  ])('but must wait for one %s', (_, world, why) => expect(findGoAloneObstacle('db2', aContext(world))).toBe(why)); // prettier-ignore
+  ])('but must wait for one %s', (_, world, why) => expect(findWhyCommitsMustWait('db2', aContext(world))).toBe(why)); // prettier-ignore
 
   it('but must wait if the cluster cannot be read', () =>
-    expect(findGoAloneObstacle('db2', unreadable(aContext()))).toBe('the cluster cannot be read'));
+    expect(findWhyCommitsMustWait('db2', unreadable(aContext()))).toBe('the cluster cannot be read'));
 });
 
 describe('a second promotion', () => {

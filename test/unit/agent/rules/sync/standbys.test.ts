@@ -2,9 +2,9 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   awaitStandbys,
-  hasUnreadableStandbys,
+  hasHiddenStandbyStates,
   recordStandbys,
-  type StandbyRecording,
+  type StandbyRecordPlan,
 } from '../../../../../agent/rules/sync/standbys.ts';
 import { parseRepModeConf, formatRepModeConf } from '../../../../../agent/rules/sync/sync-names.ts';
 import { describeStep as inWords, type Step } from '../../../../../agent/steps.ts';
@@ -292,14 +292,14 @@ it('the sync-point fails the action if it cannot be written', () => {
 
 it('nothing is recorded where the server hides the states of its standbys', () => {
   const senders = [sender('db2', 'SYNC', { state: undefined }), sender('db3')];
-  expect(hasUnreadableStandbys(aPrimary({ senders }))).toBe(true);
+  expect(hasHiddenStandbyStates(aPrimary({ senders }))).toBe(true);
   expect(look({ nodes: [aNode('db2'), aNode('db3')], senders })).toEqual({ steps: [], again: undefined });
 });
 
 describe('the next look', () => {
   const step = { do: 'reload server' } as const;
   const pause = { do: 'wait', ms: 200 };
-  const after = (ms: number, again: StandbyRecording['again'], timeout = 60_000) => {
+  const after = (ms: number, again: StandbyRecordPlan['again'], timeout = 60_000) => {
     const call = aCall({}, { OCF_RESKEY_CRM_meta_timeout: `${timeout}` });
     const snapshot = aSnapshot({ remainingMs: timeout - ms });
     return awaitStandbys('promoted', { steps: [step], again }, { snapshot, call });

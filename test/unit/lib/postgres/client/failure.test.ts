@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { describeSessionFailure, readSqlState } from '../../../../../lib/postgres/client/failure.ts';
-import { BadServer } from '../../../../../lib/postgres/client/guarded-socket.ts';
+import { InvalidServerDataError } from '../../../../../lib/postgres/client/guarded-socket.ts';
 
 const fromServer = (code: string, message: string) => Object.assign(new Error(message), { code, severity: 'FATAL' });
 const fromSystem = (code: string) => Object.assign(new Error(code), { code });
@@ -30,7 +30,7 @@ describe('the failure of a session', () => {
     [new Error('timeout expired'), 'hung'],
     [new Error('Query read timeout'), 'hung'],
     [new Error('Connection terminated unexpectedly'), 'hung'],
-    [new BadServer('the server sent more than 16 bytes'), 'failed'],
+    [new InvalidServerDataError('the server sent more than 16 bytes'), 'failed'],
     [new Error('SASL: SCRAM-SERVER-FIRST-MESSAGE: client password must be a string'), 'failed'],
   ])('is recognised by the error of the system or of pg: %s', (error, kind) => {
     expect(describeSessionFailure(error).kind).toBe(kind);
