@@ -1,4 +1,6 @@
 // Executes the steps that change the PostgreSQL server.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
@@ -81,7 +83,7 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
  */
 export async function findStartFailure(context: ActionContext, message: string): Promise<Reason> {
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
-  const what = isServerAlive(context) ? undefined : await renameForeignHistoryFiles(context);
+  const what = (await waitForServerEnd(context)) ? await renameForeignHistoryFiles(context) : undefined;
   if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
   // If the log reports a missing tablespace whose directory now exists, that message is from an earlier start and is ignored.
   return asServiceUser(context.user, () => {
@@ -90,6 +92,15 @@ export async function findStartFailure(context: ActionContext, message: string):
       ? { code: 'SERVER_DIED', message, log: readLastErrors(logfile, pgdata) }
       : { code: 'TABLESPACE_MISSING', directory, user };
   });
+}
+
+const maxLoggerWaitMs = 3000;
+
+/** Returns true once all processes of the server have ended. The logger writes the postmaster's last error after the postmaster's exit. */
+async function waitForServerEnd(context: ActionContext): Promise<boolean> {
+  const end = monotonicMs() + Math.min(maxLoggerWaitMs, timeLeftMs(context) / 2);
+  while (isServerAlive(context) && monotonicMs() < end) await sleep(50);
+  return !isServerAlive(context);
 }
 
 function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
