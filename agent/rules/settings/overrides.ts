@@ -115,7 +115,9 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
 } {
   const known = getKnownSettings(snapshot);
   if (known === undefined) return {};
-  const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known)];
+  const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known)].filter(
+    (one) => !showsPassword(one),
+  );
   return overrides.length === 0 ? {} : { overrides };
 }
 
@@ -182,10 +184,15 @@ function refuseOtherDataDirectory(
 
 /** Refuses a start that would need a password on the command line, because every user can read command lines. */
 function refuseVisiblePassword(known: KnownSettings, call: AgentCall): StartRefusal | undefined {
-  const found = findOverridingSettings(known, call).find(({ name }) => name === 'primary_conninfo');
-  return found === undefined || !hasPassword(found.value)
+  const found = findOverridingSettings(known, call).find(showsPassword);
+  return found === undefined
     ? undefined
     : { exit: 'installed', because: { code: 'CONNINFO_OUTRANKED', place: found.instead } };
+}
+
+/** Every user can read a command line. So a start refuses such an override, and a restart omits it. */
+function showsPassword({ name, value }: SettingOverride): boolean {
+  return name === 'primary_conninfo' && hasPassword(value);
 }
 
 function hasPassword(conninfo: string): boolean {
