@@ -12,7 +12,12 @@ import { readLastErrors, readTablespaceDirectories } from '../../lib/postgres/se
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { shutDown } from '../../lib/postgres/server/shutdown.ts';
 import { endConflictsUntilPromoted } from './replay-conflicts.ts';
-import { endArchiver, endExternalReceivers, findExternalReceivers } from '../look/shutdown-blockers.ts';
+import {
+  endArchiver,
+  endExternalReceivers,
+  findExternalReceivers,
+  killArchiveCommands,
+} from '../look/shutdown-blockers.ts';
 import { waitWhileArchiveAnswers } from './archive-wait.ts';
 import { isServerAlive, readOwnPidFile, findOwnPostmaster, buildServerIdentity } from '../look/files.ts';
 import { findServerPassword, buildAgentConnectionTarget } from '../look/local-connection.ts';
@@ -186,13 +191,15 @@ async function buildShutdownBlockerTimers(
   if (fastMs === 0) return [];
   const receivers = await findExternalReceivers(postmaster, buildSuperuserTarget(context), context.call);
   const first = Math.min(receiverWaitMs, fastMs / 3);
+  const archiverMs = Math.min(archiverWaitMs, fastMs / 2);
   return [
     // The signal is repeated, because a blocked WAL sender ends only at the second signal.
     ...[0, 500, 1000, 2000].map((ms) => ({
       ms: first + ms,
       call: () => endExternalReceivers(receivers).forEach((who) => ended.add(who)),
     })),
-    { ms: Math.min(archiverWaitMs, fastMs / 2), call: () => endArchiver(postmaster).forEach((who) => ended.add(who)) },
+    { ms: archiverMs, call: () => endArchiver(postmaster).forEach((who) => ended.add(who)) },
+    { ms: archiverMs + 2000, call: () => killArchiveCommands(postmaster) },
   ];
 }
 

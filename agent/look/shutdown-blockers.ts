@@ -50,3 +50,8 @@ export function endArchiver(postmaster: Process): readonly string[] {
   for (const process of [found.archiver, ...found.commands]) sendSignal(process, 'SIGTERM');
   return ['the archiver'];
 }
+
+/** Kills an archive_command that has survived `endArchiver`, because it waits for an NFS server. */
+export function killArchiveCommands(postmaster: Process): void {
+  for (const command of findArchiver(postmaster)?.commands ?? []) sendSignal(command, 'SIGKILL');
+}

@@ -25,7 +25,8 @@ systemctl --quiet unmask systemd-udevd.service systemd-udev-trigger.service syst
 ln -s /dev/null /etc/systemd/network/99-default.link
 systemctl --quiet enable nfs-server; ${withoutPcsd}`;
 
-// A region has a logger too, which delays a stop until every archive_command and restore_command has ended.
+// A region has a logger too, which delays a stop until every archive_command and restore_command has ended. With `exec`, Debian's
+// shell behaves like EL's: no shell remains between the archiver and the command.
 const prepareClient = ({ paths: { programs, data } }: Stage) => `cd /
 runuser -u postgres -- ${programs}/initdb --no-sync --wal-segsize=1 ${data} >/dev/null
 cat >>${data}/postgresql.conf <<CONF
@@ -33,7 +34,7 @@ logging_collector = on
 log_directory = '${dirname(serverLog)}'
 log_filename = '${basename(serverLog)}'
 archive_mode = on
-archive_command = '/usr/sbin/cfha wal archive %p %f'
+archive_command = 'exec /usr/sbin/cfha wal archive %p %f'
 CONF
 mkdir /etc/cfha; printf 'directory = ${archive}\\ndata = ${data}\\n' >/etc/cfha/wal.conf; ${withoutPcsd}`;
 
