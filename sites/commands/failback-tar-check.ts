@@ -3,14 +3,7 @@
 import { posix } from 'node:path';
 
 /** The command that lists the members of a tar file from standard input, one per line. Line feeds in names are escaped. */
-export const listTarMembersArgv = [
-  'tar',
-  '-tvzf',
-  '-',
-  '--numeric-owner',
-  '--full-time',
-  '--quoting-style=escape',
-] as const;
+export const listTarMembersArgv = ['tar', '-tvzf', '-', '--numeric-owner', '--quoting-style=escape'] as const;
 
 type TarMember = {
   readonly kind: string;

@@ -6,7 +6,7 @@ import { findTarProblem, listTarMembersArgv } from '../../../../sites/commands/f
 function listingOf(members: readonly object[]): string {
   const make = `import io, json, sys, tarfile
 out = io.BytesIO()
-with tarfile.open(fileobj=out, mode='w:gz', format=tarfile.GNU_FORMAT) as tar:
+with tarfile.open(fileobj=out, mode='w:gz', format=tarfile.PAX_FORMAT) as tar:
     for member in json.loads(sys.argv[1]):
         text = member.pop('text', '').encode()
         info = tarfile.TarInfo(member.pop('name'))
@@ -37,6 +37,11 @@ const honest = [
 describe('what a backup holds', () => {
   it('is accepted as a data directory has it', () => {
     expect(findTarProblem(listingOf(honest), 104)).toBeUndefined();
+  });
+
+  it('has no name that hides behind the padding of a longer date', () => {
+    const members = [{ name: './a', mtime: 1.5 }, { name: '/etc/x' }];
+    expect(findTarProblem(listingOf(members), 104)).toMatch(/outside the target directory/);
   });
 
   it('is not more than was announced', () => {
