@@ -43,7 +43,7 @@ export async function failOverToSite(
     const permits = (facts: Facts) => {
       const because = findFailoverObstacle(facts, options);
       last.refused = tries === 1 ? because : findPermanentObstacle(facts, options);
-      return because === undefined;
+      return because === undefined && !stopping();
     };
     if (await acquireEpochAndPromote(site, permits)) {
       site.log(['INFO', `${site.spec[site.site].host} is the primary by an administrator's command`]);
