@@ -16,7 +16,7 @@ export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
 
 // The watcher answers most monitors, so the agent of a healthy server runs only once a minute.
 const killAgentScript = `end=$(($(date +%s) + 150))
-while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; done
+while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; sleep 0.01; done
 echo 'no agent ran within 150 s'`;
 
 // prettier-ignore
