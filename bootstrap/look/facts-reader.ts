@@ -80,13 +80,14 @@ function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folde
   const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));
   const value = (key: string, at: string) => of(key).find(([place]) => place === at)?.[1];
   const folders = of('folder').map(([at = '', owner = '', mode = '']): [string, MountPointFacts] => {
-    const [from, fstab, fault] = [value('mount', at), value('fstab', at), value('fault', at)];
+    const [from, fstab] = [value('mount', at), value('fstab', at)];
+    const fault = (['silent', 'stale', 'squashed'] as const).find((known) => known === value('fault', at));
     return [
       at,
       {
         ...(from === undefined ? {} : { from }),
         ...(fstab === undefined ? {} : { fstab }),
-        ...(fault === 'silent' || fault === 'stale' || fault === 'squashed' ? { fault } : {}),
+        ...(fault === undefined ? {} : { fault }),
         owner,
         mode: formatMode(mode),
       },
