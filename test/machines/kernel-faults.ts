@@ -29,12 +29,13 @@ import { expectReboot, patience, runLater } from './waits.ts';
 
 const [container, machine] = ['db1', 'db2'];
 
-// kdump stays off until a test loads the crash kernel.
+// kdump stays off until a test loads the crash kernel. A crash kernel without SELinux would leave unlabelled files. That kernel writes no
+// journal to the disk, so the count of denials covers only the boots with a cluster.
 const configureKdump = `systemctl --quiet disable kdump-tools
 cat >>/etc/default/kdump-tools <<CONF
 KDUMP_KERNEL=/machine/kernel
 KDUMP_INITRD=/machine/initrd
-KDUMP_CMDLINE="root=/dev/vda rw console=ttyS0 no_timer_check"
+KDUMP_CMDLINE="root=/dev/vda rw console=ttyS0 no_timer_check security=selinux systemd.mask=systemd-journal-flush.service"
 CONF`;
 
 export const mixedRegion: Setting = {

@@ -7,7 +7,7 @@ import { kernelFaults, mixedRegion } from './kernel-faults.ts';
 import { sbdCases } from './sbd.ts';
 
 await runSuite<RegionCase>({
-  cases: [...kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault)), ...sbdCases],
+  cases: [...sbdCases, ...kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault))],
   play: onTestbed({ name: 'machines', mode: 'sync' }),
   summary,
 });

@@ -42,12 +42,12 @@ async function expectRefusals(stage: Stage): Promise<void> {
   for (const code of ['SBD_DISK', 'SBD_WATCHDOG', 'SBD_LATE']) expect(output.includes(code), `no finding ${code}`);
 }
 
-/** A step of bootstrap may time out on these machines. Each further run continues where the last one has stopped. */
+/** A step of bootstrap may time out on these machines (exit code 1). Each further run continues where the last one has stopped. */
 async function repeatBootstrap(stage: Stage, runs: number): Promise<void> {
-  await expectBootstrap(stage, 0).catch((error: unknown) => {
-    if (runs === 1) throw error;
-    return repeatBootstrap(stage, runs - 1);
-  });
+  const { code, stdout, stderr } = await stage.bootstrap();
+  stage.say(stdout + stderr);
+  if (code === 1 && runs > 1) return repeatBootstrap(stage, runs - 1);
+  expect(code === 0, `bootstrap: exit code ${code}`);
 }
 
 async function moveToSbd(stage: Stage): Promise<void> {
