@@ -31,7 +31,7 @@ const procedureSchema = z.object({
   promotions: z.string(),
   from: installationSchema,
   to: installationSchema,
-  /** The options of `cfha backup restore`. */
+  /** The options that select the point to restore, such as `--to`. */
   target: z.array(z.string()),
   done: z.array(z.string()),
   /** The finished steps of --back; undefined until --back has started. */

@@ -49,8 +49,8 @@ function recordServerPid(
 const stoppedServerPid = 0;
 
 /**
- * Returns the steps that restart a primary. The agent passes limits such as max_connections on the command line only to a standby. So a
- * primary's restart applies limits that were lowered in the configuration.
+ * Returns the steps that restart a primary. A primary restarts with its configured limits, such as max_connections, even if they were
+ * lowered. The agent overrides these limits only on a standby.
  */
 function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   return [

@@ -34,7 +34,7 @@ export function renameCompleteDirectoryArgv(building: string, data: string, user
 
 // Removes the recovery files that the source server has left, and keeps that server's settings. On Debian the settings are copied from
 // /etc/postgresql.
-const adaptForeignDataProgram = `umask 077
+const adaptImportedDataProgram = `umask 077
 cd "$1" || exit 1
 rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
 if [ ! -e postgresql.conf ]; then
@@ -60,8 +60,8 @@ done
  * Returns the command that prepares another server's data directory for the region: the settings stay, and files such as standby.signal are
  * removed.
  */
-export function adaptForeignDataArgv(data: string, version: number, user = serviceUser): Argv {
-  return runInDirectoryArgv({ data, user }, adaptForeignDataProgram, ['settle', data, String(version)]);
+export function adaptImportedDataArgv(data: string, version: number, user = serviceUser): Argv {
+  return runInDirectoryArgv({ data, user }, adaptImportedDataProgram, ['settle', data, String(version)]);
 }
 
 const includeCfhaConfProgram = `[ -f "$1/postgresql.conf" ] || { echo "$1/postgresql.conf is not a regular file" >&2; exit 1; }

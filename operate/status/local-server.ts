@@ -62,7 +62,7 @@ export function parseLocalReplication(row: Row | undefined): LocalReplication {
     slots: {
       count: parseNumber(slots) ?? 0,
       limit: typeof limit === 'string' ? limit : undefined,
-      strays: typeof strays === 'string' ? parseList(strays).map(String) : [],
+      strays: typeof strays === 'string' ? parseJsonArray(strays).map(String) : [],
     },
     certificateExpiry: typeof certificate === 'string' ? parseExpiryDate(certificate) : undefined,
   };
@@ -82,22 +82,22 @@ function parseReplicationRole(row: Row | undefined): ReplicationRole {
     return { role: 'standby', behindBytes: parseNumber(behind), silentSeconds: parseNumber(silent) };
   if (standby !== false || typeof senders !== 'string')
     throw new OperationalError('the server returned an unexpected row');
-  return { role: 'primary', standbys: parseList(senders).map(parseStandbyLag), waiting: parseCommitWait(waits) };
+  return { role: 'primary', standbys: parseJsonArray(senders).map(parseStandbyLag), waiting: parseCommitWait(waits) };
 }
 
 function parseCommitWait(text: unknown): CommitWait | undefined {
-  const [count, seconds] = typeof text === 'string' ? parseList(text).map(parseNumber) : [];
+  const [count, seconds] = typeof text === 'string' ? parseJsonArray(text).map(parseNumber) : [];
   return count === undefined || seconds === undefined ? undefined : { count, seconds };
 }
 
-function parseList(text: string): readonly unknown[] {
+function parseJsonArray(text: string): readonly unknown[] {
   try {
     const value: unknown = JSON.parse(text);
     if (Array.isArray(value)) return value;
   } catch {
     // thrown below as `OperationalError`
   }
-  throw new OperationalError('the server returned no list of standbys');
+  throw new OperationalError('the server’s answer is not a JSON array');
 }
 
 function parseStandbyLag(entry: unknown): StandbyLag {

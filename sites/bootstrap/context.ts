@@ -1,5 +1,5 @@
-// Builds the input for all goals of `cfha sites bootstrap`. The input describes the two sites as a region of two nodes, and lists the files
-// that each site and witness needs.
+// Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`, the input treats the
+// two sites as two nodes of a region. The input also lists the files that each site and witness needs.
 import { escapePassfileField, withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';

@@ -91,7 +91,7 @@ function mayRegionLead({ site }: Facts, reports: VoterReports): boolean {
 }
 
 /** Returns the answer that represents a site: that of its primary, else that of its standby with the most WAL, else the first failure. */
-export function selectSiteServer(answers: readonly (OtherServer | undefined)[]): OtherServer {
+export function selectRepresentativeAnswer(answers: readonly (OtherServer | undefined)[]): OtherServer {
   const running = answers.filter((one) => one?.answers === true);
   const [best] = running.toSorted(
     (a, b) =>

@@ -11,7 +11,7 @@ import { readGateState } from '../gate/gate.ts';
 import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
 import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
 import type { Facts, GateStatus, OtherServer, ServerState } from '../rules/facts.ts';
-import { selectSiteServer } from '../rules/region.ts';
+import { selectRepresentativeAnswer } from '../rules/region.ts';
 import { lookAtRegion } from '../region/cluster.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
@@ -89,12 +89,12 @@ async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer
   return { answers: true, inRecovery, timeline, systemId, position: written ?? findStandbyWalEnd(answer.says) };
 }
 
-/** Checks all hosts of the other site. Returns the host that represents the site, with its answer: see `selectSiteServer`. */
+/** Checks all hosts of the other site. Returns the host that represents the site, with its answer: see `selectRepresentativeAnswer`. */
 export async function lookAtOtherHosts(site: Site): Promise<{ host: SiteHost; server: OtherServer }> {
   const hosts = listSiteHosts(getOtherSiteSpec(site));
   const checks = hosts.map((host) => lookAtHostServer(site, host));
   const answers = await waitForEnoughAnswers(checks, (all) => all.some((one) => one?.answers === true && !one.inRecovery)); // prettier-ignore
-  const server = selectSiteServer(answers);
+  const server = selectRepresentativeAnswer(answers);
   return { host: hosts[answers.indexOf(server)] ?? getOtherSiteSpec(site), server };
 }
 

@@ -9,16 +9,16 @@ const lines = z.array(line).max(100);
 const count = z.int().min(0);
 const bytes = z.string().regex(/^\d{1,20}$/);
 const flag = z.boolean();
-const wal = { timeline: count.exactOptional(), position: line.exactOptional() };
+const walPositionFields = { timeline: count.exactOptional(), position: line.exactOptional() };
 
 const statusSchema = z.object({
   here: z.object({
-    ...{ host: line, site: z.enum(['first', 'second']), epoch: count, ...wal },
+    ...{ host: line, site: z.enum(['first', 'second']), epoch: count, ...walPositionFields },
     region: z.object({ name: line, role: z.enum(['leading', 'waiting', 'following']).exactOptional() }).exactOptional(),
     server: z.enum(['stopped', 'starting', 'standby', 'primary', 'hung']),
     gate: z.enum(['open', 'closed', 'absent']),
   }),
-  there: z.object({ host: line, server: line, ...wal }),
+  there: z.object({ host: line, server: line, ...walPositionFields }),
   lag: z.object({ bytes, seconds: z.number().exactOptional() }).exactOptional(),
   witnesses: z
     .object({ answer: count, of: count, needed: count, epoch: count, silent: lines.exactOptional() })

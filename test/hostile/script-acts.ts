@@ -2,7 +2,7 @@
 //   node test/hostile/script-acts.ts ACT DATA SOCKET BINDIR    ACT: a key of `acts`
 import { dirname } from 'node:path';
 import {
-  adaptForeignDataArgv,
+  adaptImportedDataArgv,
   checkUnchangedArgv,
   commentOutSettingsArgv,
   includeCfhaConfArgv,
@@ -41,7 +41,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     write(`${data}/pg_hba.conf`, 'local all all peer\n'),
   ],
   directories: () => [
-    { argv: adaptForeignDataArgv(data, 15) },
+    { argv: adaptImportedDataArgv(data, 15) },
     { argv: prepareDirectoryArgv(building, bindir) },
     { argv: renameCompleteDirectoryArgv(building, `${home}/new`) },
   ],

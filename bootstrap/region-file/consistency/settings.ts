@@ -35,7 +35,7 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
  * senders, and a temporary slot beside the standby's own slot. Three nodes get the same limits as two nodes, so that region files that cfha
  * 0.9.0 accepts stay valid.
  */
-function buildStandbyRules(nodes: number): Readonly<Record<string, SettingRule>> {
+function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, SettingRule>> {
   const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];
   return {
     max_wal_senders: { fits: isAtLeast(senders), expected: `at least ${senders}: standbys and base backups need them` },
@@ -99,7 +99,7 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
   const settings = toMapping(postgres['settings']);
   const applied = {
     ...generalRules,
-    ...buildStandbyRules(nodes),
+    ...buildSenderAndSlotRules(nodes),
     ...(toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ? slotSyncRules : {}),
     ...buildLogRules(toMapping(postgres['log'])),
     ...(isEncrypted ? rulesWithTls : settings['ssl_cert_file'] === undefined ? rulesWithoutTls : {}),

@@ -1,7 +1,7 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, unpacked from a tar file, copied from a
 // running server or a dump, upgraded, or taken over in place.
 import type { RegionContext } from '../../../context.ts';
-import { includeCfhaConfArgv, adaptForeignDataArgv } from '../../../files/data-directory.ts';
+import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { formatConnectionString } from '../../../look/probe.ts';
@@ -76,7 +76,7 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
     buildFirstNodeCommand(
       context,
       'save the present pg_hba.conf, and adapt the settings',
-      adaptForeignDataArgv(data, version),
+      adaptImportedDataArgv(data, version),
     ),
     ...[...others, accessFile].map((file) => writeFileCommand(first.name, file)),
     buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(data)),
@@ -92,7 +92,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   const adaptSettings = buildFirstNodeCommand(
     context,
     'adapt the settings of the copied instance',
-    adaptForeignDataArgv(building, version),
+    adaptImportedDataArgv(building, version),
   );
   if (source?.tar !== undefined)
     return [buildFirstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), adaptSettings];

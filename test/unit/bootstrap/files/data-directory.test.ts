@@ -6,7 +6,7 @@ import {
   checkUnchangedArgv,
   renameCompleteDirectoryArgv,
   prepareDirectoryArgv,
-  adaptForeignDataArgv,
+  adaptImportedDataArgv,
 } from '../../../../bootstrap/files/data-directory.ts';
 import { mountArgv, changeOwnerArgv } from '../../../../bootstrap/files/storage.ts';
 import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
@@ -65,7 +65,7 @@ describe('what is done to a data directory', () => {
       await kinds[kind]?.(join(there, name));
       const kept = (known: string) => checkUnchangedArgv(join(there, 'pg_hba.conf'), { known, copies: true }, user);
       for (const argv of [
-        adaptForeignDataArgv(there, 0, user),
+        adaptImportedDataArgv(there, 0, user),
         includeCfhaConfArgv(there, user),
         kept(hashText('b\n')),
         kept(''),
@@ -79,7 +79,7 @@ describe('what is done to a data directory', () => {
   asRoot('is done: settings are the user’s own, and include ours once', async () => {
     await shell('cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log', data); // prettier-ignore
     for (const argv of [
-      adaptForeignDataArgv(data, 0, user),
+      adaptImportedDataArgv(data, 0, user),
       includeCfhaConfArgv(data, user),
       includeCfhaConfArgv(data, user),
     ])
@@ -96,7 +96,7 @@ describe('what is done to a data directory', () => {
       data,
       "a = 1\\ninclude '/tmp/recovery.conf' # added by pgsql RA\\n",
     );
-    expect(await run(adaptForeignDataArgv(data, 0, user))).toMatchObject({ code: 0, stderr: '' });
+    expect(await run(adaptImportedDataArgv(data, 0, user))).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe('a = 1\n');
   });
 
@@ -121,7 +121,7 @@ describe('what is done to a data directory', () => {
 
   asRoot('with a pipe for settings it is refused and does not wait', async () => {
     await asNobody('mkfifo "$1/postgresql.conf"', data);
-    for (const argv of [adaptForeignDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
+    for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
       expect(await run(argv)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
   });
 });

@@ -4,7 +4,7 @@ import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRe
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { selectSiteServer } from '../../../../sites/rules/region.ts';
+import { selectRepresentativeAnswer } from '../../../../sites/rules/region.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
@@ -18,10 +18,10 @@ const summarize = (facts: Facts) => summarizePairStatus(facts, { here: undefined
 describe('the answer of a region', () => {
   const [primary, ahead, later] = [{ inRecovery: false }, { position: 200n }, { timeline: 2 }].map((more) => ({ ...aServer, ...more })); // prettier-ignore
   it('is that of its primary, else of the standby with the most WAL, else a failure', () => {
-    expect(selectSiteServer([later, primary, silent])).toBe(primary);
-    expect(selectSiteServer([ahead, later])).toBe(later);
-    expect(selectSiteServer([silent, aServer, ahead])).toBe(ahead);
-    expect(selectSiteServer([silent, undefined])).toBe(silent);
+    expect(selectRepresentativeAnswer([later, primary, silent])).toBe(primary);
+    expect(selectRepresentativeAnswer([ahead, later])).toBe(later);
+    expect(selectRepresentativeAnswer([silent, aServer, ahead])).toBe(ahead);
+    expect(selectRepresentativeAnswer([silent, undefined])).toBe(silent);
   });
 
   it('grants a request only if all voters do, and reports the latest epoch', () => {

@@ -6,7 +6,7 @@ import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord } from '../..
 import type { LeaseRequest, Voter, VoterAnswer } from '../../../../sites/lease/voter.ts';
 import type { Facts, OtherServer, ServerState, SiteState, Step } from '../../../../sites/rules/facts.ts';
 import { calculateNextLookMs, isFailureCountDue } from '../../../../sites/rules/look-schedule.ts';
-import { selectSiteServer } from '../../../../sites/rules/region.ts';
+import { selectRepresentativeAnswer } from '../../../../sites/rules/region.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { between, chance, pick, seeded, type Random } from '../../../simulation/random.ts';
 import { Agenda } from '../agenda.ts';
@@ -178,7 +178,7 @@ export class RegionWorld {
       (other.server === 'primary' || other.server === 'standby') && this.reaches(host, other)
         ? { answers: true, inRecovery: other.server === 'standby', timeline: other.timeline, systemId: '1', position: 0n } // prettier-ignore
         : { answers: false, because: 'no answer' };
-    return selectSiteServer(this.hosts[findOtherSite(host.site)].map(check));
+    return selectRepresentativeAnswer(this.hosts[findOtherSite(host.site)].map(check));
   }
 
   private *askVoters(host: Host, operation: Pick<LeaseRequest, 'operation' | 'epoch' | 'attempt'>) {
