@@ -1,15 +1,16 @@
 import { describe, expect, it } from '@jest/globals';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 
 const file = new URL('../../../../lib/host/terminal.ts', import.meta.url).href;
 
-/** Works for a while, interruptible or not; then its exit code is 7 if a signal requested a stop, otherwise 8. */
+/** Works until its input ends, interruptible or not; then its exit code is 7 if a signal requested a stop, otherwise 8. */
 const program = (work: string, readsStops: boolean) => `
 const { openTerminal } = await import('${file}');
 const words = openTerminal();
 ${readsStops ? 'const { stopping } = words;' : ''}
-const work = () => new Promise((resolve) => setTimeout(resolve, 700));
+const work = () => new Promise((resolve) => process.stdin.on('end', resolve).resume());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.send(signal));
 words.out('ready\\n');
 await ${work};
 for (let n = 0; n < 20; n++) words.out('a line\\n');
@@ -18,16 +19,19 @@ process.exitCode = words.stopping() ? 7 : 8;
 `;
 
 async function ended(work: string, signals: readonly NodeJS.Signals[], { deaf = false, readsStops = true } = {}) {
-  const child = spawn(process.execPath, ['--no-warnings', '--input-type=module', '-e', program(work, readsStops)]);
-  const exit = once(child, 'exit');
+  const child = spawn(process.execPath, ['--no-warnings', '--input-type=module', '-e', program(work, readsStops)], {
+    stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
+  }) as ChildProcessWithoutNullStreams;
+  const exit = once(child, 'close');
   let said = '';
   child.stderr.setEncoding('utf8').on('data', (more: string) => (said += more));
   await once(child.stdout, 'data');
   if (deaf) child.stdout.destroy();
   for (const signal of signals) {
     child.kill(signal);
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await Promise.race([once(child, 'message'), exit]);
   }
+  child.stdin.destroy();
   const [code] = (await exit) as [number | null];
   return { code, said };
 }

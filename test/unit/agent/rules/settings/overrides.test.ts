@@ -269,7 +269,7 @@ describe('the settings that are read', () => {
 });
 
 it('a restart passes no password on the command line', () => {
-  const settings = { primary_conninfo: { value: 'host=old', file: auto } };
+  const settings = { primary_conninfo: { value: 'host=old', file: auto, line: 1 } };
   const snapshot = aSnapshot({ configured: { settings, limits: undefined } });
   expect(buildSettingOverrides({ snapshot, call: aCall({ primary_conninfo_opt: 'password=x' }) })).toEqual({});
 });

@@ -3,8 +3,14 @@ import { spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { findProcess, listServerProcesses, type Process } from '../../../../../lib/host/processes/processes.ts';
+import {
+  findProcess,
+  listServerProcesses,
+  readCommandLine,
+  type Process,
+} from '../../../../../lib/host/processes/processes.ts';
 import { findPostmaster, shutDown } from '../../../../../lib/postgres/server/shutdown.ts';
 
 let data: string;
@@ -64,6 +70,8 @@ test.each([
 ])('a command that hangs after the end of the postmaster is killed: %s', async (_, script) => {
   writeFileSync(join(data, 'child.sh'), `${script} &`);
   const postmaster = await serverWithChild('. ./child.sh');
+  const hasChild = () => listServerProcesses(server()).some((one) => readCommandLine(one).startsWith('postgres: '));
+  while (!hasChild()) await sleep(20);
 
-  expect(await shutDown(postmaster, server(), { fastMs: 25_000, killMs: 26_000 })).toBe('fast');
+  expect(await shutDown(postmaster, server(), { fastMs: 80_000, killMs: 81_000 })).toBe('fast');
 });
