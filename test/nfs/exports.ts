@@ -28,6 +28,8 @@ export async function squashAllUsers(stage: Stage): Promise<void> {
 /** The filer sends owners as names with its NFSv4 domain, which is not the domain of the client. */
 export async function mapNames(stage: Stage): Promise<void> {
   const numericIds = '/sys/module/nfsd/parameters/nfs4_disable_idmapping';
+  const settings = '[General]\nDomain = filer.example.com\n[Mapping]\nNobody-Group = nogroup\n';
+  await stage.must(filer, ['sh', '-euc', 'cat >/etc/idmapd.conf; systemctl restart nfs-idmapd'], { input: settings });
   await changeFiler(stage, `echo N >${numericIds}`);
   const owner = await shell(stage, client, `stat -c %U ${archive}`);
   expect(owner !== 'postgres\n', 'the filer has not mapped the owner');

@@ -19,7 +19,6 @@ const prepareFiler = `mkdir -p /srv/content/wal ${volume}; mkfs.ext4 -q -m 0 -O 
 echo '/srv/volume.img ${volume} ext4 loop,usrquota 0 0' >>/etc/fstab
 echo '${exported} 10.77.0.0/24(rw,sync,root_squash,no_subtree_check)' >/etc/exports
 printf '[nfsd]\\ngrace-time=15\\nlease-time=15\\n' >/etc/nfs.conf.d/grace.conf
-printf '[General]\\nDomain = filer.example.com\\n' >/etc/idmapd.conf
 # udev activates logical volumes at boot. It must not rename eth0.
 systemctl --quiet unmask systemd-udevd.service systemd-udev-trigger.service systemd-udevd-control.socket systemd-udevd-kernel.socket
 ln -s /dev/null /etc/systemd/network/99-default.link
