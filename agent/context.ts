@@ -46,8 +46,8 @@ export type ActionContext = {
   /** The CIB query that the agent's start script (meta/launcher.ts) has started, if any. */
   readonly prefetched?: PrefetchedCib | undefined;
   /**
-   * True in the background job of a rejoin. The job's steps have no time limit, and after each step the job waits at most `maxWaitMs` ms
-   * for the state to change.
+   * True in the systemd unit that rewinds or clones this node (the rejoin job). Pacemaker's time-out does not apply to the job's steps.
+   * After each step the job waits at most `maxWaitMs` ms, for example for the server to become ready.
    */
   readonly job?: true;
   readonly maxWaitMs?: number;
@@ -147,8 +147,8 @@ const unknownFileFacts: FileFacts = { configText: undefined, dataWritable: false
 
 function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User): FileFacts {
   return {
-    // The configuration file may exist although the service user cannot read it. An unreadable file counts as empty, so that validation
-    // blames the parameter pgdba or pgdata, not config.
+    // The configuration file may exist although the service user cannot read it. The likely cause is then a wrong pgdba or pgdata. So an
+    // unreadable file counts as empty, not as missing, and the check of pgdata reports the error.
     configText: readText(config) ?? (isMissing(config) ? undefined : ''),
     dataWritable: canWriteDirectory(pgdata, { uid: user.uid, groups: listGroups(user) }),
     dataVersion: readFirstLine(`${pgdata}/PG_VERSION`, 16),
@@ -156,8 +156,8 @@ function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User):
 }
 
 /**
- * Returns true if a missing or incomplete data directory is not an error. Data may be missing during a rejoin, or if the next start is
- * allowed to rejoin this node.
+ * Returns true if a missing or incomplete data directory is not an error. Data may be missing while a base backup replaces them, or if the
+ * parameter rejoin lets the next start repair this node.
  */
 function isMissingDataAllowed({ resource, parameters: { pgdata, rejoin } }: AgentCall, user: User): boolean {
   if (hasRejoinJob(resource)) return true;

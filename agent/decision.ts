@@ -10,7 +10,7 @@ export type Decision = {
   readonly steps: readonly Step[];
   readonly then: 'look again' | ExitCodeName;
   /**
-   * How the action ends if the next look decides the same steps again, because the steps had no effect. Without this field, such a
+   * How the action ends if the steps have no effect, so that the next snapshot leads to the same steps. Without this field, such a
    * repetition fails the action.
    */
   readonly otherwise?: { readonly exit: ExitCodeName; readonly because: Reason };
@@ -34,7 +34,7 @@ export function exitAfter(then: ExitCodeName, steps: readonly Step[], because?: 
   return { ...exit(then, because), steps };
 }
 
-/** Decides to carry out the steps and then look again. */
+/** Decides to carry out the steps, and then to decide again from a new snapshot. */
 export function lookAgainAfter(...steps: readonly Step[]): Decision {
   return { steps, then: 'look again' };
 }
@@ -49,8 +49,8 @@ const pollMs = 200;
 const minRemainingMs = 500;
 
 /**
- * Returns a rule that waits briefly and looks again, until the state of the server or cluster changes. Shortly before the deadline the
- * action fails with the reason that `because` returns.
+ * Returns a rule that waits briefly and takes a new snapshot, until the state of the server or cluster changes. Shortly before the deadline
+ * the action fails with the reason that `because` returns.
  */
 export function waitOrFail(
   because: (snapshot: Snapshot, call: AgentCall) => Reason,

@@ -3,7 +3,7 @@ import { isReplicated, type AgentCall } from './invocation.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './decision.ts';
 import { formatReason } from './reasons.ts';
-import { listOtherMembers } from './rules/sync/record-proof.ts';
+import { listOnlinePeers } from './rules/sync/record-proof.ts';
 import { applyAttributeChange, readAttribute } from './rules/attributes.ts';
 import { isBanned, readOwnScore } from './rules/promotion-score.ts';
 import {
@@ -122,12 +122,15 @@ function findServerStateObjections(snapshot: Snapshot): readonly string[] {
   ]);
 }
 
-/** The maximum number of looks (snapshots) in a simulated promotion. A real promotion reaches the step `promote server` in fewer looks. */
+/**
+ * The maximum number of snapshots (looks) in a simulated promotion. A real promotion needs fewer snapshots to reach the step
+ * `promote server`.
+ */
 const maxSimulatedLooks = 5;
 
 /**
- * Returns why the agent would refuse a promotion now; undefined if it would promote. The function simulates the looks of a promotion, and
- * assumes that every write of an attribute succeeds.
+ * Returns why the agent would refuse a promotion now; undefined if it would promote. The function applies the rule for `promote` to
+ * simulated snapshots, and assumes that every write of an attribute succeeds.
  */
 function simulatePromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
   let snapshot = before;
@@ -157,8 +160,8 @@ function simulateStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot
 }
 
 /**
- * Returns, for each other member, the data status of each node in that member's copy of the CIB. If a member's CIB was not queried, or the
- * simulation has changed the value, the function uses this node's CIB.
+ * Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. If a copy was not queried,
+ * or the simulation has changed the value, the function uses this node's CIB.
  */
 function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
   const recorded = (snapshot: Snapshot, node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });
@@ -168,5 +171,5 @@ function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): 
       const known = recorded(now, node) === recorded(before, node) ? before.peerRecords?.[member]?.[node] : undefined;
       return [node, known ?? recorded(now, node) ?? ''] as const;
     });
-  return Object.fromEntries(listOtherMembers(now, call).map((member) => [member, Object.fromEntries(of(member))]));
+  return Object.fromEntries(listOnlinePeers(now, call).map((member) => [member, Object.fromEntries(of(member))]));
 }

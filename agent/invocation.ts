@@ -30,7 +30,7 @@ export type AgentCall = {
   readonly parameters: ParameterValues;
   /** The major version of the data directory, from PG_VERSION; undefined if there are no data, or their version is unknown. */
   readonly serverMajor?: number | undefined;
-  /** The directory of the agent's records for all resources. The directory belongs to root. */
+  /** The directory of the agent's own state files, for all resources. The directory belongs to root. */
   readonly stateFolder: string;
   /** The names in node_list, in lower case. */
   readonly members: readonly string[];
@@ -41,7 +41,7 @@ export type AgentCall = {
   readonly thorough: boolean;
   readonly timeoutMs: number;
   readonly notification: Notification | undefined;
-  /** True if Pacemaker reports that no other instance runs. A demotion is then allowed to remove PGSQL.lock. */
+  /** True if Pacemaker reports that no other instance runs. No other node can then get newer data, so a demotion may remove PGSQL.lock. */
   readonly alone: boolean;
 };
 

@@ -74,7 +74,7 @@ async function answerRequest(turn: LoopRequest, nodeInterface: NodeInterface): P
   }
 }
 
-/** Returns the steps whose effect the next look must show: all steps except waits, and none if the decision ends the action. */
+/** Returns the steps whose effect the next snapshot must show: all steps except waits, and none if the decision ends the action. */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
   return then === 'look again' ? steps.filter((step) => step.do !== 'wait') : [];
 }

@@ -26,7 +26,7 @@ import {
   buildPacemakerEnvironment,
   type ActionContext,
 } from './context.ts';
-import { startFirstLook, createNodeInterface, type WriteLogLine } from './node-interface.ts';
+import { startFirstSnapshot, createNodeInterface, type WriteLogLine } from './node-interface.ts';
 
 /** Runs one action for Pacemaker and returns its exit code. The only argument is the name of the action. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -43,7 +43,10 @@ export async function main(args: readonly string[]): Promise<number> {
 const writeLogLine: WriteLogLine = (severity, text) =>
   process.stderr.write(cleanLines(formatStderrLine(`${severity.toUpperCase()}: `, text)));
 
-/** Runs the background job of a rejoin or an OCF action, depending on the arguments. Fails with the usage message for other arguments. */
+/**
+ * Runs an OCF action or, for the arguments `rejoin RESOURCE`, the background job that rewinds or clones this node. Fails with the usage
+ * message for other arguments.
+ */
 async function handleCall([argument, ...more]: readonly string[], started: number): Promise<ActionResult> {
   if (argument === 'rejoin' && more.length === 1) return runBackgroundRejoin(more.join(), started);
   return argument === undefined || more.length > 0
@@ -82,7 +85,10 @@ function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
 /** The time limit of the background job. 14 days is longer than any base backup, and below the limit of setTimeout (24.8 days). */
 const maxRejoinMs = 14 * 86_400_000;
 
-/** Runs the action `start` in a systemd unit, without a time limit for its steps, so that a rejoin can take hours. docs/decisions/0010. */
+/**
+ * The main function of the background job's systemd unit. Runs the action `start` without Pacemaker's time-out, so that a rewind or base
+ * backup can take hours. docs/decisions/0010.
+ */
 async function runBackgroundRejoin(resource: string, started: number): Promise<ActionResult> {
   const record = readRejoinJobRecord(resource);
   if (record === undefined) return { exit: 'generic', because: { code: 'USAGE' } };
@@ -124,8 +130,8 @@ async function performAction(
     ...calculateDeadlines(call, started, job),
   };
   const nodeInterface =
-    canStartLookEarly(action, baseContext, isStatusAction) && problems.length === 0
-      ? startFirstLook(createNodeInterface({ ...baseContext, action: 'monitor' }, writeLogLine))
+    canTakeSnapshotEarly(action, baseContext, isStatusAction) && problems.length === 0
+      ? startFirstSnapshot(createNodeInterface({ ...baseContext, action: 'monitor' }, writeLogLine))
       : undefined;
   if (nodeInterface === undefined) prefetched?.discard();
   else await yieldToEventLoop();
@@ -159,7 +165,7 @@ async function performValidatedAction(
  * Returns true for a recurring monitor that queries the CIB. Such a monitor starts to take its first snapshot while the parameters are
  * still being validated. That is safe, because taking a snapshot changes nothing. docs/decisions/0011.
  */
-function canStartLookEarly(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
+function canTakeSnapshotEarly(action: string, { call }: Pick<ActionContext, 'call'>, isStatusAction = false): boolean {
   return action === 'monitor' && !isStatusAction && !call.probe && selectQueries(action, call).cluster;
 }
 

@@ -32,7 +32,7 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
       // Only changes are logged, so a monitor of a healthy server logs nothing.
       if (decision.steps.some(isChangingStep))
         log('info', `found ${classifyServer(snapshot)}, asked ${context.action}: ${summarizeDecision(decision)}`);
-      // The reason of the last decision becomes the exit reason. The reasons of earlier decisions are logged here.
+      // The action's final decision supplies the exit reason. The reasons of earlier decisions are logged here.
       if (decision.then === 'look again' && decision.because !== undefined) log('info', formatReason(decision.because));
     },
   };
@@ -42,7 +42,7 @@ export function createNodeInterface(context: ActionContext, log: WriteLogLine): 
  * Starts to take a snapshot at once, and returns an interface whose first `look` returns that snapshot. The caller can validate the
  * parameters meanwhile.
  */
-export function startFirstLook(nodeInterface: NodeInterface): NodeInterface {
+export function startFirstSnapshot(nodeInterface: NodeInterface): NodeInterface {
   let first: Promise<Snapshot> | undefined = nodeInterface.look();
   first.catch(() => undefined); // the caller of look() gets the error
   const look = (): Promise<Snapshot> => {

@@ -47,7 +47,7 @@ export const reasons = {
   COMPARE_FIRST: () =>
     'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order, so it followed no primary',
   TIMELINE_UNRECORDED: () =>
-    'the timeline of this primary could not be recorded: until a monitor records it, no standby is recorded as current or promoted. If this repeats, look for crm_attribute in pacemaker.log',
+    'the timeline of this primary could not be recorded: until a monitor records it, no standby is marked as up to date, so none can be promoted. If this repeats, look for crm_attribute in pacemaker.log',
   TAKEOVER_UNRECORDED: () =>
     'the promotion score and attributes of this primary could not be written: Pacemaker might demote it. If this repeats, look for crm_attribute in pacemaker.log',
   SYNC_NAMES_SET: (r: { names: string }) =>

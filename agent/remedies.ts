@@ -12,7 +12,7 @@ const missingFileRemedy =
 const missingPrimaryRemedy = 'See [No primary, and each node is out](operations.md#no-primary-and-each-node-is-out).';
 const formerPrimaryRemedy = 'See [A former primary does not start](operations.md#a-former-primary-does-not-start).';
 const foreignHistoryRemedy =
-  'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. A copy of this database was promoted with the same archive (a trial restore, a promotion by hand): give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](wal.md#timelines-that-are-not-the-primarys)).';
+  'Move the named `.history` file and the WAL of its timeline out of the archive, then `cfha cleanup`. The cause: another copy of this database (a trial restore, a server promoted by hand) was promoted and writes to the same archive. Give each copy its own archive. `cfha wal restore` withholds such files from standbys ([WAL archive](wal.md#timelines-that-are-not-the-primarys)).';
 const serverFailureRemedy =
   "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
 const pacemakerFailureRemedy =
@@ -54,7 +54,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   VERSION_UNSUPPORTED:
     'Upgrade with `pg_upgrade`: replication needs PostgreSQL 13 or later. `rep_mode=none` accepts any version.',
   ROGUE_PRIMARY:
-    'Find what started or promoted PostgreSQL there: a unit enabled at boot (`cfha verify --static`: `OTHER_STARTERS`), an administrator, a `recovery_target_action`. Pacemaker stops the server, and starts it as a standby within about a minute (failure-timeout 60 s), if the parameter `rejoin` allows that. If the recorded promotion is wrong (restored backup, renamed node), `cfha verify` reports `TIMELINE_RECORDS` with the command that corrects the record.',
+    'Find what started or promoted PostgreSQL there: a unit enabled at boot (`cfha verify --static`: `OTHER_STARTERS`), an administrator, a `recovery_target_action`. Pacemaker stops the server, and starts it as a standby within about a minute (failure-timeout 60 s), if the parameter `rejoin` allows that. If the attribute `RESOURCE-timeline` is wrong (restored backup, renamed node), `cfha verify` reports `TIMELINE_RECORDS` with the command that corrects the attribute.',
   ROGUE_TIMELINE: missingPrimaryRemedy,
   INCOMPLETE: missingPrimaryRemedy,
   COMPLETE: missingPrimaryRemedy,
@@ -75,7 +75,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Repair the cause in the message; the next start tries again. If the rewind cannot succeed, allow a base backup (`rejoin=rewind,clone`) or clone the node as for `DIVERGED`.',
   REWIND_UNFINISHED:
     'Set `rejoin=rewind` again, or clone the node as for `DIVERGED` and remove `/var/lib/cfha/cfpgsql/rejoin/RESOURCE/rejoin`.',
-  UNLOCKED: 'Nothing: a former primary starts again. The message has the evidence.',
+  UNLOCKED: 'Nothing: a former primary starts again. The message states why that start is safe.',
   ARCHIVE_SILENT:
     'Repair the archive: the server continues without it ([why](decisions/0015-recovery-without-its-archive.md)). A standby uses the archive again after `cfha restart NODE`.',
   FOREIGN_HISTORY: foreignHistoryRemedy,
@@ -130,7 +130,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   PROMOTING:
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:
-    'Nothing: commits wait for a standby again. The standby counts as synchronous when it has all earlier commits.',
+    'Nothing: new commits already wait for the standby. The standby becomes promotable when it also has all earlier commits.',
   REJOINING: runningRejoinRemedy,
   CLONING: runningRejoinRemedy,
   CLONE_REFUSED:
@@ -143,7 +143,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   LOGICAL_SLOTS_DROPPED:
     'Create new slots on the primary for the subscribers of the dropped slots ([why](decisions/0018-logical-slots.md)). Make room for WAL, or set `max_slot_wal_keep_size`.',
   UNPROVEN:
-    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `pcs stonith confirm NODE`. If a member “has not confirmed the record”, restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
+    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `pcs stonith confirm NODE`. If a node “has not confirmed the record”, its copy of the CIB is outdated or does not answer: restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
   BEHIND_TIMELINE:
     'Start the node in the message, which was promoted last: this node has not replicated from it since. If that node is lost permanently, delete its attribute `RESOURCE-timeline`. The commits that only that node had are then lost.',
   FOREIGN_SYSTEM:
@@ -154,7 +154,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   HANDOVER_INCOMPLETE:
     'Nothing: the old primary is promoted again. If a constraint prevents that: `pcs resource clear RESOURCE-clone`.',
   NEWER_THAN_PROMOTED:
-    'Compare the positions in the message before you remove the ban: two nodes disagree about which is ahead.',
+    'Compare the positions in the message before you remove the location constraint that bans this node: it has WAL that the promoted node may lack.',
   LOGICAL_SLOTS_UNSUPPORTED:
     'Upgrade PostgreSQL to 17, or set `logical_slots=keep`. Before 17 a subscriber stops after a failover ([why](decisions/0024-logical-replication-waits-for-standbys.md)).',
   LOGICAL_SLOTS_LOST:

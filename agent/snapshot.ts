@@ -36,8 +36,8 @@ export type FailedBackup = {
   /** The name of the primary's node. */
   readonly primary: string;
   /**
-   * `error`: the last error message, which is the same each time. `words`: the warnings and errors of the failed program, for the message
-   * to the administrator.
+   * `error`: the error message that all these attempts had. `words`: the warnings and errors of the failed program, for the message to the
+   * administrator.
    */
   readonly error: string;
   readonly words: string;
@@ -98,7 +98,7 @@ export type Snapshot = {
   readonly shutdownAt?: Lsn | undefined;
   /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
   readonly restoringMs?: number | undefined;
-  /** True if PGSQL.lock exists. */
+  /** True if PGSQL.lock exists. The agent writes that file before a promotion, so the file marks a current or former primary. */
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
@@ -122,7 +122,7 @@ export type Snapshot = {
   readonly source?: BaseBackupFacts | undefined;
   /** The record of failed base backups. Undefined: none has failed, or not queried. */
   readonly failedCopy?: FailedBackup | undefined;
-  /** The background job of a rejoin; undefined: none. */
+  /** The systemd unit that rewinds or clones this node; undefined if there is none. */
   readonly job?: RejoinJob | undefined;
   /** True if this action can start a background job: systemd runs on this node, and the action is not itself that job. */
   readonly background?: boolean;
@@ -141,7 +141,9 @@ export type Snapshot = {
   /** The state of the cluster from the CIB. Undefined: not queried, or unreadable; `clusterFailure` then has the error. */
   readonly cluster: Cluster | undefined;
   readonly clusterFailure?: string | undefined;
-  /** The attribute `data-status` of each node in the CIB copy of each other member. The entry of a member that does not answer is empty. */
+  /**
+   * The attribute `data-status` of each node in the CIB copy of each other online node. The entry of a node that does not answer is empty.
+   */
   readonly peerRecords?: Readonly<Record<string, Readonly<Record<string, string>>>> | undefined;
   /** The time of this snapshot, in ms since 1970. */
   readonly nowMs: number;

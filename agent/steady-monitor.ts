@@ -26,9 +26,9 @@ export async function findHealthyMonitorExit(
   const started = monotonicMs();
   const { call, problems } = await readActionCall('monitor', environment, exec);
   const user = await findUser(call.parameters.pgdba, exec);
-  if (user === undefined || problems.length > 0 || !isLookRepeatable(call)) return undefined;
+  if (user === undefined || problems.length > 0 || !canRepeatMonitorQueries(call)) return undefined;
   if (validateAction('monitor', call, readNodeFacts(call, user, getOwnIdentity().uid)) !== undefined) return undefined;
-  const decision = await decideByOneLook({
+  const decision = await decideFromOneSnapshot({
     action: 'monitor',
     call,
     user,
@@ -42,15 +42,15 @@ export async function findHealthyMonitorExit(
  * Returns true for a recurring monitor in a replication mode with the default monitor_sql. A custom monitor_sql might write data, and would
  * run twice if the agent had to repeat the watcher's queries.
  */
-function isLookRepeatable(call: AgentCall): boolean {
+function canRepeatMonitorQueries(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;
 }
 
 /**
- * Returns the decision for one snapshot; undefined if that snapshot needs a program other than cibadmin. The watcher's sandbox could make
- * such a program fail although the server is healthy.
+ * Returns the decision for one snapshot; undefined if that snapshot needs a program other than cibadmin. The restrictions of the watcher's
+ * systemd unit could make such a program fail although the server is healthy.
  */
-async function decideByOneLook(context: ActionContext): Promise<Decision | undefined> {
+async function decideFromOneSnapshot(context: ActionContext): Promise<Decision | undefined> {
   const refused: string[] = [];
   const exec: Exec = (command) => {
     if (command.argv === queryCibArgv) return context.exec(command);

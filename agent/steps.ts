@@ -2,8 +2,8 @@
 import type { AttributeKey } from '../meta/attributes.ts';
 
 /**
- * Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory, `rejoin` is in the agent's state
- * directory, and the others are in tmpdir.
+ * Files that the agent writes or removes. standby.signal and postmaster.pid are in the data directory. The file `rejoin` marks an
+ * unfinished rewind, and is in the agent's state directory. The others are in tmpdir.
  */
 export type AgentFileName =
   | 'recovery.conf'
@@ -45,7 +45,9 @@ export type Step =
       readonly askingPrimary?: true;
       /** Settings for the server's command line, because the configuration has other values. */
       readonly overrides?: readonly SettingOverride[];
-      /** True if the standby follows no primary and no WAL archive, because its data must be compared first. */
+      /**
+       * True if the standby follows no primary and no WAL archive, because its data must first be compared with those of the next primary.
+       */
       readonly isolated?: true;
     }
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
@@ -93,17 +95,18 @@ export type Step =
       readonly from?: string;
       readonly byConsent?: true;
     }
-  /** Records that an administrator's consent to a base backup has been used. */
+  /** Records that an administrator's request for a base backup is used up, so that only a new request allows another attempt. */
   | { readonly do: 'end consent' }
   /** Makes the complete base backup the data directory. The old data remain in a sibling directory. */
   | { readonly do: 'put base backup in place' }
   | { readonly do: 'remove old data' }
   /** Runs the action `start` again in a systemd unit, where Pacemaker's time-out does not apply. */
   | { readonly do: 'start rejoin' }
+  /** Stops the systemd unit that `start rejoin` has started. */
   | { readonly do: 'end rejoin' }
-  /** Bans the resource from this node until an administrator removes the ban. */
+  /** Adds a location constraint that keeps the resource off this node until an administrator removes it. */
   | { readonly do: 'ban this node' }
-  /** `rereadsCib`: the next look reads the CIB again, because the action waits for attributes of other nodes. */
+  /** `rereadsCib`: the next snapshot reads the CIB again, because the action waits for attributes of other nodes. */
   | { readonly do: 'wait'; readonly ms: number; readonly rereadsCib?: true };
 
 /** Describes a step in one line, for logs and generated pages. File contents are left out, because they may include a password. */

@@ -10,7 +10,7 @@ import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { findNewestJobResult, maxJobAgeSeconds, type JobName } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { writeMarker } from './markers.ts';
-import { planProof, proveRestore } from './proof.ts';
+import { planTrialRestore, proveRestore } from './proof.ts';
 import { dayMs, selectParentBackup } from './rules/retention.ts';
 import { findDueWork } from './rules/schedule.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
@@ -34,8 +34,8 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
   await runAndPublishFailure(job, 'backup', async () => {
     const { tool, backups, lineage } = await openBackupStore(job);
     job.progress('taking a base backup');
-    // Backups start at the same hour each day, but the age of a full backup counts from its end. Half a day is subtracted from full_days,
-    // or each full backup would come a day late.
+    // Backups start at the same hour each day, but the age of a full backup counts from its end. After exactly full_days, the last full
+    // backup would thus be slightly too young to be replaced. Subtracting half a day prevents that.
     await tool.take(
       isFull ? undefined : selectParentBackup(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
       lineage,
@@ -141,13 +141,14 @@ function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
 }
 
 /**
- * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The proof is impossible until a marker has
- * been archived after a backup. Until then the function throws, or returns 0 if the timer has started the run (`isScheduled`).
+ * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The trial needs a backup, and a marker row
+ * that was archived after that backup. Without them the function throws, or returns 0 if cfha-backup.timer has started the run
+ * (`isScheduled`).
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
   await expectPrimaryOrStreamingStandby(job);
-  const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planProof(job)));
+  const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planTrialRestore(job)));
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
     throw new OperationalError(
@@ -159,8 +160,8 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
 }
 
 /**
- * Runs the steps that are due on this node: writing a marker, taking and checking a backup, and the restore proof. If a step fails, the
- * later steps still run.
+ * Runs the steps that are due on this node: writing a marker row (markers.ts), taking and checking a backup, and a trial restore
+ * (proof.ts). If a step fails, the later steps still run.
  */
 export async function runDueWork(job: Job): Promise<0> {
   if (job.cluster === undefined)

@@ -25,7 +25,8 @@ export async function writeMarker({ settings: { data }, signal }: Job): Promise<
  delete from cfha_jobs.markers where at < now() - interval '30 days'`,
   );
   await queryServer(data, 'insert into cfha_jobs.markers values ($1, now())', [token]);
-  // A recovery reaches its target LSN only if a WAL record follows that LSN. This update writes such a record.
+  // The trial restore uses the returned LSN as its recovery target. A recovery reaches a target only if a WAL record follows that LSN. This
+  // update changes no value, but writes such a record.
   const [written] = await queryServer(
     data,
     'update cfha_jobs.markers set at = at from (select pg_current_wal_lsn() as lsn offset 0) now where token = $1 returning lsn',
@@ -57,6 +58,7 @@ export async function findNewestMarker(data: string): Promise<Marker | undefined
   return markers.toSorted((a, b) => Number(a.archived - b.archived)).at(-1);
 }
 
+/** Returns true if the server of the data directory `data` has the marker's row. */
 export async function hasMarker(data: string, { token }: Marker): Promise<boolean> {
   return (await readJobTable(data, 'markers')).some((row) => row['token'] === token);
 }

@@ -15,16 +15,19 @@ import { selectBackup } from './rules/target.ts';
 import { openBackupStore, type BackupStore } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
 
-export type ProofPlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
+export type TrialRestorePlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * The maximum age of the marker for a restore proof. A restore to an older marker would not show that archiving still works. The limit
- * allows several hours, because the primary writes no marker while it takes a backup.
+ * The maximum age of the marker row that a trial restore looks for. Finding an older row would not show that archiving still works. Markers
+ * are hourly, but the same systemd service writes them and takes the backups. So a backup on the primary can delay the next marker for
+ * hours.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;
 
-/** Returns the backup and the marker for a restore proof; undefined if no marker has been archived after a backup yet. */
-export async function planProof(job: Job): Promise<ProofPlan | undefined> {
+/**
+ * Returns the newest marker row, and the newest backup before that row; undefined if either is missing. Throws if the marker is too old.
+ */
+export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | undefined> {
   const marker = await findNewestMarker(job.settings.data);
   if (marker === undefined) return undefined;
   if (timeOfDayMs() - Date.parse(marker.at) > maxMarkerAgeMs)
@@ -40,7 +43,7 @@ export async function planProof(job: Job): Promise<ProofPlan | undefined> {
  * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker or have an unreadable
  * table.
  */
-export async function proveRestore(job: Job, { store, backup, marker }: ProofPlan): Promise<void> {
+export async function proveRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
   const beganMs = monotonicMs();
   await withWorkDirectory(buildScratchPath(job, 'cfha-proof'), (work) => {

@@ -34,8 +34,8 @@ export type RecoveryPlan = {
 export const restoredServerPort = 5439;
 
 /**
- * These settings stay in postgresql.auto.conf, so the server is also isolated if an administrator starts it with the region's configuration
- * files.
+ * These settings stay in postgresql.auto.conf, where they override postgresql.conf. So the restored server stays cut off from other systems
+ * even if an administrator starts it with the region's configuration files.
  */
 const isolationSettings = {
   ...{ listen_addresses: '', port: restoredServerPort, external_pid_file: '' },

@@ -65,8 +65,8 @@ export const buildScratchPath = (job: Job, name: string): string =>
   join(getBackupSettings(job).scratch ?? job.home, name);
 
 async function planRecovery(job: Job, { target, from, timeline }: RestoreRequest, work: string): Promise<RecoveryPlan> {
-  // Writing a marker row (markers.ts) makes the primary archive its last commits. An error is only reported, because a broken primary must
-  // not prevent the restore.
+  // On the primary, `writeMarker` switches to a new WAL segment and waits for the archiver, so the archive gets the last commits. An error
+  // is only reported, because a broken primary must not prevent the restore.
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`the archive may lack the last commits: ${describeError(error)}`),
   );

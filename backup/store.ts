@@ -16,6 +16,7 @@ import { openPgbackrest } from './tools/pgbackrest.ts';
 import type { BackupTool } from './tools/tool.ts';
 import { withTemporaryDirectory } from './work-directory.ts';
 
+/** The configured backup tool, its backups, and in `lineage` the timeline that a restore must reach, with its ancestors. */
 export type BackupStore = { readonly tool: BackupTool; readonly backups: readonly Backup[]; readonly lineage: Lineage };
 
 export function getBackupSettings({ settings: { backup } }: Job): BackupSettings {
@@ -42,8 +43,9 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
 }
 
 /**
- * On a site with a mirror of the other site's archive, throws if the archived history file of `timeline` differs from the one in pg_wal.
- * Two promotions can choose the same timeline number. An outdated mirror may still have the file of a server that was promoted by mistake.
+ * Throws if the archived history file of `timeline` differs from the one in pg_wal. The check applies only to a site with a mirror: a
+ * read-only copy of the other site's archive. Both sites can choose the same timeline number at a promotion. An outdated mirror may still
+ * have the history file of a server that was promoted by mistake.
  */
 function expectSameHistoryAsServer({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
   if (archive?.mirror === undefined) return;

@@ -35,8 +35,8 @@ export type BootstrapProcess = Pick<PrinterOutput, 'out' | 'err'> & {
 };
 
 /**
- * Reads the region file and builds the region. With --plan or --check, only compares the region with the file. Returns the exit code.
- * `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
+ * Reads the region file and builds the region. With --plan or --check, the command only compares the region with the file. Returns the exit
+ * code. `cfha sites bootstrap` passes a `build` function that builds a pair of sites instead.
  */
 export async function bootstrapCommand(
   {

@@ -1,4 +1,5 @@
-// The input that all goals of a region share: the region file, paths, passwords, and the files that must be on the nodes.
+// The input from which bootstrap derives the desired states (goals) of a region. The input has the region file, paths, passwords, and the
+// files that must be on the nodes.
 import { randomBytes } from 'node:crypto';
 import { hashText, type FileDestination } from '../lib/host/files/transfer.ts';
 import { formatNewAccessFile } from './access/region-rules.ts';
@@ -36,12 +37,15 @@ export type WantedFile = FileDestination & {
   readonly folderMode?: string;
 };
 
+/** The cfha executable that bootstrap copies to the nodes. `path` is on the host that runs cfha. */
 export type CfhaExecutable = { readonly path: string; readonly bytes: number; readonly sha256: string };
 
+/** `adopt`: `cfha adopt` takes over a cluster that was built by hand. `release`: `cfha adopt --release` undoes that. */
 export type AdoptionMode = 'adopt' | 'release';
 
 /** The input that all goals of a region share. The context does not change during a run. */
 export type RegionContext = {
+  /** The content of the region file. */
   readonly spec: RegionSpec;
   readonly layout: NodeLayout;
   readonly passwords: Passwords;
@@ -84,7 +88,10 @@ export type RegionContext = {
   readonly replaced?: string | undefined;
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
-  /** The settings file of the status recorder (cfha-status.service); none without `monitoring` in the region file. */
+  /**
+   * The settings file of cfha-status.service, which saves the status history and sends events; none without `monitoring` in the region
+   * file.
+   */
   readonly monitoringFiles: readonly WantedFile[];
   /**
    * The settings and systemd units of `cfha backup`, `maintenance`, `scan` and `watcher`, and the file that lists the PgBouncer instances.

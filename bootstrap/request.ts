@@ -1,4 +1,4 @@
-// The options of one run of `cfha bootstrap`, and the state that its preflight and its goals share.
+// The options of one run of `cfha bootstrap`, and the state that all steps of that run share.
 import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
 import type { Hosts } from './hosts/connections.ts';
@@ -10,7 +10,10 @@ import type { SideEffects } from './apply/goal-loop.ts';
 export type BootstrapRequest = {
   /** The region file: its name for messages, its text, and the directory to which its paths are relative. */
   readonly file: { readonly name: string; readonly text: string; readonly folder: string };
-  /** `check` prints the drift. `plan` prints the drift and the commands that would correct it. Neither mode changes anything. */
+  /**
+   * `apply` changes the nodes. `check` only prints how they differ from the region file. `plan` also prints the commands that would correct
+   * the differences, without running them.
+   */
   readonly mode: 'apply' | 'plan' | 'check';
   /** Whether bootstrap is allowed to restart PostgreSQL and the virtual IP, which interrupts clients (--restart). */
   readonly mayRestart: boolean;
@@ -28,7 +31,9 @@ export type BootstrapRequest = {
   readonly administrator: string;
   /** Codes of the preflight warnings that the administrator accepts. */
   readonly acceptedCodes: readonly string[];
+  /** The cfha executable to install on the nodes; undefined if cfha runs from source and dist/cfha is not built. */
   readonly executable: CfhaExecutable | undefined;
+  /** The processor architecture for which this cfha is built, such as `x64`. */
   readonly arch: string;
   readonly logFile: string | undefined;
   readonly printer: Printer;
@@ -43,6 +48,7 @@ export type BootstrapRunContext = {
   readonly certificates: RegionFile['certificates'];
   readonly context: RegionContext;
   readonly hosts: Hosts;
+  /** The functions with which the run reads the nodes' state, runs commands and prints progress. */
   readonly world: SideEffects;
   readonly log: Log;
 };

@@ -1,4 +1,5 @@
-// cfha bootstrap: read the region file, survey the nodes, run the preflight, then print the plan or reach the goals.
+// The steps of `cfha bootstrap`: read the region file, read the nodes' installed software, and run the preflight checks. Then print the
+// plan, or bring the nodes into each desired state (goal).
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
 import { issueCertificates } from './certificates/authority.ts';
@@ -49,7 +50,7 @@ import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 
-/** Builds a region, corrects its drift, or continues an interrupted run. Returns the exit code. */
+/** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
   const read = parseRegionFile(request.file.text, request.file.folder);
   if ('problems' in read) {
@@ -73,6 +74,7 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
 }
 
+/** Returns a problem for each unknown code in --accept, and for an unknown node in --replace. */
 export function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
   return [
     ...acceptedCodes
@@ -140,7 +142,7 @@ async function surveyAndBootstrap(
   }
 }
 
-/** Returns the findings that need only the surveys of the nodes. */
+/** Returns the findings that follow from the region file and from each node's distribution, programs and versions (its survey). */
 export function listSurveyFindings(
   { executable, arch }: BootstrapRequest,
   spec: RegionSpec,

@@ -17,7 +17,7 @@ export const planOptions = {
     string: true,
     requiresArg: true,
     default: [],
-    describe: 'Warnings to accept, notes to hide',
+    describe: 'Codes of preflight warnings to accept, or of notes to hide',
   },
   json: { type: 'boolean', default: false, describe: 'Print JSON lines' },
 } as const;
@@ -52,11 +52,14 @@ export function addUpdateAndRestoreOptions<T>(command: Argv<T>) {
       demandOption: true,
       describe: 'Region file, whose nodes are reached over ssh',
     })
-    .option('back', { type: 'boolean', describe: 'Roll back to the former data; the region loses all later commits' })
+    .option('back', {
+      type: 'boolean',
+      describe: 'Roll back to the data from before the upgrade or restore; the region loses all later commits',
+    })
     .option('accept', {
       type: 'boolean',
       conflicts: 'back',
-      describe: 'Remove the former data; after that, --back is impossible',
+      describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
     })
     .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
     .options({ plan: planOptions.plan, json: planOptions.json })

@@ -13,6 +13,7 @@ export const jobOptions = {
 
 export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;
 
+/** Runs `work` for a command of `cfha backup`, `cfha maintenance` or `cfha scan`, and sets the exit code. */
 export async function runJobCommand(
   { output, exitWith }: CommandContext,
   call: JobInvocation,

@@ -30,8 +30,9 @@ export async function main(): Promise<number> {
 }
 
 /**
- * Returns the command's arguments. Links to cfha replace the scripts of CloudForms' reference architecture. If cfha was started through
- * such a link, the result starts with `sites` and the subcommand that replaces the script.
+ * Returns the command's arguments. Symbolic links to cfha replace Red Hat's `pgsql-*` failover scripts for CloudForms, so that existing
+ * calls of those scripts keep working. If cfha was started through such a link, the result starts with `sites` and the subcommand that
+ * replaces the script.
  */
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));

@@ -11,7 +11,7 @@ export type HealthCheckResult = {
   /** The state of the PostgreSQL server; undefined if the server did not answer. In that case `failure` has the cause. */
   readonly state: HealthState | undefined;
   readonly failure: HealthFailure | undefined;
-  /** True if a recent test write has succeeded. */
+  /** True if a recent test write has succeeded. The endpoint commits an empty logical decoding message as that test. */
   readonly written: boolean;
   /** Whether the gate, the packet filter of a site, admits clients. Always true on a host that belongs to no pair of sites. */
   readonly gateOpen: boolean;
@@ -53,7 +53,7 @@ function buildLagField(state: HealthState | undefined) {
   return { lag: { bytes: state.lagBytes ?? null, seconds: state.lagSeconds ?? null } };
 }
 
-/** Returns true if the server accepts writes, even if the site's gate blocks clients or Pacemaker has promoted another node. */
+/** Returns true if the server accepts writes, even if the site's packet filter blocks clients or Pacemaker has promoted another node. */
 export function isWritable(checkResult: HealthCheckResult): boolean {
   return findRejection(primaryRequest, { ...checkResult, gateOpen: true, record: undefined }) === undefined;
 }
@@ -113,15 +113,17 @@ function findPrimaryRejection(
 ): Rejection | undefined {
   if (!mayWrite) return buildRejection('READ_ONLY', 'transactions are read-only (default_transaction_read_only)');
   if (!written) return buildRejection('NOT_WRITTEN', 'the test write has not succeeded');
-  return gateOpen ? findRogueRejection(record) : buildRejection('GATE_CLOSED', 'the gate of this site is closed');
+  return gateOpen
+    ? findManualPromotionRejection(record)
+    : buildRejection('GATE_CLOSED', 'the gate of this site is closed: its packet filter blocks clients');
 }
 
 /**
  * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
- * Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside maintenance mode the status record is ignored,
- * because it might have been written before the latest promotion.
+ * Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside maintenance mode the status file of
+ * cfha-status.service is ignored. That file might be older than the latest promotion, and would then cause a 503 for the new primary.
  */
-function findRogueRejection(record: StatusRecord | undefined): Rejection | undefined {
+function findManualPromotionRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);
   const primary = region?.maintenance === true ? region.nodes.find(({ role }) => role === 'primary') : undefined;
   return primary === undefined || primary === findOwnNode(region)

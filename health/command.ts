@@ -57,7 +57,7 @@ type InstallOptions = ServeOptions & { readonly isSite: boolean };
 /**
  * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
  */
-const serverCheckTimings = { limitMs: 700, freshMs: 150, proofMs: 5000 };
+const serverCheckTimings = { limitMs: 700, freshMs: 150, testWriteValidMs: 5000 };
 
 /** The path of Pacemaker's cibadmin. A host counts as a cluster node if cibadmin is installed. */
 const cibadminFile = '/usr/sbin/cibadmin';
@@ -74,8 +74,8 @@ export function findInvalidOption({ port, serverPort, allow, socket, ...files }:
 }
 
 /**
- * Answers requests until a signal ends the process. Exit code 0: ended by a signal; 1: the port cannot be opened; 2: the user or a
- * certificate is invalid.
+ * Answers requests until a signal ends the process. `isGateOpen` returns false while the packet filter of a site blocks clients. Exit code
+ * 0: ended by a signal; 1: the port cannot be opened; 2: the user or a certificate is invalid.
  */
 export async function serveCommand(options: ServeOptions, isGateOpen: () => boolean, output: Output): Promise<number> {
   const name = await chooseHealthUser(options, output);
@@ -134,9 +134,8 @@ async function serveUntilStopped(
 }
 
 /**
- * Returns the substitute for a missing status record: a problem if cfha-status.service is installed, otherwise undefined. A host with that
- * unit belongs to a region. Without the substitute, the endpoint would assume that the host has no cluster, like a site of a pair, and
- * would report no cluster problem.
+ * Returns a problem for a host on which cfha-status.service is installed, but has written no status file. Returns undefined on a host
+ * without that unit. The endpoint takes undefined to mean that the host has no Pacemaker cluster, and then reports no cluster problem.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -263,6 +262,10 @@ export async function serveUninstallCommand(output: Output): Promise<number> {
   return ended === 0 ? createSystemctlRunner(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
 }
 
+/**
+ * Returns a function that runs systemctl once for each argument list, and then prints `says`. At the first failure it returns 1 instead of
+ * 0.
+ */
 function createSystemctlRunner(...calls: readonly (readonly string[])[]) {
   return async ({ out, err }: Output, says: string): Promise<number> => {
     const exec = createSpawnExec();

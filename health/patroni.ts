@@ -6,7 +6,10 @@ import { selectRegion, type NodeRecord, type RegionRecord } from '../lib/pacemak
 import type { ClusterFacts } from './cluster.ts';
 import type { ConnectedStandby, HealthState, WalPositions } from '../lib/postgres/server/health-state.ts';
 
-/** The Patroni version that the endpoint reports. With a version before 3.0.4, check_patroni treats the state `streaming` as a failure. */
+/**
+ * The Patroni version that the endpoint reports. With a version before 3.0.4, the Nagios plugin check_patroni treats the state `streaming`
+ * as a failure.
+ */
 const reportedPatroniVersion = '4.0.0';
 
 /** Patroni's names for the states of a server that does not answer. */

@@ -71,8 +71,8 @@ function createEncryptedServer(identity: TlsIdentity): Server {
 }
 
 /**
- * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `sendTimeoutMs`. No timer
- * is started if the whole answer has been passed to the kernel already.
+ * Calls `done` when the answer has been passed to the kernel. Closes the connection if that takes longer than `sendTimeoutMs`. `done` is
+ * also called after such a close.
  */
 function enforceSendTimeout(socket: Socket, response: ServerResponse, done: (socket: Socket) => void): void {
   if (response.writableLength === 0) return done(socket);

@@ -1,7 +1,7 @@
 // Shares one run of a function between simultaneous callers, with a time limit for each caller. While one run of the function hangs, no
 // second run starts.
 
-/** The result of a run; after a timeout, the milliseconds since the run started. */
+/** `value`: the result of the shared function. `sinceMs`: the caller's time limit has expired, and the function has run for this long. */
 export type TimedResult<T> = { readonly value: T } | { readonly sinceMs: number };
 
 /**

@@ -1,4 +1,4 @@
-// Installs the unit that records the status of a pair of sites, and reads its record for the endpoint.
+// Installs cfha-site-status.service, which writes the status of a pair of sites into a file. Also reads that file for `cfha serve`.
 import { basename } from 'node:path';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { isMissing, replaceFile } from '../lib/host/files/disk.ts';
@@ -8,7 +8,10 @@ import { readSiteRecord, siteRecordDirectory, siteRecorderUnitName, type SiteRec
 
 export const siteRecorderUnitFile = `/etc/systemd/system/${siteRecorderUnitName}`;
 
-/** Returns the text of the unit. The unit runs as root, because reading the gate and the voters' key needs root. The unit listens on no port. */
+/**
+ * Returns the text of the unit. The unit runs as root, because only root can read the site's packet filter and the key for querying the
+ * lease. The unit listens on no port.
+ */
 export function buildSiteRecorderUnit(executable: string): string {
   return `# Written by cfha serve --install. Each call replaces this file.
 [Unit]

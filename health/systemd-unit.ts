@@ -11,9 +11,9 @@ export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 
 /**
  * Returns the text of cfha-serve.service. `user` is cfha_health, or PostgreSQL's service user (postgres) if PostgreSQL rejects the role
- * cfha_health. Every distribution's pg_hba.conf admits the service user over the Unix socket, and that user may also use the reserved
- * connection slots. The unit's systemd sandbox restricts what the endpoint can do as that user: the endpoint cannot write files or gain
- * privileges. The endpoint also cannot read /home, /root or PostgreSQL's log.
+ * cfha_health. The service user is the fallback because every distribution's pg_hba.conf admits it over the Unix socket. That user may also
+ * use the reserved connection slots. The unit's systemd sandbox restricts what the endpoint can do as that user: the endpoint cannot write
+ * files or gain privileges. The endpoint also cannot read /home, /root or PostgreSQL's log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
   return `# Written by cfha serve --install. Each call replaces this file.

@@ -1,5 +1,5 @@
-// Checks the PostgreSQL server: queries it in a persistent session, tests whether the postmaster answers, and reads the site's gate.
-// Simultaneous requests share one check.
+// Checks the PostgreSQL server: queries it in a persistent session, and tests whether the postmaster answers. In a pair of sites, the check
+// also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests share one check.
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
 import { probeWithSslRequest } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
@@ -15,11 +15,12 @@ import {
   type HealthState,
 } from '../lib/postgres/server/health-state.ts';
 
+/** `find` checks the server, or returns a recent result. `end` closes the database session. */
 export type ServerChecker = { readonly find: () => Promise<HealthCheckResult>; readonly end: () => void };
 
 export type ServerCheckerOptions = {
   readonly target: Omit<ConnectionTarget, 'timeoutMs'>;
-  /** Returns true if this site's gate is open. Clients are allowed to use the site's primary only while the gate is open. */
+  /** Returns true if this site's packet filter admits clients to PostgreSQL. Always true on a host that belongs to no pair of sites. */
   readonly gate: () => Promise<boolean>;
   /** Returns the region's status record; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
@@ -30,7 +31,7 @@ export type ServerCheckerOptions = {
   /** How long the result of a check is reused for further requests, in ms. */
   readonly freshMs: number;
   /** How long the primary counts as writable after a successful test write, in ms. */
-  readonly proofMs: number;
+  readonly testWriteValidMs: number;
 };
 
 /**
@@ -57,7 +58,7 @@ export function createServerChecker({
   siteRecord,
   limitMs,
   freshMs,
-  proofMs,
+  testWriteValidMs,
 }: ServerCheckerOptions): ServerChecker {
   const session = createPersistentSession({
     ...target,
@@ -66,7 +67,7 @@ export function createServerChecker({
     maxBytes: maxAnswerBytes,
   });
   const querySession = shareConcurrentCalls(
-    createStateAndWriteCheck(session, { proofMs, proofSql: selectTestWriteSql(target.user) }),
+    createStateAndWriteCheck(session, { testWriteValidMs, testWriteSql: selectTestWriteSql(target.user) }),
     getMonotonicMs,
   );
   const probePostmaster = shareConcurrentCalls(() => probeWithSslRequest(target, maxCheckMs), getMonotonicMs);
@@ -112,23 +113,23 @@ function findPostmasterFailure(postmaster: TimedResult<string>): HealthFailure |
 
 type ServerCheckResult = Omit<HealthCheckResult, 'gateOpen' | 'record' | 'siteRecord'>;
 
-type TestWriteOptions = { readonly proofMs: number; readonly proofSql: string };
+type TestWriteOptions = { readonly testWriteValidMs: number; readonly testWriteSql: string };
 
 /**
  * Returns a function that reads the state of the server. On a primary that function also makes a test write, if the last successful test
- * write is older than `proofMs`.
+ * write is older than `testWriteValidMs`.
  */
 function createStateAndWriteCheck(
   session: PersistentSession,
-  { proofMs, proofSql }: TestWriteOptions,
+  { testWriteValidMs, testWriteSql }: TestWriteOptions,
 ): () => Promise<ServerCheckResult> {
   let lastTestWriteMs = -Infinity;
   const failed = (failure: HealthFailure): ServerCheckResult => {
     lastTestWriteMs = -Infinity;
     return { state: undefined, written: false, failure };
   };
-  const proof = async (state: HealthState): Promise<ServerCheckResult> => {
-    const answer = await session.ask(proofSql);
+  const makeTestWrite = async (state: HealthState): Promise<ServerCheckResult> => {
+    const answer = await session.ask(testWriteSql);
     if ('failure' in answer) return { ...failed(toHealthFailure(answer.failure)), state };
     lastTestWriteMs = getMonotonicMs();
     return { state, written: true, failure: undefined };
@@ -141,7 +142,9 @@ function createStateAndWriteCheck(
       lastTestWriteMs = -Infinity;
       return { state, written: false, failure: undefined };
     }
-    return getMonotonicMs() - lastTestWriteMs < proofMs ? { state, written: true, failure: undefined } : proof(state);
+    return getMonotonicMs() - lastTestWriteMs < testWriteValidMs
+      ? { state, written: true, failure: undefined }
+      : makeTestWrite(state);
   };
 }
 

@@ -1,4 +1,5 @@
-// cfha maintenance: prints the plan, runs the tasks once, or runs as a service that repeats the tasks while this node is the primary.
+// cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command prints the planned
+// tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -32,7 +33,7 @@ async function readPlan(job: Job) {
   };
 }
 
-/** Formats a task. Any role can choose a table's name, so control characters are removed from each text that contains a name. */
+/** Formats a task as one line. Control characters are removed, because any role could put terminal escape sequences into a table's name. */
 const formatTask = (task: Task): string =>
   cleanLine(`${formatTaskName(task)} (${formatSize(task.bytes)}): ${task.why}`);
 const formatAdvice = ({ code, says, todo }: Advice): string =>
@@ -83,7 +84,9 @@ async function dropInvalidIndexes(job: Job): Promise<void> {
     job.print(cleanLine(`dropped ${index}, the invalid index of an interrupted rebuild`), { dropped: index });
 }
 
-/** Runs the tasks in order. Returns the obstacle that kept the remaining tasks from starting; undefined if all tasks have started. */
+/**
+ * Runs the tasks in order. Returns why the remaining tasks could not start, such as a standby's lag; undefined if all tasks have started.
+ */
 function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => void): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
     const measure = createLoadMeter(session, job.settings.standbys);
@@ -135,7 +138,8 @@ const retryDelayIntervals = 12;
 /** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
   const intervalMs = getMaintenanceSettings(job).interval * 1000;
-  // The earliest time (monotonic clock, ms) at which each round, task or log message is due again, by name.
+  // The earliest time (monotonic clock, ms) at which something is due again. The key is a task's name, a log message, `rebuilds`, or
+  // `round` for the next search for bloat.
   const nextDueMs = new Map<string, number>();
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
   const postpone = (name: string, ms: number): void => void nextDueMs.set(name, monotonicMs() + ms);

@@ -42,7 +42,7 @@ export async function readRebuiltIndexSizes(data: string): Promise<(index: Relat
 
 /**
  * Records in cfha_jobs.indexes that the rebuild of an index starts. The record precedes the rebuild in the WAL, so every server with the
- * invalid index of an interrupted rebuild also has the record.
+ * invalid index of an interrupted rebuild also has the record. After a failover, the new primary can therefore find and drop that index.
  */
 export async function recordRebuildStart(data: string, index: Relation, { query }: Session): Promise<void> {
   const sql =
@@ -80,7 +80,8 @@ const leftoverIndexesSql = `select nspname, relname from pg_index join pg_class 
 
 /**
  * Drops the invalid indexes of interrupted rebuilds, and returns their names. An invalid index that stays would still be updated by every
- * write. The caller holds the maintenance lock, so any session named `taskApplicationName` is left from a killed run, and is terminated.
+ * write. The caller holds the lock that allows only one `cfha maintenance` on a node. So any session named `taskApplicationName` is left
+ * from a killed run, and is terminated.
  */
 export async function dropLeftoverIndexes(
   data: string,

@@ -1,5 +1,5 @@
-// Runs one maintenance task, while another session measures the region's load. The governor (rules/governor.ts) stops the task if that load
-// is too high.
+// Runs one maintenance task (a VACUUM or a REINDEX), while another session measures the region's load. The governor (rules/governor.ts)
+// stops the task if that load is too high.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
@@ -22,7 +22,7 @@ const taskSessionSettings = {
   vacuum_cost_delay: '2ms',
 };
 
-/** Runs a task, and returns the bytes freed on the disk. Throws if the task fails, or if the governor stops the task. */
+/** Runs a task, and returns the bytes freed on the disk. Throws if the task fails, or if `governor` returns a reason to stop it. */
 export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
   const { data } = job.settings;
   const request = {
@@ -40,8 +40,8 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
 }
 
 /**
- * Runs a statement, and terminates its session as soon as the governor finds an obstacle. Throws the statement's error, or an error with
- * that obstacle.
+ * Runs a statement, and terminates its session as soon as the callback `governor` returns a reason to stop. Throws the statement's error,
+ * or an error with that reason.
  */
 export async function runGovernedStatement(
   job: Job,
@@ -62,7 +62,10 @@ const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, bl
 
 type RunningTask = { readonly pid: number; readonly running: Promise<object> };
 
-/** Returns why the task must stop; undefined when the task has finished. The task also stops if the governor cannot measure the load. */
+/**
+ * Returns why the task must stop; undefined when the task has finished. The task also stops if `governor` throws, because the load is then
+ * unknown.
+ */
 async function watchTask(
   { signal, settings, progress }: Job,
   { pid, running }: RunningTask,

@@ -25,8 +25,8 @@ export const advertisedActions = [
 ] as const satisfies readonly AdvertisedAction[];
 
 /**
- * The timeout that CloudForms' reference architecture sets for every operation. cfha accepts this timeout as sufficient, although the agent
- * advertises up to 120 s.
+ * The timeout of every operation in the cluster setup that Red Hat has published for CloudForms (docs/reference-architecture.md). cfha
+ * accepts this timeout as sufficient, although the agent's metadata suggest up to 120 s.
  */
 const referenceTimeoutSeconds = 60;
 

@@ -3,9 +3,9 @@
 
 /**
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
- * configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record itself as out of date. Such
- * a write raises the CIB's version, so after a partition the standby's old copy could replace the primary's ("Going alone" in
- * docs/safety.md).
+ * configuration. A synchronous standby writes no `forever` attribute except to start its promotion or to record itself as out of date. The
+ * reason: such a write raises the version of the standby's CIB copy, and the highest version wins when partitions merge. The standby's
+ * outdated copy could then replace the primary's (docs/safety.md, section "Going alone").
  */
 export type AttributeLifetime = 'reboot' | 'forever';
 
@@ -46,13 +46,13 @@ export const attributes = {
   history: {
     name: (r) => `${r}-xlog-history`,
     lifetime: 'reboot',
-    means: 'history to which xlog-loc belongs: timeline (8 hexadecimal digits), a hyphen, system identifier',
+    means: 'timeline to which xlog-loc belongs (8 hexadecimal digits), a hyphen, system identifier',
   },
   lineage: {
     name: (r) => `${r}-lineage`,
     lifetime: 'reboot',
     means:
-      'history of a standby, while the records allow no promotion: timeline and system, end of WAL, checksum of the WAL before it, earlier timelines with their ends',
+      'published for a comparison of WAL, while there is no primary and some node is not promotable: timeline and system identifier, end of WAL, checksum of the last WAL, earlier timelines with their ends',
   },
   timeline: {
     name: (r) => `${r}-timeline`,
@@ -63,7 +63,7 @@ export const attributes = {
     name: (r) => `${r}-promoting`,
     lifetime: 'forever',
     means:
-      'promotion that has started and is not recorded yet: the timeline on which it started, and the former data-status of each node',
+      'promotion that has started and is not finished yet: the timeline on which it started, and the former data-status of each node',
   },
   waiting: {
     name: (r) => `${r}-waits-for`,
@@ -83,7 +83,7 @@ export const attributes = {
   acceptLoss: {
     name: (r) => `${r}-accept-loss`,
     lifetime: 'reboot',
-    means: 'consent of an administrator to promote this node and lose this number of bytes (or all)',
+    means: 'number of bytes of WAL (or all) that an administrator accepts to lose by a promotion of this node',
   },
   rejoin: {
     name: (r) => `${r}-rejoin`,
@@ -94,13 +94,13 @@ export const attributes = {
     name: (r) => `${r}-rejoin-word`,
     lifetime: 'reboot',
     means:
-      'consent of an administrator to rejoin this node: rewind, clone or both. accept BYTES limits it to exactly that loss',
+      'methods by which an administrator allows this node to become a standby again: rewind, clone or both. With the suffix accept BYTES, only if exactly that much WAL is lost',
   },
   evidence: {
     name: (r) => `${r}-evidence`,
     lifetime: 'reboot',
     means:
-      'cause of a refused start: diverged BYTES TIMELINE FROM TO (and fork-unknown, if FROM is the earliest possible point), foreign LOCAL PRIMARY, or unknown and the cause',
+      'cause of a refused start: diverged BYTES TIMELINE FROM TO (WAL that only this node has; with fork-unknown, FROM is only the earliest possible LSN), foreign LOCAL PRIMARY (two system identifiers), or unknown and the cause',
   },
   slot: {
     name: (r) => `${r}-slot`,
@@ -123,7 +123,8 @@ export const attributes = {
   obstacle: {
     name: (r) => `${r}-obstacle`,
     lifetime: 'reboot',
-    means: 'obstacle to a promotion of this standby, CODE: cause; REPLAY_PAUSED, LIMITS_BELOW or SETTING_OUTRANKS',
+    means:
+      'why this standby cannot be promoted, as CODE: cause. CODE is REPLAY_PAUSED, LIMITS_BELOW or SETTING_OUTRANKS',
   },
   restart: {
     name: (r) => `${r}-restart`,

@@ -24,8 +24,8 @@ export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
 
 /**
- * The attribute with the time when bootstrap installed the backup timer on a node. If a job has never finished, `maxJobAgeSeconds` is
- * measured from this time.
+ * The attribute with the time when bootstrap installed the backup timer on a node. A job that has never finished is overdue
+ * `maxJobAgeSeconds` after this time.
  */
 export const backupTimerInstallAttribute = 'cfha-backup-since';
 

@@ -5,8 +5,8 @@ import { watcherReplyTimeoutSeconds, locateMonitorChannel, watcherDirectory } fr
 import { agentAlias, formatAgentName, ownAgent } from './agent-names.ts';
 
 /**
- * The environment variable by which the script passes a running CIB query to the agent. The value has the file descriptor of the query's
- * output, and the pid of cibadmin.
+ * The environment variable by which the launcher script passes a running CIB query to the agent. The value has the file descriptor of the
+ * query's output, and the pid of cibadmin.
  */
 export const prefetchVariableName = 'CFPGSQL_ASKED';
 
@@ -29,9 +29,9 @@ case $1/\${OCF_RESKEY_CRM_meta_on_node:+$OCF_RESKEY_CRM_meta_notify_type-$OCF_RE
 esac`;
 
 /**
- * The launcher asks the watcher (watcher.ts) for a monitor's result only if the monitor's timeout is at least this long. The agent reserves
- * a margin at the end of that timeout (`calculateTimeoutMarginMs`). With this minimum, the margin is at least twice as long as the wait for
- * the watcher's reply.
+ * The launcher asks the service cfha-watcher (watcher.ts) for a monitor's result only if the monitor's timeout is at least this long. If
+ * the watcher does not reply, the agent starts late, but must still end before Pacemaker's timeout. The agent's safety margin is a tenth of
+ * the timeout, at most 3 s (`calculateTimeoutMarginMs`). With this minimum, that margin is at least twice the wait for the watcher.
  */
 const minTimeoutForWatcherMs = 20_000 * watcherReplyTimeoutSeconds;
 
@@ -49,9 +49,9 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
 
 /**
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
- * recurring monitor the script first asks the watcher for the result, if the watcher runs. Without a result from the watcher, the script
- * starts the query of this node's CIB (cibadmin(8)). That query runs while the executable starts, and takes half as long as that start. A
- * link to the executable also works as the agent, but is slower than this script.
+ * recurring monitor the script first asks the service cfha-watcher for the result, if that service runs. Without a result from the watcher,
+ * the script starts the query of this node's CIB (cibadmin(8)). The query runs while the executable loads, and so adds no time: loading
+ * takes about twice as long. A link to the executable also works as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');

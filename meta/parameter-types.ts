@@ -9,7 +9,8 @@ export const parameterTypes = {
     expects: 'a whole number',
     read: (raw: string): number | undefined => (/^\d{1,9}$/.test(raw) ? Number(raw) : undefined),
   },
-  // Like `ocf_is_true`: every value that is not in `trueTexts` means false, so no value is invalid.
+  // As with the shell function `ocf_is_true` of other resource agents, every value that is not in `trueTexts` means false, so no value is
+  // invalid.
   boolean: { xml: 'boolean', expects: 'true or false', read: (raw: string): boolean | undefined => trueTexts.has(raw) },
   goAlone: { xml: 'string', expects: 'proven or unproven', read: createChoiceParser('proven', 'unproven') },
   rejoin: {
@@ -30,7 +31,7 @@ export const parameterTypes = {
   election: { xml: 'string', expects: 'rounds or published', read: createChoiceParser('rounds', 'published') },
 } as const;
 
-/** The methods by which the agent can rejoin a former primary without an administrator. */
+/** The methods by which the agent can make a former primary a standby again without an administrator. */
 export type RejoinMethod = 'rewind' | 'clone';
 
 /**

@@ -21,7 +21,7 @@ export const parameters = {
     type: 'string',
     default: '/usr/bin/psql',
     short: 'Path of psql',
-    long: 'Absolute path of psql. The file must exist. The agent runs psql to query the primary when it compares or rejoins this node. For the local server the agent uses its own connection.',
+    long: 'Absolute path of psql. The file must exist. The agent runs psql to query the primary: to find out whether this node has diverged, and for a rewind or base backup. For the local server the agent uses its own connection.',
   },
   pgdata: {
     type: 'string',
@@ -75,7 +75,7 @@ export const parameters = {
     type: 'string',
     default: 'template1',
     short: 'Database of the agent',
-    long: 'Database to which the agent connects. PostgreSQL locks a template database, such as the default, while it creates a database from it. For a template the agent therefore connects to postgres, and to the template only if the server refuses that connection.',
+    long: 'Database to which the agent connects. CREATE DATABASE locks its template, which would block the agent. So if the value is template0 or template1, the agent connects to the database postgres instead. The agent uses the template only if the server refuses that connection.',
   },
   logfile: {
     type: 'string',
@@ -177,7 +177,7 @@ export const parameters = {
     type: 'boolean',
     default: 'false',
     short: 'Promote by a restart',
-    long: 'If true, a promotion restarts the server without standby.signal. Such a promotion keeps the timeline, so the timeline no longer shows that a former primary has diverged.',
+    long: 'If true, a promotion restarts the server without standby.signal. Such a promotion starts no new timeline, so a comparison of timelines cannot show that a former primary has diverged.',
   },
   replication_slot_name: {
     type: 'string',
@@ -189,7 +189,7 @@ export const parameters = {
     type: 'string',
     default: '/var/lib/pgsql/tmp',
     short: 'Directory of the agent',
-    long: 'Directory for the lock file, the records of elections and the included configuration files.',
+    long: 'Directory for PGSQL.lock, the files that count the rounds of an election, and the files that the agent includes in postgresql.conf.',
   },
   xlog_check_count: {
     type: 'integer',
@@ -215,43 +215,43 @@ export const parameters = {
     type: 'string',
     default: 'stopped',
     short: 'State after a demotion',
-    long: 'stopped: demote leaves the server stopped, as the pgsql agent does. standby: after a clean shutdown, demote removes the lock file and starts the server as a standby. From PostgreSQL 14 on, primary_conninfo then has target_session_attrs=primary, so that no server streams from itself. A former primary with WAL that the new primary lacks cannot stream and is not promoted. With restart_on_promote, standby has no effect, because without a new timeline such WAL cannot be detected.',
+    long: 'stopped: demote leaves the server stopped, as the pgsql agent does. standby: after a clean shutdown, demote removes the lock file and starts the server as a standby. From PostgreSQL 14 on, primary_conninfo then has target_session_attrs=primary, so that this server does not stream from itself while it still has the virtual IP. A former primary with WAL that the new primary lacks cannot stream and is not promoted. With restart_on_promote, the value standby has no effect, because without a new timeline such WAL cannot be detected.',
   },
   go_alone: {
     type: 'goAlone',
     default: 'proven',
-    short: 'Proof before a primary continues without a standby',
-    long: 'With rep_mode=sync, determines when commits stop waiting for a lost standby. proven: when that standby can no longer be promoted, because its node has confirmed that it is recorded as out of date, or was fenced or shut down. unproven: at the next monitor, as with the pgsql agent. A network partition can then lose commits, but without fencing only unproven works. With rep_mode=sync and async, also determines when a standby may be promoted. proven: when the same proof excludes every other node (with rep_mode=async only if fencing is enabled). unproven: at once, as with the pgsql agent.',
+    short: 'When a primary may continue without a lost standby',
+    long: 'With rep_mode=sync, determines when commits stop waiting for a lost standby. proven: only when that standby can no longer be promoted. For that, the CIB of every online node must mark the standby as out of date. The standby’s node must also be online, fenced or shut down. unproven: at the next monitor, as with the pgsql agent; a network partition can then lose commits. A cluster without fencing needs unproven. With rep_mode=sync and async, also determines when a standby may be promoted. proven: only when every other node meets the condition above (with rep_mode=async, only if fencing is enabled). unproven: at once, as with the pgsql agent.',
   },
   election: {
     type: 'election',
     default: 'rounds',
     short: 'End of an election',
-    long: 'Determines when the election of a new primary ends. rounds: after xlog_check_count monitors with the same WAL positions, as with the pgsql agent. published: as soon as every node that may be elected has published its position. One action waits for those positions, and three or more nodes start at the demotion or fencing of the primary.',
+    long: 'Determines when the election of a new primary ends. rounds: after xlog_check_count monitors with the same WAL positions, as with the pgsql agent. published: as soon as every node that may be elected has written its WAL position to a node attribute. A standby waits up to 5 s for these attributes, instead of leaving the decision to its next monitor. With three or more nodes, the election also starts earlier: as soon as the primary is demoted or fenced.',
   },
   rejoin: {
     type: 'rejoin',
     default: 'manual',
     short: 'How a node becomes a standby again',
-    long: 'What start does if the data of this node cannot follow the primary. manual: the start fails and reports the reason. Other values: one or both methods, in order of preference, such as rewind,clone. rewind: for a server with WAL that the primary lacks; that WAL and a list of its transactions are saved in tmpdir/kept, then pg_rewind runs. A rewind needs wal_log_hints or checksums, and a repuser that may read files of the primary. clone: a new base backup, written to a sibling of the data directory and moved into place when complete; also for an empty data directory, or if the primary no longer has WAL that this node needs. Data with another system identifier are never replaced. Work of more than a few seconds continues in the background.',
+    long: 'What the action start does if this node cannot stream from the primary with its present data. manual: the start fails and reports the reason. Other values: one or both methods, in order of preference, such as rewind,clone. rewind: for a server with WAL that the primary lacks; that WAL and a list of its transactions are saved in tmpdir/kept, then pg_rewind runs. A rewind needs wal_log_hints or checksums, and a repuser that may read files of the primary. clone: a new base backup, written to a sibling of the data directory and moved into place when complete. clone also applies to an empty data directory, or if the primary no longer has WAL that this node needs. Data with another system identifier are never replaced. A rewind or base backup that takes more than a few seconds continues in a systemd unit.',
   },
   maximum_lag_on_failover: {
     type: 'integer',
     default: '0',
     short: 'Maximum loss of a failover, in bytes',
-    long: 'In rep_mode=async: a standby that is more than this number of bytes behind the last recorded position of the primary is not promoted without consent (cfha failover --accept-loss). 0: no limit, as with the pgsql agent.',
+    long: 'In rep_mode=async: a standby that is more than this number of bytes behind the last recorded position of the primary is not promoted. An administrator can accept the loss (cfha failover --accept-loss). 0: no limit, as with the pgsql agent.',
   },
   synchronous_standbys: {
     type: 'integer',
     default: '0',
     short: 'Number of synchronous standbys',
-    long: 'In rep_mode=sync with three nodes or more: number of standbys that confirm a commit. 0: one chosen standby, as with the pgsql agent. n: any n of the streaming standbys, ANY n (…). After the loss of the primary, an election waits until one of the standbys present is certain to have every acknowledged commit. Cannot be combined with external_standby_node_list.',
+    long: 'In rep_mode=sync with three nodes or more: number of standbys that confirm a commit. 0: one chosen standby, as with the pgsql agent. n: any n of the streaming standbys, ANY n (…). After the loss of the primary, an election waits until enough standbys take part that at least one of them has every acknowledged commit. Cannot be combined with external_standby_node_list.',
   },
   logical_slots: {
     type: 'logicalSlots',
     default: 'keep',
     short: 'Logical slots at a failover',
-    long: 'What a standby does with inactive logical slots that are not synchronised from the primary. No slot is dropped while there is no primary. keep: the slots stay, as with the pgsql agent, until less than a tenth of the file system of pg_wal is free; then they are dropped. drop: they are dropped at once. A dropped slot loses its subscriber’s position. synchronised (PostgreSQL 17 and later, with replication_slot_name): subscribers continue after a failover. A standby drops its own slot if the primary has a slot of the same name. The primary sends subscribers only WAL that every promotable standby has (synchronized_standby_slots). The parameter go_alone determines when the primary stops waiting for a lost standby. cfha bootstrap also sets what PostgreSQL needs to synchronise slots.',
+    long: 'What a standby does with inactive logical slots that are not synchronised from the primary. No slot is dropped while there is no primary. keep: the slots stay, as with the pgsql agent, until less than a tenth of the file system of pg_wal is free; then they are dropped. drop: they are dropped at once. A dropped slot loses its subscriber’s position. synchronised (PostgreSQL 17 and later, with replication_slot_name): subscribers continue after a failover. A standby drops its own unsynchronised slot if the primary has a failover slot of the same name, because the conflict stops all synchronisation. The primary sends subscribers only WAL that every promotable standby has (synchronized_standby_slots). The parameter go_alone determines when the primary stops waiting for a lost standby. cfha bootstrap also sets what PostgreSQL needs to synchronise slots.',
   },
   passfile: {
     type: 'string',
@@ -263,7 +263,7 @@ export const parameters = {
     type: 'passwordAuth',
     default: 'md5',
     short: 'Weakest permitted password method',
-    long: 'The weakest method by which the agent and its programs send a password. A server’s request for a weaker method ends the connection, and nothing is sent. scram-sha-256: SCRAM only. md5: also md5, the default of PostgreSQL 13 and before, so that clusters migrated from the pgsql agent keep working; any host that answers at master_ip can then guess the password offline. password: also clear text, for PAM, LDAP and RADIUS. Methods without a password (peer, trust, certificates, GSSAPI) are not affected. From PostgreSQL 16 on, the standby’s own connection has the same limit (require_auth in primary_conninfo, unless primary_conninfo_opt sets it). Before PostgreSQL 16, that connection accepts every method. cfha bootstrap sets scram-sha-256.',
+    long: 'The weakest method by which the agent and its programs send a password. A server’s request for a weaker method ends the connection, and nothing is sent. scram-sha-256: SCRAM only. md5: also md5, the default of PostgreSQL 13 and before, so that clusters migrated from the pgsql agent keep working. With md5, any host that answers at master_ip can then obtain a hash, and guess the password offline. password: also clear text, for PAM, LDAP and RADIUS. Methods without a password (peer, trust, certificates, GSSAPI) are not affected. From PostgreSQL 16 on, the standby’s own connection has the same limit (require_auth in primary_conninfo, unless primary_conninfo_opt sets it). Before PostgreSQL 16, that connection accepts every method. cfha bootstrap sets scram-sha-256.',
   },
 } as const satisfies Record<string, ParameterDeclaration>;
 

@@ -1,13 +1,14 @@
-// Every problem of a pair of sites that has a code, with its meaning and remedy. `cfha sites status` and the health endpoint of a site
-// report these problems.
+// The problem codes of a pair: two sites that fail over to each other without Pacemaker. Each code has a meaning and a remedy.
+// `cfha sites status` and the HTTP health endpoint of a site report these problems. A site may accept clients only while it holds a lease,
+// which third hosts (witnesses) grant for a limited time.
 
 export const siteProblems = {
   GATE_CLOSED: [
-    'a site runs a primary, but its gate is closed, so clients cannot reach that server',
-    'Run `cfha sites status` on that site, which names the cause: no lease, a later epoch of the other site, or a stopped watch.',
+    'a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server',
+    'Run `cfha sites status` on that site, which names the cause. The site lacks the lease (the right to accept clients), the other site has acquired the lease since, or `cfha sites watch` has stopped.',
   ],
   PORT_UNREACHABLE: [
-    'the gate of a site is open, but no witness reaches the port of PostgreSQL',
+    'the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL',
     'Look for another firewall on that site, or between the site and its clients. See [the gate](sites.md#the-gate).',
   ],
   OTHER_SITE_SILENT: [
@@ -15,11 +16,11 @@ export const siteProblems = {
     'Run `cfha sites status` on both sites. Repair the link between the sites, or run `cfha sites rejoin` on a site that has come back.',
   ],
   WATCH_STOPPED: [
-    'the watch of a site does not run, so that site neither takes over nor renews its lease',
-    'Run `systemctl start cfha-global-watch` on that site. `journalctl -u cfha-global-watch` shows why the watch has stopped.',
+    'the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)',
+    'Run `systemctl start cfha-global-watch` on that site. `journalctl -u cfha-global-watch` shows why the service has stopped.',
   ],
   VOTERS_TOO_FEW: [
-    'a site cannot take over, because its own voter does not answer, or too few witnesses do',
+    'a site cannot take over, because the service that votes on a takeover does not answer on that site, or answers on too few witnesses',
     'Run `systemctl status cfha-global-keeper` on that site and on the witnesses. Check that the site reaches `witnesses.port`.',
   ],
   WITNESS_SILENT: [
@@ -31,11 +32,11 @@ export const siteProblems = {
     'Run `cfha sites rejoin`, then `cfha sites switchover`, on the first site.',
   ],
   SITE_ARCHIVE: [
-    'the WAL archive of a site, or its mirror, needs repair',
-    'Run `cfha sites archive` on that site, which names the repair. Run the command again afterwards, which ends this problem.',
+    'the WAL archive of a site, or its copy on the other site, needs repair',
+    'Run `cfha sites archive` on that site, which names the repair. After the repair, run the command again to clear this problem.',
   ],
   SITE_STATUS_MISSING: [
-    'the endpoint of a site gets no status of the pair',
+    'the HTTP health endpoint of a site gets no status of the pair',
     'Run `systemctl status cfha-site-status` and `cfha sites status` on that site.',
   ],
 } as const satisfies Readonly<Record<string, readonly [text: string, remedy: string]>>;

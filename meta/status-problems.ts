@@ -14,7 +14,7 @@ export const statusProblems = {
     'Start the other nodes, or repair the network between them. See [Only one node returns](operations.md#only-one-node-returns).',
   ],
   PROMOTED_BY_HAND: [
-    'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it at the end of the pause',
+    'a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode',
     'Save what was written on that server, stop it, then run `cfha resume`.',
   ],
   MAINTENANCE: [
@@ -34,7 +34,7 @@ export const statusProblems = {
     'Wait for the failover. If no failover starts, repair the cause in the exit reason.',
   ],
   PRIMARY_NOT_READY: [
-    'the promoted node has not recorded its server as the primary yet',
+    'the promoted node has not marked its server as the primary in its node attributes yet',
     'Wait for its next monitor. If this lasts, run `cfha explain` on that node.',
   ],
   PRIMARY_READ_ONLY: [
@@ -43,11 +43,11 @@ export const statusProblems = {
   ],
   COMMITS_WAIT: [
     'commits wait for a synchronous standby that does not acknowledge them',
-    'Bring that standby back, or wait until the primary continues without it. The primary first needs proof that the standby cannot be promoted, such as fencing.',
+    'Bring that standby back, or wait until the primary continues without it. The primary continues only when that standby can no longer be promoted, for example after fencing.',
   ],
   VIP_ELSEWHERE: [
     'the virtual IP of the clients is not on the node of the primary',
-    'Read the last failure of the address: `crm_mon -1f`. Then `cfha cleanup`.',
+    'Read the last failure of the IP resource: `crm_mon -1f`. Then `cfha cleanup`.',
   ],
   SERVER_SILENT: [
     'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
@@ -114,7 +114,7 @@ export const statusProblems = {
   ],
   CLONE_IMPOSSIBLE: [
     'the node cannot be cloned, although the parameter `rejoin` allows it',
-    'Move the data directory below the mount point, or set `rejoin=rewind`.',
+    'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
   ],
   CONSTRAINTS_LEFT: [
     'location constraints keep PostgreSQL or its promotion away from a node',
@@ -147,12 +147,12 @@ export const statusWarnings = {
     'Run `cfha backup take --full` at once. See [A damaged backup](backup.md#a-damaged-backup).',
   ],
   RESTORE_UNPROVEN: [
-    'the last restore proof has failed, or is older than nine days',
+    'the last trial restore of a backup has failed, or is older than nine days',
     'Run `cfha backup prove` on a standby, and repair what it reports.',
   ],
   SLOT_LOST: [
     'WAL that the client of a replication slot needs has been removed',
-    'For a feed, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
+    'For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',
   ],
   SLOT_NEARLY_LOST: [
     'a replication slot is close to `max_slot_wal_keep_size`',
@@ -172,18 +172,18 @@ export const statusWarnings = {
   ],
   EVENTS_WAIT: [
     'the command or the URL of `monitoring.events` does not accept an event, so later events wait',
-    'Repair the receiver; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
+    'Repair that command or URL; `journalctl -t cfha-status` has its error. `systemctl restart cfha-status` tries again at once.',
   ],
   NODE_REPORTS: [
     'another node has found a problem that is visible only there, such as a failing archive on the primary',
     'Run `cfha status` on that node, which has the details and the remedy.',
   ],
   ENDPOINT_SILENT: [
-    'the endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
+    'the HTTP health endpoint of a node does not answer: the node is off, `cfha serve` does not run, ssh fails, or the host was not named',
     'Run `systemctl status cfha-serve` on that node.',
   ],
   CLUSTER_SILENT: [
-    'the endpoint of a node gets no status from Pacemaker',
+    'the HTTP health endpoint of a node gets no status from Pacemaker',
     'Run `systemctl status pacemaker cfha-status` on that node.',
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;

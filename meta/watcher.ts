@@ -1,6 +1,6 @@
 // The names and paths of the watcher: the service on each node that detects failures early, and answers the monitors of a healthy server.
 
-/** The name of the watcher's systemd unit, and the tag of the watcher's fencing requests. */
+/** The name of the watcher's systemd unit, and the tag that identifies the watcher's requests in Pacemaker's fencing history. */
 export const watcherName = 'cfha-watcher';
 
 /** The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". */

@@ -54,7 +54,10 @@ export async function queryCib(exec: Exec): Promise<Result> {
   return cib;
 }
 
-/** The lifetime of a temporary constraint. No switchover takes this long, so a constraint expires only if cfha was killed. */
+/**
+ * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint long before this time,
+ * so the constraint expires only if cfha was killed.
+ */
 const constraintLifetimeMs = 600_000;
 
 /** Returns the expiry time for a temporary location constraint that is created now. */
@@ -118,7 +121,10 @@ async function readRegionIfPlanUnchanged(
   return undefined;
 }
 
-/** Logs the administrator and the confirmed plan in the journal of this host, for `cfha history`. A failure to log is ignored. */
+/**
+ * Logs the administrator's name and one line of the confirmed plan in the journal of this host, for `cfha history`. A failure to log is
+ * ignored.
+ */
 async function logConfirmedPlan(plan: readonly string[], { exec, caller }: CommandRunContext['world']): Promise<void> {
   const line = plan.find(isPromotionPlan) ?? plan[0] ?? '';
   if (caller !== undefined)
@@ -129,12 +135,12 @@ async function logConfirmedPlan(plan: readonly string[], { exec, caller }: Comma
 }
 
 async function confirmPlan({ ask, err }: Terminal): Promise<boolean> {
-  const consent = ask !== undefined && (await ask('Continue? [y/N] '));
-  if (!consent)
+  const isConfirmed = ask !== undefined && (await ask('Continue? [y/N] '));
+  if (!isConfirmed)
     err(
       `cfha: ${ask === undefined ? 'nothing was changed; without a terminal, add --yes to confirm' : 'nothing was changed'}\n`,
     );
-  return consent;
+  return isConfirmed;
 }
 
 type CommandRunContext = {
@@ -196,7 +202,10 @@ async function performSteps(
 
 type AwaitedState = { readonly for: string; readonly at: number };
 
-/** Returns the text of the current `wait` step, and the time at which that text last changed. A changed text counts as progress. */
+/**
+ * Returns the text of the current `wait` step, and the time at which that text last changed. A changed text counts as progress, so
+ * `CommandProgress.quietMs` is measured from that time.
+ */
 function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';
   return waitsFor !== '' && waitsFor === before.for ? before : { for: waitsFor, at: now };

@@ -50,7 +50,8 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     );
     return 1;
   }
-  // The configuration is validated for the action `start`, because that validation includes the checks of all other actions.
+  // The configuration is validated for the action `start`, although no start follows. The agent's validation for `start` includes the
+  // checks of all other actions.
   const refusal = options.validate
     ? findValidationFailure('start', problems, { call, user, callerUid: getOwnIdentity().uid })
     : undefined;

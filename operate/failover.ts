@@ -55,6 +55,10 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
     : buildRefusal(`${primary.name} is the primary`, `cfha switchover --to ${to}`);
 }
 
+/**
+ * Returns the line of the plan about the logical slots that the agent drops after `--accept-loss all`. A subscriber might have received WAL
+ * that the promoted node lacks. If its slot remained, that subscriber would skip the next commits without an error.
+ */
 function describeDroppedSlots(view: View, loss: string | undefined): readonly string[] {
   const slots = listLogicalSlots(view);
   return loss !== 'all' || slots.length === 0
@@ -86,7 +90,10 @@ function buildFailoverPlan(view: View, node: NodeView | undefined, loss: string 
   };
 }
 
-/** Returns a text with the possible data loss for each running standby; empty with fewer than two such nodes. */
+/**
+ * Returns a text with the data that the promotion of each running standby might lose. The text is empty unless there are several such
+ * standbys to choose from.
+ */
 function formatCandidateLosses(view: View): string {
   const all = listCandidateLosses(view);
   return all.length > 1 ? `. The choices: ${all.join('. ')}` : '';
@@ -108,8 +115,8 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
 }
 
 /**
- * Returns messages about the WAL that a promotion of `node` might lose. If the node's data status is out of date, the first message reports
- * this status.
+ * Returns messages about the WAL that a promotion of `node` might lose. If the node's data-status attribute shows that a primary continued
+ * without the node, the first message reports that.
  */
 export function findPossibleLosses(view: View, node: NodeView | undefined): readonly string[] {
   if (node === undefined) return [];
@@ -139,7 +146,8 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 
   /**
-   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The loss applies to one promotion only.
+   * Returns the step that deletes the attribute with the accepted loss, or `last` if there is none. The administrator has accepted the loss
+   * for this promotion only.
    */
   function deleteAcceptedLoss(now: View, { done }: CommandProgress, last: CommandStep): CommandStep {
     const argv = acceptedLossArgv(now, name, undefined);

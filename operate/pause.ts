@@ -72,7 +72,7 @@ function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readon
 }
 
 function describePartitionRisk(names: string, { until }: Pause): string {
-  return `If PostgreSQL runs there without a connection to this node, run the same command on ${names}, too: otherwise that side ends the pause at ${formatLocalTime(until)} and fences this one`;
+  return `If PostgreSQL runs there without a connection to this node, run the same command on ${names}, too: otherwise that partition ends the pause at ${formatLocalTime(until)} and fences this one`;
 }
 
 /** Refuses a pause while Pacemaker starts, stops, promotes or demotes PostgreSQL, and while there is no primary. */
@@ -119,14 +119,14 @@ function finishPauseCommand(view: View, before: View, result: string): CommandSt
     1,
     `${result}, but ${names} has lost its connection meanwhile and may not have received the pause`,
     before.pause === undefined
-      ? 'a side without the pause fences the other. To let Pacemaker react to the lost node on this side, too: cfha resume'
+      ? 'a partition that is not paused fences the other one. To let Pacemaker in this partition react to the lost node, too: cfha resume'
       : describePartitionRisk(names, before.pause),
   );
 }
 
 /**
- * Returns the next step that begins the pause. Any maintenance-mode option without a time rule is deleted from the CIB first. Such an
- * option would override the pause, even with the value false.
+ * Returns the next step that begins the pause. The pause is a maintenance-mode option with a date rule in the CIB. Any maintenance-mode
+ * option without a rule is deleted first, because it would override the pause, even with the value false.
  */
 function nextStepToBeginPause({ before, done, stopping }: CommandProgress, wanted: Pause): CommandStep {
   if (stopping) return endCommand(1, 'interrupted; the region is not paused');

@@ -90,8 +90,8 @@ export function isPostgresRunning(node: NodeView | undefined): boolean {
 const waitLimitSeconds = 120;
 
 /**
- * Returns a step that waits for `awaitedState`. After Ctrl-C or after 120 s, returns a step that fails the command. `timeoutAdvice` is
- * printed only after the 120 s.
+ * Returns a step that waits for the state that the text `awaitedState` describes. After Ctrl-C or after 120 s, returns a step that fails
+ * the command. `timeoutAdvice` is printed only after the 120 s.
  */
 export function waitUntilLimit(
   { sinceMs, stopping }: CommandProgress,
@@ -111,7 +111,10 @@ export function describeStandbyStopWait(view: View, name: string): string {
     : 'not at all';
 }
 
-/** Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may hold an election first. */
+/**
+ * Returns how long clients wait for a planned change of the primary. With more than two nodes, the standbys may first compare their WAL to
+ * elect the next primary, which takes longer.
+ */
 export function describeRoleChangeWait({ nodes }: View): string {
   return `${nodes.length > 2 ? 'up to about ten seconds' : 'about two seconds'}, and must reconnect`;
 }

@@ -1,5 +1,6 @@
-// cfha rejoin: make a node a standby again, with an administrator's consent. The consent is a node attribute that the agent reads in its
-// `start` action. The agent rewinds or clones the data, and publishes its progress in another attribute.
+// cfha rejoin: make a node a standby again. The command writes the administrator's consent to a rewind or a clone (a new base backup) into
+// a node attribute. The agent reads that attribute in its `start` action. The agent rewinds or clones the data, and publishes its progress
+// in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
@@ -127,7 +128,10 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
   );
 }
 
-/** Returns the step that writes the administrator's consent, such as `rewind,clone`, into the node attribute that the agent reads. */
+/**
+ * Returns the step that writes the administrator's consent into the node attribute that the agent reads. `consent` lists the permitted
+ * methods, such as `rewind,clone`. The finished step is listed as `word` in `CommandProgress.done`.
+ */
 export function buildConsentStep(
   view: View,
   { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>,
@@ -147,7 +151,8 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
 }
 
 /**
- * Returns the next step of a restart: a temporary constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
+ * Returns the next step that restarts a running server, because the agent rewinds or clones only in its `start` action. A temporary
+ * constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
  */
 function nextServerRestartStep(
   view: View,
@@ -202,7 +207,10 @@ export function nextClearFailuresStep(
   return { do: 'run', mark: 'cleanup', says: `clear the failures on ${name}`, argv };
 }
 
-/** Returns the next of the final steps: wait until the node streams from the primary, then delete the administrator's consent. */
+/**
+ * Returns the next of the final steps. These steps wait until the node streams from the primary, and then delete the node attribute that
+ * permits the rewind or clone.
+ */
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (isStreaming(view, node) && !isRejoining(view, node))
@@ -244,7 +252,8 @@ function describeWaitForStreaming(view: View, name: string, { nowMs }: CommandPr
 }
 
 /**
- * Returns the step that deletes the administrator's consent, or `last` if there is none to delete. A consent applies to one rejoin only.
+ * Returns the step that deletes the node attribute that permits the rewind or clone, or `last` if there is none to delete. The
+ * administrator has permitted only this one rejoin.
  */
 function nextConsentDeletionStep(
   view: View,
@@ -252,7 +261,7 @@ function nextConsentDeletionStep(
   { name, last }: { name: string; last: CommandStep },
 ): CommandStep {
   return done.includes('word') && !done.includes('forget')
-    ? { do: 'run', mark: 'forget', says: 'delete the consent', argv: consentArgv(view, name, undefined) }
+    ? { do: 'run', mark: 'forget', says: 'delete the consent to rejoin', argv: consentArgv(view, name, undefined) }
     : last;
 }
 

@@ -1,4 +1,5 @@
-// Queries PostgreSQL on all online nodes during a pause, because Pacemaker does not update the roles in the CIB in maintenance mode.
+// Queries PostgreSQL on all online nodes during `cfha pause`. A pause is Pacemaker's maintenance mode, in which the roles in the CIB are
+// not updated.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';

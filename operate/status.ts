@@ -7,7 +7,7 @@ import { inspectDataDirectoryParent } from '../lib/postgres/data/data-directory.
 import { readLocalName } from '../lib/pacemaker/attributes.ts';
 import { addPeerProblemWarnings } from './observation/node-reports.ts';
 import { readOwnServer } from './observation/own-server.ts';
-import { readFenceProof } from './recorder/fence-proof.ts';
+import { readFenceTestResult } from './recorder/fence-proof.ts';
 import { formatStatus } from './status/status-text.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
 import { formatStatusJson } from './observation/status-json.ts';
@@ -70,7 +70,7 @@ export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsO
     ...own,
     servers,
     silent: { ...own.silent, ...silent },
-    fenceProof: readFenceProof(),
+    fenceProof: readFenceTestResult(),
     fencing: parseFenceHistory(history),
     now: new Date(),
     copyObstacle,
@@ -94,7 +94,10 @@ function findEventDeliveryWarning(node: string): readonly Warning[] {
     : [];
 }
 
-/** Returns why this node cannot be cloned; undefined if it can, if `rejoin` allows no clone, or if cfha cannot read the data directory. */
+/**
+ * Returns why a base backup cannot replace this node's data (a clone). Returns undefined if it can, if the agent's parameter `rejoin`
+ * allows no clone, or if cfha cannot read the data directory.
+ */
 function findCloneObstacle({ parameters }: View): string | undefined {
   const { rejoin, pgdata } = readParameters(
     Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),

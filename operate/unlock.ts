@@ -1,5 +1,5 @@
-// cfha unlock: start a former primary that PGSQL.lock keeps stopped. To accept a loss, an administrator must give its exact number of
-// bytes.
+// cfha unlock: start a former primary that PGSQL.lock keeps stopped. That file protects WAL that the new primary might lack. To discard
+// such WAL, an administrator must give its exact number of bytes.
 import { readAgentParameters } from './status/agent-parameters.ts';
 import { describeDivergedWal } from './status/refused-start.ts';
 import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
@@ -94,8 +94,8 @@ function nextUnlockStep(view: View, progress: CommandProgress, { name, accept }:
 }
 
 /**
- * Returns true if the agent rewinds or clones a diverged node without an administrator's consent. In that case a successful unlock does not
- * prove that the node has lost no rows.
+ * Returns true if the parameter `rejoin` lets the agent rewind or clone a diverged node without asking an administrator. In that case a
+ * successful unlock does not prove that the node has lost no rows.
  */
 function rejoinsAutomatically(view: View): boolean {
   return readAgentParameters(view).rejoin.length > 0;

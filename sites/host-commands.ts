@@ -1,4 +1,5 @@
-// The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`.
+// The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`. A job is a command that
+// replaces one of Red Hat's `pgsql-*` scripts.
 import { resolve } from 'node:path';
 import { findOwnRegion, installOnHost } from './commands/installation.ts';
 import { removeTicketRequirement } from './region/membership.ts';
@@ -32,8 +33,8 @@ export async function jobCommand(
 }
 
 /**
- * Returns why a job must not run on this host; undefined if the job is allowed. The two failback jobs are refused if either site is a
- * region, because they would bypass Pacemaker.
+ * Returns why a job must not run on this host; undefined if the job is allowed. The two jobs that return the primary's role to the first
+ * site would bypass Pacemaker. So both are refused if either site is a region (a Pacemaker cluster).
  */
 function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): string | undefined {
   const isFailback = job === 'standby-release' || job === 'primary-initialize';
@@ -80,7 +81,7 @@ export async function removeCommand(
     const [gone, left] = [removed.gone, [...removed.left, ...ofRegion]];
     terminal.out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
     terminal.out(
-      `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, with the epochs of this host, is not removed either.\n`,
+      `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, which records which site was the primary last, is not removed either.\n`,
     );
     if (found.spec.gate.firewall !== 'nftables')
       terminal.out(`${found.spec.gate.firewall} still allows connections to the PostgreSQL port.\n`);

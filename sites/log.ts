@@ -1,4 +1,5 @@
-// Writes the log of a command or a job. Path and line format are those of the scripts in the reference architecture.
+// Writes the log of a command or a job. The jobs replace Red Hat's `pgsql-*` scripts, and use the same log paths and line format, so that
+// existing monitoring still works.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { appendToLog } from '../lib/host/files/open-file.ts';
 import { createFile } from '../lib/host/files/disk.ts';
@@ -19,6 +20,7 @@ export function createFileLog(name: string, folder = logFolder): LogSink {
   };
 }
 
+/** Returns a log that writes each line to the job's file in /var/log, and to `out`. */
 export function createJobLog(job: Job, out: (text: string) => void): LogSink {
   const file = createFileLog(findScriptName(job));
   return (line) => {
@@ -27,24 +29,25 @@ export function createJobLog(job: Job, out: (text: string) => void): LogSink {
   };
 }
 
-/** Creates the log files of the reference architecture that are missing. Every user can read them, because monitoring rarely runs as root. */
-export function createReferenceLogs(): void {
+/** Creates the missing log files of the three `check-*` jobs. Every user can read them, because monitoring rarely runs as root. */
+export function createCheckJobLogs(): void {
   for (const job of ['check-start', 'check-access', 'check-promote'] as const)
     createFile(`${logFolder}/${findScriptName(job)}.log`, '', { uid: 0, gid: 0, mode: 0o644 });
 }
 
 /**
- * A log for `cfha sites watch`. The watch calls `beginLook` before each look, which is one check of both sites. `write` takes a group of
- * lines, and writes or suppresses the group as a whole.
+ * A log for the service `cfha sites watch`. That service calls `beginLook` before each look, which is one check of both sites. `write`
+ * takes a group of lines, and writes or suppresses the group as a whole.
  */
 export type LookLog = { readonly beginLook: () => void; readonly write: (lines: readonly LogLine[]) => void };
 
-/** A little less than a minute, so that a watch that looks every 60 s logs each look. */
+/** A little less than a minute, so that `cfha sites watch` logs every check if it checks the sites every 60 s. */
 const repeatAfterMs = 55_000;
 
 /**
- * Returns a log that writes new lines at once. Lines that are the same as in the previous look are written only once a minute. The
- * reference architecture's cron job writes every minute, so monitoring may treat a silent log as a failure.
+ * Returns a log that writes new lines at once. Lines that are the same as in the previous check are repeated once a minute. Red Hat's cron
+ * job `pgsql-standby-check-promote`, which cfha replaces, wrote to this log every minute. Existing monitoring may therefore treat a silent
+ * log as a failure.
  */
 export function createLookLog(sink: LogSink, now = monotonicMs): LookLog {
   let previous = new Map<string, number>();

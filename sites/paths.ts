@@ -1,10 +1,11 @@
-// Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair and `keeper` means the voter.
+// Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair. `keeper` means the voter, the service that
+// votes on which site may accept clients.
 export const stateFolder = '/var/lib/cfha';
-/** The file with this site's `SiteState`: its epochs and its count of failed checks. */
+/** The file with this site's `SiteState`: when it was the primary or a standby, and its count of failed checks of the other site. */
 export const stateFile = `${stateFolder}/global.json`;
 /** The only configuration of a witness that `cfha sites witness install` has set up. */
 export const witnessFile = '/etc/cfha/witness.json';
-/** The file in which this host's voter records the last epoch that it has granted, and the site that holds it. */
+/** The file in which this host's voter records which site it has last allowed to be the primary: a `VoterRecord`. */
 export const voterFile = `${stateFolder}/global-keeper.json`;
 /**
  * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are inconsistent, and a
@@ -13,7 +14,9 @@ export const voterFile = `${stateFolder}/global-keeper.json`;
 export const rewindMarkFile = `${stateFolder}/global-rewinding`;
 /** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
 export const lockFile = '/run/cfha-global/lock';
-/** A job writes this file when it finishes. The watch then starts its next check at once. */
+/**
+ * A job writes this file when it finishes. The service `cfha sites watch` then checks both sites at once, without waiting for its interval.
+ */
 export const wakeFile = '/run/cfha-global/wake';
 export const logFolder = '/var/log';
 
@@ -29,7 +32,7 @@ export const remoteCommand = ['cfha', 'global'] as const;
  */
 export const ownStatusVariable = 'CFHA_OWN_STATUS';
 
-/** The jobs, by the names that their scripts have in the reference architecture. /usr/sbin has a link with each of these names. */
+/** The jobs of `cfha sites`, by the name of the Red Hat script that each job replaces. /usr/sbin has a link to cfha under each name. */
 export const jobsByScriptName = {
   'pgsql-primary-archive-wal': 'archive-wal',
   'pgsql-primary-check-start': 'check-start',

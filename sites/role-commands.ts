@@ -21,8 +21,8 @@ const logName = 'cfha-global';
 type SiteWork = (site: Site) => Promise<number>;
 
 /**
- * Wraps `work` so that it runs with the site's lock. While `work` holds the lock, the watch cannot renew the lease, so an open gate closes
- * when the lease expires.
+ * Wraps `work` so that it runs with the site's lock. `cfha sites watch` needs the same lock to renew the lease, this site's time-limited
+ * right to accept clients. So if the lease expires during `work`, PostgreSQL's port closes to clients.
  */
 function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
   return async (site) => {
@@ -84,12 +84,13 @@ export async function confirmOffCommand(
 This site then accepts clients as the primary. Changes that only ${host} has are lost.`;
   const confirm = wrapWithSiteLock('confirm-off', (site) => confirmOtherSiteOff(site, host, choice));
   const work: SiteWork = async (site) => {
-    // The gate is read without the lock, because a primary cannot renew its lease while a command holds the lock.
+    // Whether the port is open to clients is read without the lock, because a primary cannot renew its lease while a command holds the
+    // lock.
     if ((await readGateState(site.exec, site.spec.postgres.port)) !== 'open')
       return terminal.runUninterrupted('The command is cancelled, unless this site is the primary already.', () =>
         confirm(site),
       );
-    site.log(['INFO', 'The gate of this site is open already: nothing to do']);
+    site.log(['INFO', 'This site accepts clients already: nothing to do']);
     return 0;
   };
   return (await askToContinue(yes, terminal, what)) ? runAtSite(options, terminal, { log: logName, work }) : 2;
@@ -102,8 +103,8 @@ export async function switchoverCommand(
   const what =
     'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No data are lost.';
   if (!(await askToContinue(yes, terminal, what))) return 2;
-  // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and this site's watch must renew the
-  // lease during that time.
+  // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and meanwhile `cfha sites watch` needs
+  // the lock here to keep the port open to clients.
   const handsOver = 'The switchover continues: an interruption now would leave no site as the primary.';
   const work: SiteWork = async (site) =>
     (await terminal.runUninterrupted(handsOver, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
@@ -112,8 +113,8 @@ export async function switchoverCommand(
 }
 
 /**
- * Receives the backup of a failback on the first site. The second site calls this command twice: to test the free space, then to send the
- * backup.
+ * Receives the second site's data on the first site, for a failback (the return of the primary's role to the first site). The second site
+ * calls this command twice: to test the free space, then to send the backup.
  */
 export function receiveBackupCommand(
   { bytes, about, ...options }: ConfigOption & { bytes: number | undefined; about: string | undefined },

@@ -1,4 +1,6 @@
-// The systemd services on the hosts of a pair: the watch, the voter, and the services that create the gate and prune the WAL archive.
+// The systemd services on the hosts of a pair. `watch` monitors both sites and fails over. The voter votes on which site may accept
+// clients. Two more services prune the WAL archive, and create the gate: the packet filter that opens or closes PostgreSQL's port to
+// clients.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { pruneSiteArchive } from './archive/commands.ts';
 import { readGateState, createGate } from './gate/gate.ts';
@@ -11,7 +13,7 @@ import { findScriptName, voterFile } from './paths.ts';
 import { watchSite } from './site/watch.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
-/** Runs the command of one systemd unit of the pair. `name`: `watch`, `keeper` (the voter), `prune`, or the gate's command. */
+/** Runs the command of one systemd unit of the pair. `name`: `watch`, `keeper` (the voter) or `prune`. Any other name creates the gate. */
 export async function serviceCommand(name: string, options: ConfigOption, terminal: CommandTerminal): Promise<number> {
   return name === 'keeper'
     ? runReportingErrors(terminal, () => serveOwnVoter(options, terminal))
@@ -25,7 +27,10 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
   return 0;
 }
 
-/** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
+/**
+ * Creates the gate (cfha's packet filter) if it is missing, and opens the port in the host's own firewall. A failure to open the port is
+ * only logged.
+ */
 async function prepareGate(site: Site): Promise<void> {
   if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await createGate(site);
   const logLine = await openFirewallPort(site.spec, site.exec);
@@ -46,7 +51,7 @@ async function serveOwnVoter(options: ConfigOption, terminal: CommandTerminal): 
   return serveVoterUntilStopped({ address, port: witnesses.port, secret: found.secret, ports, nodes }, terminal);
 }
 
-/** Runs this host's voter until the service is stopped. Returns the exit code: 2 if the voter's record is missing. */
+/** Runs this host's voter until the service is stopped. Returns the exit code: 2 if the file with the voter's last vote is missing. */
 export async function serveVoterUntilStopped(
   voter: Omit<VoterOptions, 'file' | 'log'>,
   terminal: CommandTerminal,

@@ -25,6 +25,7 @@ export function readPairHost(
   return undefined;
 }
 
+/** Prints why a command does not run, and returns the exit code for a refusal. */
 export function printRefusal({ err }: Pick<CommandTerminal, 'err'>, text: string): 2 {
   err(`cfha: ${text}\n`);
   return 2;

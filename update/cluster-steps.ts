@@ -83,8 +83,8 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
 }
 
 /**
- * Returns the steps that make the node `first` the primary. The last steps fill the empty data directories of the other nodes with base
- * backups of `first`.
+ * Returns the steps that record that only the node `first` has the data, and start that node as the primary. The last steps fill the empty
+ * data directories of the other nodes with base backups of `first`.
  */
 export function listStartAndCloneSteps(
   region: ConnectedRegion,
@@ -94,11 +94,12 @@ export function listStartAndCloneSteps(
   const others = listNodes(region).filter((node) => node !== first);
   return [
     createStepWhileStopped(region, `record that only ${first} has the data`, async (view) => {
-      for (const node of others) await runOn(region, node, setStandbyArgv(node, 'on'));
+      for (const node of others) await runOn(region, node, setStandbyModeArgv(node, 'on'));
       await Promise.all(
         listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
       );
-      // Remove what an interrupted clone has left. Otherwise the agent would replace the data directory with that copy.
+      // An interrupted clone may have left a base backup of the former data. The agent would finish that clone, and so replace the data
+      // directory with the outdated backup.
       for (const node of listNodes(region))
         await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
       await setResourcePaths(region, view, { ...installation, on: first });
@@ -111,7 +112,8 @@ export function listStartAndCloneSteps(
   ];
 }
 
-const setStandbyArgv = (node: string, value: string | undefined) =>
+/** Returns the command that puts a node into Pacemaker's standby mode, in which it runs no resources. The value undefined ends the mode. */
+const setStandbyModeArgv = (node: string, value: string | undefined) =>
   writeAttributeArgv({ node, name: 'standby', lifetime: 'forever', value });
 
 function setAttributeArgv({ resource }: View, node: string, [key, value]: readonly [AttributeKey, string?]): Argv {
@@ -119,7 +121,8 @@ function setAttributeArgv({ resource }: View, node: string, [key, value]: readon
 }
 
 /**
- * Resets the agent's node attributes and removes PGSQL.lock. Both describe the former data, and would forbid a promotion with the new data.
+ * Resets the agent's node attributes and removes PGSQL.lock, the file that blocks the start of a former primary. Both describe the former
+ * data, and would forbid a promotion with the new data. `isFirst`: true for the node that will be the primary.
  */
 async function resetAgentState(
   region: ConnectedRegion,
@@ -133,9 +136,10 @@ async function resetAgentState(
   for (const key of keys) await runOn(region, node, setAttributeArgv(view, node, [key]));
   await runOn(region, node, setAttributeArgv(view, node, ['dataStatus', isFirst ? 'LATEST' : 'DISCONNECT']));
   await runAsPostgres(region, node, ['rm', '-f', '--', `${readAgentParameters(view).tmpdir}/PGSQL.lock`]);
-  if (isFirst) await runOn(region, node, setStandbyArgv(node, undefined));
+  if (isFirst) await runOn(region, node, setStandbyModeArgv(node, undefined));
 }
 
+/** Sets the resource's parameters to the paths of this data directory and bindir. `on`: the node that runs the commands. */
 async function setResourcePaths(
   region: ConnectedRegion,
   { resource, parameters }: View,
@@ -158,7 +162,7 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   if (!isStreaming(before, findNode(before, node)))
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
   await runOn(region, node, cloneResourceArgv(before, '--cleanup', `--node=${node}`));
-  await runOn(region, node, setStandbyArgv(node, undefined));
+  await runOn(region, node, setStandbyModeArgv(node, undefined));
   await waitUntil(region, `${node} streams`, async () => {
     const view = await readView(region);
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));

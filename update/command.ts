@@ -1,4 +1,4 @@
-// cfha update and cfha backup restore-region: print the plan, ask, and take the steps.
+// Runs `cfha update` and `cfha backup restore-region`: prints the plan, asks for confirmation, and runs the steps.
 import { dirname, resolve } from 'node:path';
 import { connectHosts } from '../bootstrap/hosts/connections.ts';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
@@ -15,7 +15,10 @@ import { listNodes, type ConnectedRegion } from './region.ts';
 type ProcedureOptions = ProcedureRequest &
   Readonly<Record<'yes' | 'json' | 'plan', boolean>> & { readonly file: string; readonly dryRun?: boolean | undefined };
 
-/** Exit code 0: done; 1: a step has failed; 2: refused, and nothing was changed. */
+/**
+ * Starts, continues or ends an update, a major upgrade or a restore. Exit code 0: done; 1: a step has failed; 2: refused, and nothing was
+ * changed.
+ */
 export async function procedureCommand(options: ProcedureOptions, terminal: Terminal): Promise<number> {
   const spec = readUsableSpec(options, terminal);
   if (spec === undefined) return 2;

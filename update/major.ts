@@ -15,7 +15,8 @@ import {
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 
-// The function moves cfha-archive.json last. So if the target directory has that file, the whole WAL archive has been moved.
+// The shell function `move FROM TO` moves the content of a WAL archive, and the archive's file cfha-archive.json last. So if TO has that
+// file, the whole archive has been moved.
 const moveArchiveShellFunction = `move() {
   mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
   [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
@@ -33,6 +34,7 @@ export const upgradeScripts = {
   returnArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2" ] || { move "$1/before-$2" "$1"; rmdir "$1/before-$2"; }`,
 } as const;
 
+/** Runs pg_upgrade on the future primary, from the directory `old` into the new directory `data`, and copies the configuration files. */
 async function upgradeData(
   region: ConnectedRegion,
   procedure: Procedure,
@@ -83,6 +85,7 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
   });
 }
 
+/** Returns how far the WAL of a cleanly stopped server reaches: its last checkpoint or its minimum recovery point, whichever is later. */
 const findWalEnd = ({ checkpoint, minRecoveryEnd }: ControlData) =>
   minRecoveryEnd > checkpoint ? minRecoveryEnd : checkpoint;
 
@@ -98,6 +101,7 @@ export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
   return isComparable && findWalEnd(standby) >= findWalEnd(primary);
 }
 
+/** Returns one step that runs a script of `upgradeScripts` on the WAL archive; no step if the region file has no archive directory. */
 function listArchiveSteps(
   region: ConnectedRegion,
   { successor, stamp }: Procedure,
@@ -148,7 +152,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
         '1h',
         ...clientArgv(to, 'vacuumdb', '--all', '--analyze-in-stages'),
       ]).catch(
-        // The region has no standby yet, so a failure of vacuumdb must not prevent the clones.
+        // A failure of vacuumdb is only reported, because the region has no standby until the next steps have cloned the other nodes.
         (error: unknown) =>
           region.report(`  Statistics are missing (${describeError(error)}). Run vacuumdb --all --analyze-only`),
       ),
@@ -157,6 +161,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
   ];
 }
 
+/** Returns the steps of --back that set the new version's WAL archive aside, and put the former version's archive back. */
 export function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
     ...listArchiveSteps(region, procedure, [

@@ -25,8 +25,9 @@ import { listRestoreSteps } from './restore.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
 
 export type ProcedureRequest = RollingOptions & {
-  /** The options of `cfha backup restore`; undefined for an update. */
+  /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them; undefined for an update. */
   readonly target?: readonly string[] | undefined;
+  /** `back`: the option --back, which undoes or abandons the procedure. `accept`: --accept, which removes the former data. */
   readonly back?: boolean | undefined;
   readonly accept?: boolean | undefined;
 };
@@ -101,6 +102,7 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
   return procedure;
 }
 
+/** Chooses a major upgrade if the region file requests a later major version than the primary runs, and otherwise a rolling update. */
 async function chooseUpdateKind(
   region: ConnectedRegion,
   view: View,
@@ -122,8 +124,9 @@ async function chooseUpdateKind(
 
 /** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
 async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
-  // The upgraded server starts at timeline 1, and would fetch the former version's timeline history files from the archive.
-  // `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier. So any other restore_command is refused.
+  // After pg_upgrade, the server has a new system identifier and starts again at timeline 1. That server would fetch the former version's
+  // timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier. So
+  // any other restore_command is refused.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
@@ -182,6 +185,7 @@ async function planForward(
 const slotsAndSubscriptionsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
  union all select 'subscription ' || subname from pg_subscription) names (name)`;
 
+/** Returns a warning that names the logical slots and subscriptions, which lose their positions; no warning if the primary has none. */
 async function describeLogicalReplicationLosses(
   region: ConnectedRegion,
   { primary, from }: Procedure,

@@ -21,12 +21,12 @@ const procedureSchema = z.object({
   kind: z.enum(['rolling update', 'major upgrade', 'restore']),
   /** The start time of the procedure, in a form that can be part of a directory name. */
   stamp: z.string().regex(/^\w+$/),
-  /** The primary at the start, and the node that is the primary afterwards. */
+  /** `primary`: the primary at the start. `successor`: the node that the procedure makes the primary; for a restore, the same node. */
   primary: z.string(),
   successor: z.string(),
   /**
-   * The `timeline` attributes of all nodes at the start of the procedure. Every promotion changes these attributes, even the promotion at a
-   * start of the region. So a comparison reveals a failover or a restart during the procedure.
+   * The agent's `timeline` attributes of all nodes at the start of the procedure, as one text. Every promotion changes the attribute of the
+   * promoted node, even the promotion at a start of the region. So a comparison reveals a failover or a restart during the procedure.
    */
   promotions: z.string(),
   from: installationSchema,
@@ -34,7 +34,7 @@ const procedureSchema = z.object({
   /** The options that select the point to restore, such as `--to`. */
   target: z.array(z.string()),
   done: z.array(z.string()),
-  /** The finished steps of --back; undefined until --back has started. */
+  /** The finished steps of the rollback (option --back); undefined until the rollback has started. */
   undone: z.array(z.string()).optional(),
 });
 
@@ -51,7 +51,10 @@ export const procedureFileScripts = {
 const runOnFirstNode = (region: ConnectedRegion, script: string, ...words: readonly string[]) =>
   runOn(region, listNodes(region)[0] ?? '', scriptArgv(script, procedureFile, ...words));
 
-/** Returns the procedure that is under way or waits for --accept; undefined if there is none. */
+/**
+ * Returns the recorded procedure; undefined if there is none. An upgrade or a restore stays recorded after its last step, until an
+ * administrator ends it with --accept or --back.
+ */
 export async function readProcedure(region: ConnectedRegion): Promise<Procedure | undefined> {
   const text = await runOnFirstNode(region, procedureFileScripts.read);
   const { data } = procedureSchema.safeParse(parseJson(text));

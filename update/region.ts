@@ -35,6 +35,7 @@ export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv)
   return runOn(region, node, rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]));
 }
 
+/** Returns the command that runs a shell script with `words` as $1, $2, … The script stops at its first error. */
 export const scriptArgv = (script: string, ...words: readonly string[]): Argv => [
   'sh',
   '-euc',

@@ -1,6 +1,6 @@
 // Replaces the data of a region, for a restore and for a major upgrade. Directories are only renamed:
 //
-//   DATA.cfha-next               the new data, while they are built on the successor
+//   DATA.cfha-next               the new data, while they are built on the future primary
 //   DATA.cfha-former             the former data, until --accept. On the former primary they are unchanged, and --back returns to them
 //   DATA.cfha-abandoned-STAMP    the data that --back has replaced; only an administrator removes them
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -96,6 +96,10 @@ export function listStoppingSteps(
 
 const renameStepName = 'give the data of each node the suffix .cfha-former, and put the new data in place';
 
+/**
+ * Returns the step that renames each node's data directory to DATA.cfha-former. The future primary then gets the new data, and every other
+ * node an empty directory.
+ */
 export function createDirectorySwapStep(region: ConnectedRegion, procedure: Procedure): Step {
   return createStepWhileStopped(region, renameStepName, (view) => {
     expectNoPromotion(view, procedure);
@@ -104,8 +108,9 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
 }
 
 /**
- * Throws if --back cannot use the former primary's data. Before the directories are renamed, the obstacle is another node that might have
- * later data. After a restore, the obstacle is the restored timeline in the WAL archive, which can prevent a start with the former data.
+ * Throws if the rollback (--back) cannot return to the former primary's data. Before the data directories are renamed, a failover may have
+ * left later data on another node. After a restore has renamed them, the WAL archive has the restored timeline, which can prevent a start
+ * with the former data.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
@@ -114,8 +119,8 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
     // A server with the former data must not switch to the restored timeline during recovery. Only `cfha wal restore` hides that timeline
-    // from the server, and only if pg_control shows WAL after the timeline's start. So --back needs cfha's own archive, and a clean
-    // shutdown, which writes the end of WAL into pg_control.
+    // from the server, and only if pg_control shows WAL beyond the LSN where that timeline forked. So --back needs an archive that
+    // `cfha wal` manages. The former primary must also have shut down cleanly, because that writes the end of WAL into pg_control.
     const { state, timeline } = await readNodeControlData(region, primary, {
       ...from,
       data: locateFormerData(procedure),
@@ -127,6 +132,7 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
   }
 }
 
+/** Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the data. */
 export const mightHaveChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
 
 /** Returns the steps of --back. `more`: further steps that run while the region is stopped. */
@@ -156,6 +162,7 @@ export function listRollbackSteps(
 /** The name of the first step of --accept. The step does nothing, but once it is recorded, --back is refused. */
 export const acceptStepName = 'give up the way back';
 
+/** Returns the steps of --accept, which remove the data from before the upgrade or restore on every node. */
 export function listAcceptSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
     createStep(acceptStepName, () => Promise.resolve()),

@@ -19,8 +19,8 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
           (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??
             '',
         );
-      // If the present data directory is lost, the configuration files from the backup are used. Only postgresql.auto.conf is emptied: it
-      // has the settings that `cfha backup restore` has added to isolate the restored server.
+      // If the present data directory is lost, the configuration files from the backup are used. Only postgresql.auto.conf is emptied:
+      // `cfha backup restore` has added settings there that keep a restored copy apart from the running region.
       if (await exists(`${from.data}/postgresql.conf`)) await copyConfigurationFiles(region, procedure, next);
       else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
     }),

@@ -59,6 +59,7 @@ export function listRollingSteps(
 const runCfha = (region: ConnectedRegion, node: string, words: readonly string[]) =>
   runOn(region, node, ['cfha', ...words, `--resource=${region.spec.cluster.resources.postgresql}`, '--yes']);
 
+/** Returns the steps that take one standby out of the cluster, update it, and wait until it streams again. */
 function listNodeSteps(
   region: ConnectedRegion,
   { from }: Procedure,

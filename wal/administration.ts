@@ -30,18 +30,18 @@ export function walPruneCommand(
 ): Promise<number> {
   return reportErrors('prune', output, async () => {
     const settings = await readSettingsAndSwitchUser(options);
-    const asked = await queryServerWalState(settings);
-    if ('silent' in asked)
+    const answer = await queryServerWalState(settings);
+    if ('silent' in answer)
       throw new ExpectedError(
-        `the PostgreSQL server on this node does not answer (${asked.silent}); nothing was removed`,
+        `the PostgreSQL server on this node does not answer (${answer.silent}); nothing was removed`,
       );
-    if ('absent' in asked) return reportNothingToDo(options, output, `${asked.absent}: nothing to do`);
-    if (!asked.server.inRecovery)
-      return pruneArchive({ ...settings, keepDays: options.keepDays ?? settings.keepDays }, asked.server, {
+    if ('absent' in answer) return reportNothingToDo(options, output, `${answer.absent}: nothing to do`);
+    if (!answer.server.inRecovery)
+      return pruneArchive({ ...settings, keepDays: options.keepDays ?? settings.keepDays }, answer.server, {
         options,
         output,
       });
-    if (!options.dryRun) writeStandbyNote(settings.directory, asked.server);
+    if (!options.dryRun) writeStandbyNote(settings.directory, answer.server);
     return reportNothingToDo(options, output, 'this node is a standby; only the primary prunes the archive');
   });
 }
@@ -52,6 +52,7 @@ type PruneOptionsAndOutput = {
   readonly output: Output;
 };
 
+/** Removes the WAL that is no longer needed, unless this is a dry run, and prints the report. Only the primary calls this function. */
 function pruneArchive(
   settings: SettingsWithDirectory,
   server: ServerWalState,
@@ -77,19 +78,20 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
     const settings = await readSettingsAndSwitchUser(options);
     const { directory } = settings;
     readArchiveMark(nodeFileSystem, directory);
-    const asked = await queryServerWalState(settings);
+    const answer = await queryServerWalState(settings);
     const listing = listArchive(directory);
     const { bavail, bsize } = statfsSync(directory);
     const status = buildWalStatus({
       ...{ directory, listing, segmentBytes: findSegmentBytes(directory, listing), freeBytes: bavail * bsize },
       nowMs: timeOfDayMs(),
-      server: 'server' in asked ? asked.server : { silent: 'silent' in asked ? asked.silent : asked.absent },
+      server: 'server' in answer ? answer.server : { silent: 'silent' in answer ? answer.silent : answer.absent },
     });
     output.out(options.json ? `${JSON.stringify(status)}\n` : formatWalStatus(status));
     return status.code;
   });
 }
 
+/** Returns the size of a WAL segment, from the header of the archive's first segment; PostgreSQL's default if there is no valid header. */
 export function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
   const first = files.find(isSegmentFile);
   const header = first && parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${first.name}`, walHeaderBytes));

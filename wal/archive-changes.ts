@@ -14,8 +14,8 @@ import { selectFilesToPrune, type RetentionLimits, type PruningDecision } from '
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the archive. The name only has to be unique among the nodes, so the host name is used even if Pacemaker's node
- * name differs.
+ * The name of this node in the names of its files in the archive, such as its standby note. The name only has to be unique among the nodes,
+ * so the host name is used even if Pacemaker's node name differs.
  */
 const nodeName = hostname();
 
@@ -65,7 +65,10 @@ function readEarlierClockMs(directory: string): number {
   }
 }
 
-/** Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. */
+/**
+ * Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. `parts`: the names of unfinished
+ * copies to remove. Also removes the note that this node wrote while it was a standby.
+ */
 export function removeArchivedFiles(directory: string, files: readonly WalFile[], parts: readonly string[]): void {
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));
   removeNoteFile(directory, nodeName);
@@ -98,6 +101,7 @@ export function initArchive(directory: string, data: string): { mark: ArchiveMar
   return { mark, made: true };
 }
 
+/** Returns the content of the directory's cfha-archive.json; undefined if the directory has no such file. */
 function findExistingMark(directory: string): ArchiveMark | undefined {
   try {
     return readArchiveMark(nodeFileSystem, directory);

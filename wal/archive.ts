@@ -49,8 +49,8 @@ export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem):
 }
 
 /**
- * Returns the header of a WAL segment; undefined for a history file or a NAME.backup file. Throws `ExpectedError` if the file and the
- * archive have different system identifiers.
+ * Returns the header of a WAL segment; undefined for a timeline history file or a backup history file (NAME.backup). Throws `ExpectedError`
+ * if the file and the archive have different system identifiers.
  */
 function readAndVerifyHeader(
   { path, directory }: ArchiveCommandArguments,
@@ -71,6 +71,7 @@ function readAndVerifyHeader(
   return header;
 }
 
+/** Copies the file under a temporary name, then links the copy to its final name. If the archive has the file already, only flushes it. */
 function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | undefined, disk: FileSystem): void {
   const { path, name, directory, writer } = request;
   const target = join(directory, name);
@@ -122,8 +123,9 @@ function isArchivedAlready(
     throw new ExpectedError(
       `${target} exists and has only the first ${theirs} of its ${ours} bytes: an interrupted copy by another program. Remove that file`,
     );
-  // Two promotions within one segment give their partial segments the same name. The differing file counts as archived. Recovery never
-  // reads such a file, and the first segment of the new timeline has the same WAL. A refusal would block the archiving of all later files.
+  // Two promotions within one segment give their partial segments the same name. The second of these files counts as archived, although it
+  // is not copied. Recovery never reads a partial segment, and the first segment of the new timeline has the same WAL. A refusal would
+  // block the archiving of all later files.
   if (name.endsWith('.partial')) return true;
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;

@@ -6,7 +6,7 @@ export type WalFileCommand = {
   readonly action: 'archive' | 'restore';
   readonly arguments: readonly [string, string];
   readonly directory: string | undefined;
-  /** For `restore` on a site of a pair: the mirror of the other site's archive. */
+  /** For `restore` in a pair of sites: the directory with this site's read-only copy of the other site's archive. */
   readonly mirror?: string | undefined;
 };
 

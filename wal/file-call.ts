@@ -40,8 +40,8 @@ function transferWalFile(
 
 /**
  * Returns true if the current directory is the data directory of a standby. A promotion removes standby.signal, and then requests one more
- * history file. An unreadable archive must not abort the promotion at that point, so any running server without recovery.signal counts as a
- * standby too.
+ * history file. If the archive is unreadable, any caller but a standby gets exit code 255, which would abort the promotion. So any running
+ * server without recovery.signal counts as a standby too.
  */
 function isCalledByStandby(disk: FileSystem): boolean {
   return (

@@ -1,5 +1,6 @@
-// Closes the gap that a failover leaves in the archive. A standby marks each streamed segment as archived, although the primary may be lost
-// before it has archived that segment. PostgreSQL: walreceiver.c, XLogArchiveForceDone.
+// Closes the gap that a failover leaves in the archive. A standby marks each streamed segment as archived (`.done`), and so would not
+// archive it after a promotion. But the former primary may have failed before it archived that segment. PostgreSQL: walreceiver.c,
+// XLogArchiveForceDone.
 import { dirname, join } from 'node:path';
 import { buildSegmentName, parseHistoryFile, type EarlierTimeline } from '../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';

@@ -1,5 +1,5 @@
-// Implements restore_command for a site of a pair, which has two archives: its own, and a mirror of the other site's archive. Either
-// archive may be missing or out of date, or may hold WAL that a failover has abandoned. docs/decisions/0035.
+// Implements restore_command for a site of a pair, which has two archives: its own, and a read-only copy (mirror) of the other site's
+// archive. Either archive may be missing or out of date, or may hold WAL that a failover has abandoned. docs/decisions/0035.
 import { join } from 'node:path';
 import { parseWalHeader, walHeaderBytes, type WalHeader } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
@@ -31,14 +31,16 @@ export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSyste
   return messages.length === 0 ? { code } : { code, says: messages.join('; ') };
 }
 
+/** Copies a file from one archive. A segment that a failover has left outside the server's timeline history counts as missing. */
 function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOutcome {
   const { name, directory, standby, data } = request;
   try {
-    // For a standby, a missing archive is not an error: the mirror may become available later, and the first site may have no mirror.
+    // For a standby, a missing archive is not an error. The mirror may become available later, and the pair's first site may have none at
+    // all.
     if (standby && !disk.existsSync(join(directory, name))) return { code: 1 };
     if (isAbandonedSegment(request, disk)) return { code: 1 };
-    // A standby checks the file against its own system identifier, not against cfha-archive.json. Archives of cfha 1.0.0 and of CloudForms'
-    // reference architecture lack that file.
+    // A standby checks the file against its own system identifier, not against cfha-archive.json. That file is missing in an archive that
+    // was created by cfha 1.0.0, or by Red Hat's `pgsql-*` scripts for CloudForms.
     const systemId = standby && data !== undefined ? readSystemIdentifier(disk, data) : undefined;
     return restoreFile({ ...request, systemId }, disk);
   } catch (error) {
@@ -48,19 +50,19 @@ function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOu
 
 /**
  * Returns true for a segment outside the history of the requesting server. If PostgreSQL cannot find a segment of a new timeline, it
- * requests the same segment of the previous timeline. PostgreSQL would then replay the abandoned commits in that segment. Throws for WAL of
- * another database cluster.
+ * requests the same segment of the previous timeline. PostgreSQL would then replay commits that the former primary wrote after the
+ * timelines had forked. Throws for WAL of another database cluster.
  */
 function isAbandonedSegment({ name, directory, data }: MirrorRequest, disk: FileSystem): boolean {
   const [wal, file] = [parseWalName(name), join(directory, name)];
   if (data === undefined || wal?.kind !== 'segment' || !disk.existsSync(file)) return false;
-  const { segmentBytes } = readHeaderOfSystem(disk, file, readSystemIdentifier(disk, data));
+  const { segmentBytes } = readVerifiedHeader(disk, file, readSystemIdentifier(disk, data));
   const [own, archived] = [readServerHistory(disk, data), readHistory(disk, directory, wal.timeline)];
   return !isOwnSegment(own, name, segmentBytes) || !isOwnTimeline(own, archived ?? own);
 }
 
 /** Returns the header of a segment. Throws unless the file is WAL of the system `systemId`. */
-function readHeaderOfSystem(disk: FileSystem, file: string, systemId: string): WalHeader {
+function readVerifiedHeader(disk: FileSystem, file: string, systemId: string): WalHeader {
   const header = parseWalHeader(readFirstBytes(disk, file, walHeaderBytes));
   if (header === undefined) throw new ExpectedError(`${file} is not a WAL segment`);
   if (header.systemId !== systemId)

@@ -35,7 +35,7 @@ export type ArchiverState = {
   readonly failing: string | undefined;
 };
 
-// Works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
+// This query works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
 // `standbys`.
 export const serverWalStateSql = `select pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_id,

@@ -4,8 +4,13 @@ import { ExpectedError } from './outcome.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
+  /** For how many days the archive retains every WAL segment, even if no standby or slot needs the segment. */
   readonly keepDays: number;
-  /** For how many days the archive retains the WAL that a standby needs, counted from that standby's last run of `cfha wal prune`. */
+  /**
+   * For how many days the primary respects a standby's note. On a standby, the hourly `cfha wal prune` removes nothing, and writes a note
+   * into the archive with the oldest WAL that this standby needs. The primary retains that WAL until the note is `standbyDays` old, so a
+   * standby can be down that long.
+   */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */
   readonly data: string | undefined;

@@ -1,9 +1,10 @@
-// Builds the report of `cfha wal status`: range, gaps and growth of the WAL archive. Pure.
+// Builds the report of `cfha wal status`: range, gaps and growth of the WAL archive. The functions do no I/O.
 import { isSegmentFile, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
 import { calculateSegmentNumber } from '../lib/postgres/wal/wal-names.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 import type { ServerWalState } from './required-wal.ts';
 
+/** `missing`: the number of segments that the archive lacks between the files `after` and `before`. */
 export type WalGap = { readonly after: string; readonly before: string; readonly missing: number };
 
 export type WalStatus = {
@@ -19,6 +20,7 @@ export type WalStatus = {
   readonly freeBytes: number;
   /** After how many days the file system is full if no file is removed; undefined if no segment was archived in the last day. */
   readonly daysUntilFull: number | undefined;
+  /** The number of temporary files in the archive, from copies that are running or were interrupted. */
   readonly unfinished: number;
   /**
    * The archived history files of timelines that are newer than the timeline of the primary on this node. Another server with the same
@@ -26,6 +28,7 @@ export type WalStatus = {
    */
   readonly foreign: readonly string[];
   readonly server: Pick<ServerWalState, 'archiver' | 'inRecovery'> | { readonly silent: string };
+  /** The exit code of `cfha wal status`: 3 if `todo` lists something to repair. */
   readonly code: 0 | 3;
   readonly todo: readonly string[];
 };
@@ -114,6 +117,7 @@ function getFileSegmentNumber({ wal }: WalFile, segmentBytes: number): bigint {
 
 type ArchiveProblems = Pick<WalStatus, 'gaps' | 'daysUntilFull' | 'foreign'> & Pick<StatusFacts, 'server'>;
 
+/** Returns one instruction for an administrator for each problem of the archive; none if the archive is healthy. */
 export function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchiveProblems): string[] {
   const archiver = 'silent' in server ? undefined : server.archiver;
   return [

@@ -73,6 +73,7 @@ async function wait(step: NamedStep<'wait'>, context: ActionContext, cache: Acti
   return {};
 }
 
+/** Returns the command that adds a location constraint, which keeps the resource off this node. */
 function banArgv({ call }: ActionContext): Argv {
   return ['crm_resource', '-B', '-r', call.instance, '-N', call.node, '-Q'];
 }

@@ -21,8 +21,8 @@ import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
 /**
- * Takes a base backup, verifies it, and adds standby.signal and the files that belong to this node alone (node-files.ts). Only then is the
- * directory of the backup renamed, to mark the backup as complete.
+ * Takes a base backup, verifies it, and adds standby.signal and the files of the data directory that differ from node to node
+ * (node-files.ts). Only then is the directory of the backup renamed, to mark the backup as complete.
  */
 export async function takeBaseBackup(
   { bytes, from, byConsent }: NamedStep<'take base backup'>,

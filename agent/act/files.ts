@@ -53,8 +53,8 @@ function applyFileStep(step: FileStep, context: ActionContext): void {
 }
 
 /**
- * Writes a file of the service user. The exception is the record of a rewind: that file belongs to root, because the agent runs as root and
- * trusts the record.
+ * Writes a file of the service user. The exception is the file `rejoin`, which marks an unfinished rewind. That file belongs to root,
+ * because the agent acts on its content as root.
  */
 function writeStepFile({ file, content }: NamedStep<'write file'>, context: ActionContext): void {
   if (file === 'rejoin') return writeStartedRewind(context.call, content.trim());

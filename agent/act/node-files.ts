@@ -40,7 +40,8 @@ async function extractNodeFiles(file: string, data: string, context: ActionConte
 
 /**
  * Saves this node's own files before a base backup, and returns the path of the tar file. Returns undefined if the data directory is
- * missing, empty or incomplete. After an interrupted rewind the function returns the tar file from before the rewind.
+ * missing, empty or incomplete. After an interrupted rewind the function returns the tar file from before the rewind, because pg_rewind may
+ * have overwritten the files.
  */
 export async function saveNodeFilesForClone(context: ActionContext): Promise<string | undefined> {
   const { pgdata, tmpdir } = context.call.parameters;

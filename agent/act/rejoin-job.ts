@@ -1,4 +1,4 @@
-// Starts and stops the systemd unit that rejoins this node in the background.
+// Starts and stops the systemd unit that rewinds or clones this node in the background (the rejoin job).
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';

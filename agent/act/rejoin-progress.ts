@@ -1,4 +1,4 @@
-// Records the progress of a rejoin in a node attribute, which all nodes can read.
+// Records the progress of a rewind or base backup (a rejoin) in a node attribute, which all nodes can read.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { parseCopyProgress } from '../../lib/postgres/data/base-backup.ts';
@@ -13,8 +13,8 @@ const minProgressIntervalMs = 5000;
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
- * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. Outside the background job
- * the writer records nothing, because the rejoin must then finish within the time-out of one start.
+ * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. The writer records progress
+ * only in the background job. Without that job the rejoin is short: it must finish within the time-out of the action `start`.
  */
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);

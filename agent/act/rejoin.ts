@@ -1,4 +1,4 @@
-// Executes the steps that rejoin a former primary. docs/decisions/0008.
+// Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
@@ -105,7 +105,7 @@ async function runCrashRecovery(context: ActionContext): Promise<void> {
   );
 }
 
-/** Size limit for pg_control, which has 8 kB. */
+/** The most bytes that the agent copies of pg_control. A valid file has 8 kB. */
 const maxControlFileBytes = 64 * 1024;
 
 /** Copies pg_control as the service user, who can write in both directories. */
@@ -153,6 +153,7 @@ async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, con
 /** `at`: the checkpoint after which a rewind needs all WAL. `noRewind`: why no rewind is possible. */
 type RewindStart = { readonly at?: Lsn; readonly noRewind?: string };
 
+/** Finds out by a dry run of pg_rewind whether a rewind is possible, and from which checkpoint it needs WAL. */
 async function findRewindStart(fork: Lsn, context: ActionContext): Promise<RewindStart> {
   const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
   const obstacle =
@@ -199,8 +200,8 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
   );
 
 /**
- * Returns the record of the preserved WAL. Throws if the data directory has a different system identifier than the record. The identifiers
- * differ if another resource shares tmpdir, or if initdb has created new data.
+ * Returns the description of the WAL that `preserveDivergedWal` has saved in the folder `name`. Throws if the data directory has a
+ * different system identifier than the record. The identifiers differ if another resource shares tmpdir, or if initdb has created new data.
  */
 async function requirePreservedWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
@@ -212,8 +213,9 @@ async function requirePreservedWalRecord(name: string, context: ActionContext): 
 }
 
 /**
- * Restores pg_control and the preserved WAL, then runs pg_rewind. Restoring these files makes the step repeatable. An interrupted rewind
- * has overwritten some of the WAL that pg_rewind reads, and a power failure may have lost files that were not flushed.
+ * Copies the saved pg_control and WAL back into the data directory, then runs pg_rewind. Restoring these files makes the step repeatable.
+ * An interrupted rewind has overwritten some of the WAL that pg_rewind reads, and a power failure may have lost files that were not
+ * flushed.
  */
 async function rewindData(name: string, context: ActionContext): Promise<void> {
   const folder = buildPreservedWalPath(name, context);

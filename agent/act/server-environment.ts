@@ -4,7 +4,7 @@ import { programPath, type Argv } from '../../lib/host/processes/exec.ts';
 import { prefetchVariableName } from '../../meta/launcher.ts';
 import type { Environment } from '../invocation.ts';
 
-/** Variables that are meant for the agent's process alone: those of its systemd unit and of its launcher. */
+/** Variables that are meant for the agent's process alone: those of its systemd unit and of its start script (meta/launcher.ts). */
 const agentOnlyVariables = new Set([
   ...[
     'INVOCATION_ID',
@@ -42,8 +42,8 @@ const resourceVariables = /^(OCF_.*|PGUSER|PGPASSWORD)$/;
 type ServerEnvironmentValues = { readonly port: number; readonly home: string; readonly libraries: string };
 
 /**
- * Returns all environment variables of the server except PATH. PATH is set only after the process has switched to the service user, because
- * root must not run programs from the server's PATH.
+ * Returns all environment variables of the server except PATH. PATH is set only after the process has switched to the service user. Root
+ * must look for programs only in the agent's fixed PATH.
  */
 export function buildServerEnvironment(
   agentEnvironment: Environment,

@@ -83,8 +83,8 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
 }
 
 /**
- * Returns why the server ended during or after its start. `message`: the error as the caller saw it, which is reported together with the
- * last errors in the server's log.
+ * Returns why the server ended during or after its start. `message`: the caller's description of the failure, such as pg_ctl's error. The
+ * result adds the last errors in the server's log.
  */
 export async function findStartFailure(context: ActionContext, message: string): Promise<Reason> {
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
@@ -168,7 +168,7 @@ function removePidFile({ call, user }: ActionContext): void {
       deleteFile(`${call.parameters.pgdata}/postmaster.pid`);
     });
   } catch {
-    // the server has ended
+    // the stop has succeeded even if the file remains
   }
 }
 
@@ -242,8 +242,8 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
 
 /** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Terminates the session that uses the slot, and waits up to 2 s for its end. The slot can then be dropped, because its client reconnects
-  // only after several seconds.
+  // Terminates the session that uses the slot, and waits up to 2 s for its end. The next statement can then drop the slot, because the
+  // client takes several seconds to reconnect.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>

@@ -153,7 +153,7 @@ function findEmptyTimelineStart({ timeline, from }: WalScanStart, control: Contr
   throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
 }
 
-/** Returns the first LSN of the last segment in the unbroken series of segments in pg_wal that starts at `from`. */
+/** Follows the segments in pg_wal from the LSN `from` until one is missing. Returns the first LSN of the last segment before that gap. */
 function findLastSegmentStart(
   names: readonly string[],
   { timeline, from }: WalScanStart,
@@ -185,7 +185,7 @@ async function compareWal(
     theirs:
       readByteRange(join(primary.folder, file), range) ?? readByteRange(join(primary.folder, `${file}.partial`), range),
     ours: readByteRange(own, range),
-    // If the WAL ends at a segment boundary, streaming starts with the next segment.
+    // False if the range ends at a segment boundary. Streaming then starts with the next segment, and does not need this one.
     hasMore: readByteRange(own, { from: range.to, to: range.to + 1 }) !== undefined,
   }));
   const gone = hasMore ? describeMissingSegment(received.stderr) : undefined;

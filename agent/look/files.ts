@@ -30,7 +30,7 @@ export type ServerFiles = TmpdirFiles &
 
 export function readServerFiles(context: ActionContext): ServerFiles {
   const { pgdata, tmpdir } = context.call.parameters;
-  // Before the first start, tmpdir may belong to root.
+  // Before the first start, tmpdir may belong to root. The agent then reads the files in tmpdir as root.
   const isTmpdirOwnedByRoot = isRootControlledPath(`${tmpdir}/PGSQL.lock`);
   const own = asServiceUser(context.user, () => ({
     pidFile: readPidFileFrom(pgdata),
@@ -52,7 +52,10 @@ function readTmpdirFiles(tmpdir: string): TmpdirFiles {
   };
 }
 
-/** Returns whether PGSQL.lock exists, and whether it was written for a rogue primary. An unreadable file counts as present. */
+/**
+ * Returns whether PGSQL.lock exists, and whether it was written because the server ran as a primary that the cluster had not promoted (a
+ * rogue). An unreadable file counts as present.
+ */
 function readLock(file: string): Pick<Snapshot, 'lock' | 'rogueLock'> {
   const lock = !isMissing(file);
   return { lock, rogueLock: lock && readTextIfSmall(file, maxFileBytes.note) === rogueLockText };
@@ -80,8 +83,8 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
 /** Returns the data directory, user and bindir by which a process of this server is recognised. */
 export function buildServerIdentity({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // If the service user does not exist, a stop ends the postmaster of this data directory, whichever user runs it. Without this exception
-  // the stop would fail, and the node would be fenced.
+  // uid 0 means that the service user does not exist. A stop then ends the postmaster of this data directory, whichever user runs it.
+  // Without this exception the stop would fail, and the node would be fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 

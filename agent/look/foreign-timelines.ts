@@ -35,8 +35,8 @@ type CheckedHistoryFile = { readonly path: string; readonly timeline: number; re
 
 /**
  * Appends `.foreign` to the names of the newest timeline history files in pg_wal, if recovery cannot lead from this node's data to their
- * timelines. PostgreSQL does not start with such a file, and never removes the file if restore_command has fetched it. Returns the names of
- * the renamed files with the reasons, as text; undefined if none was renamed.
+ * timelines. PostgreSQL does not start with such a file. Once restore_command has fetched the file, it stays in pg_wal and would block
+ * every later start. Returns the names of the renamed files with the reasons, as text; undefined if none was renamed.
  */
 export async function renameForeignHistoryFiles(context: ActionContext): Promise<string | undefined> {
   const folder = join(context.call.parameters.pgdata, 'pg_wal');

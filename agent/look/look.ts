@@ -34,7 +34,7 @@ import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
 
 /**
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
- * cache. The action reads the CIB again if a decision needs that (`mergeWithCachedCib`).
+ * cache. An action that waits for other nodes or for quorum resets `isClusterRead`, and then reads the CIB again.
  */
 export type ActionCache = {
   cluster: Cluster | undefined;
@@ -76,8 +76,8 @@ function measureRestoreCommandWait({ action }: ActionContext, postmaster: Proces
 }
 
 /**
- * Returns the time until which the action may wait for a change. In the background job of a rejoin, the time limit restarts after each
- * step, because a base backup may take hours.
+ * Returns the time until which the action may wait for a change. In the background job that rewinds or clones this node, the time limit
+ * restarts after each step, because a base backup may take hours.
  */
 export function calculateWaitDeadline(
   { deadline, maxWaitMs }: ActionContext,
@@ -214,7 +214,10 @@ function calculateCibTimeoutMs(context: Pick<ActionContext, 'deadline'>): number
   return Math.max(500, Math.min(10_000, timeLeftMs(context) / 2));
 }
 
-/** Returns the CIB that the launcher has prefetched. Queries the CIB if the launcher's query is missing or has failed. */
+/**
+ * Returns the CIB that the agent's start script (meta/launcher.ts) has prefetched. Queries the CIB if the script's query is missing or has
+ * failed.
+ */
 async function readPrefetchedOrCurrentCib(context: ActionContext): Promise<Result> {
   return (await context.prefetched?.read(calculateCibTimeoutMs(context))) ?? queryCib(context);
 }

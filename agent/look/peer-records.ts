@@ -1,9 +1,9 @@
-// Reads the CIB copies of the other online nodes (members), to prove that a written attribute has reached every copy.
+// Reads the CIB copies of the other online nodes (members), to check that a written attribute has reached every copy.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
-import { isProbeWithoutQuorum, listOtherMembers } from '../rules/sync/record-proof.ts';
+import { isProbeWithoutQuorum, listOnlinePeers } from '../rules/sync/record-proof.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /**
@@ -12,14 +12,14 @@ import type { Snapshot } from '../snapshot.ts';
  */
 const memberTimeoutMs = 3000;
 
-/** Returns, for each other member, the data status of all nodes in that member's copy of the CIB. */
+/** Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. */
 export async function queryPeerDataStatus(
   { call, exec }: { readonly call: AgentCall; readonly exec: Exec },
   snapshot: Snapshot,
   leftMs: number,
 ): Promise<NonNullable<Snapshot['peerRecords']>> {
   const key = attributes.dataStatus.name(call.resource);
-  const answers = listOtherMembers(snapshot, call).map(async (member) => {
+  const answers = listOnlinePeers(snapshot, call).map(async (member) => {
     const name = snapshot.cluster?.nodes[member]?.name ?? member;
     const timeoutMs = Math.max(500, Math.min(memberTimeoutMs, leftMs / 2));
     return [member, parseDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;

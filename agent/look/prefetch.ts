@@ -1,5 +1,5 @@
-// Reads the output of the CIB query that the launcher (meta/launcher.ts) has started. The query runs while the agent's executable is
-// loading.
+// Reads the output of the CIB query that the agent's start script (the launcher, meta/launcher.ts) has started. The query runs while the
+// agent's executable is loading.
 import { fstatSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Result } from '../../lib/host/processes/exec.ts';

@@ -45,8 +45,8 @@ function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {
 }
 
 /**
- * Kills programs that an earlier, killed agent has left running, because these programs would still write into the data directory. Returns
- * when the programs have ended, or at the deadline.
+ * Kills programs that an earlier, killed agent has left running, such as pg_rewind, because these programs would still write into the data
+ * directory. Returns when the programs have ended, or at the deadline.
  */
 export async function killLeftoverPrograms(context: PrimaryConnectionContext): Promise<void> {
   const leftovers = listProcessesInDirectory(buildServiceFilePrefix(context), context.user.uid);

@@ -1,4 +1,5 @@
-// Collects the facts that decide whether and how this node rejoins the primary. Most of these facts are needed only before a start.
+// Collects the facts that decide whether this node needs a rewind or a base backup to become a standby again (a rejoin). Most of these
+// facts are needed only before a start.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -32,8 +33,8 @@ export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext
 }
 
 /**
- * Returns the state of the background job, and before a start also the state of the data directory. If no job is recorded, the function
- * does not query systemd.
+ * Returns the state of the background job, and before a start also the state of the data directory. The job is the systemd unit that
+ * rewinds or clones this node.
  */
 export async function readRejoinFacts(context: ActionContext, alive: boolean): Promise<Partial<Snapshot>> {
   const { action, call, exec } = context;
@@ -62,7 +63,7 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
 
 /**
  * Adds the comparison with the primary's data to the snapshot, and before a start also the state of the preserved WAL. The agent needs the
- * comparison before a start, and while the primary records this standby as disconnected.
+ * comparison before a start, and while this standby's attribute `data-status` is DISCONNECT.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsStandbyDivergenceCheck(context.action, seen, context.call)

@@ -6,9 +6,11 @@ import { query, type ConnectionTarget } from '../../lib/postgres/client/session.
 import type { AgentCall } from '../invocation.ts';
 import { listKnownStandbys } from '../rules/sync/sync-names.ts';
 
+/** A WAL receiver that is not a standby of this resource. `process`: the WAL sender on this node that serves the receiver. */
 type ExternalReceiver = { readonly process: Process; readonly name: string };
 
-const walReceiversSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
+/** Selects the pid of each WAL sender, and the name of the receiver that it serves. Base backups are left out. */
+const walSendersSql = `select pid, application_name as name from pg_stat_replication where state <> 'backup'`;
 
 /**
  * Returns the WAL receivers that are not standbys of this resource; returns none if the server does not answer. Call this function before
@@ -20,7 +22,7 @@ export async function findExternalReceivers(
   call: AgentCall,
 ): Promise<readonly ExternalReceiver[]> {
   const [answer] = await query({ ...owner, timeoutMs: 1000 }, (rows) =>
-    rows.length === 0 ? walReceiversSql : undefined,
+    rows.length === 0 ? walSendersSql : undefined,
   );
   const rows = answer !== undefined && 'rows' in answer ? answer.rows : [];
   const peers = listKnownStandbys(call);
@@ -51,7 +53,7 @@ export function endArchiver(postmaster: Process): readonly string[] {
   return ['the archiver'];
 }
 
-/** Kills an archive_command that has survived `endArchiver`, because it waits for an NFS server. */
+/** Sends SIGKILL to an archive_command that has survived `endArchiver`. A command that waits for an NFS server may not react to SIGTERM. */
 export function killArchiveCommands(postmaster: Process): void {
   for (const command of findArchiver(postmaster)?.commands ?? []) sendSignal(command, 'SIGKILL');
 }

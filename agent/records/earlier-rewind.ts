@@ -1,6 +1,6 @@
-// Moves the record of a rewind from the path where earlier versions of the agent stored it. The agent can thus be updated during a rewind.
-// The old path is in tmpdir, which belongs to the service user. Root must not keep trusting a file that this user can change, so the agent
-// reads the old record only once.
+// Moves the files that describe an unfinished rewind (its record) from the path where earlier versions of the agent stored it. The agent
+// can thus be updated during a rewind. The old path is in tmpdir, which belongs to the service user. Root must not keep trusting a file
+// that this user can change, so the agent reads the old record only once.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';
@@ -35,8 +35,8 @@ export async function migrateLegacyRewindRecord(context: ActionContext): Promise
 }
 
 /**
- * Returns true while another process runs the background job. That job may belong to an earlier version of the agent, which still uses the
- * old path.
+ * Returns true while another process runs the background job that rewinds or clones this node. That job may belong to an earlier version of
+ * the agent, which still uses the old path.
  */
 async function isRejoinRunning({ job, call, exec }: ActionContext): Promise<boolean> {
   return job !== true && (await readRejoinJobState(call.resource, exec))?.state === 'runs';

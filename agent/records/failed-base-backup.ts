@@ -24,7 +24,9 @@ export function recordFailedBackup(resource: string, failed: Omit<FailedBackup, 
   writeFailedBackup(resource, { ...failed, count: again ? before.count + 1 : 1 });
 }
 
-/** Records that the administrator's consent to a base backup has been used. Another base backup then needs a new consent. */
+/**
+ * Records that the failed base backup has used up an administrator's request (`cfha rejoin`). A new request then allows one more attempt.
+ */
 export function markConsentUsed(resource: string): void {
   const failed = readFailedBackup(resource);
   if (failed !== undefined) writeFailedBackup(resource, { ...failed, byConsent: false });

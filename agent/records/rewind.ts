@@ -1,6 +1,6 @@
-// Records that a rewind has started, and which WAL was preserved for it. The agent runs as root, and uses these records to decide whether
-// to start the server, rewind it or replace its data. So these records are in a directory that belongs to root, and survive a reboot. The
-// preserved WAL itself is in tmpdir and belongs to the service user.
+// Records that a rewind has started, and which WAL the agent has copied aside (preserved) before it. The agent runs as root, and uses these
+// records to decide whether to start the server, rewind it or replace its data. So these records are in a directory that belongs to root,
+// and survive a reboot. The preserved WAL itself is in tmpdir and belongs to the service user.
 import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { exists, makeDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';

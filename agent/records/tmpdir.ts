@@ -5,7 +5,7 @@ import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
- * Creates tmpdir. Root makes the service user the owner of tmpdir, but only if no other user can change the directories on the path. The
+ * Creates tmpdir. The agent changes the owner to the service user only if no user but root can change the directories on the path. The
  * group stays unchanged, as with the pgsql agent. Throws `OperationalError` if tmpdir does not belong to the service user, and an
  * unprivileged user could have created the directory.
  */

@@ -56,7 +56,7 @@ export function setOwnAttribute(
   return setAttribute(snapshot, call, { node: call.node, ...wanted });
 }
 
-/** Returns the snapshot as it will be after an attribute is written, so that later decisions in the same look see the new value. */
+/** Returns the snapshot as it will be after an attribute is written, so that later decisions from the same snapshot see the new value. */
 export function applyAttributeChange(
   snapshot: Snapshot,
   call: AgentCall,

@@ -1,4 +1,4 @@
-// Decides what a monitor reports and records. If the server is healthy and its records are correct, there are no steps.
+// Decides what a monitor reports and records. If the server is healthy and its node attributes are correct, there are no steps.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { parameters } from '../../meta/parameters.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
@@ -25,7 +25,7 @@ import { findOverridingSyncNames } from './settings/overrides.ts';
 import { disqualifyPeers } from './sync/standby-record.ts';
 import {
   banRoguePrimary,
-  findMissingQuorum,
+  findNoQuorumReason,
   findRogueReasonInCib,
   findPromotedPeer,
   findRogueReason,
@@ -70,17 +70,17 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
 
 /**
  * Returns undefined if this server is the region's primary and its promotion is recorded. Otherwise returns the decision that rejects the
- * server or writes the missing records.
+ * server or writes the missing node attributes.
  */
 function checkPrimaryRecords(answer: ServerStatus, context: RuleArguments): Decision | undefined {
-  const noQuorum = findMissingQuorum(context);
+  const noQuorum = findNoQuorumReason(context);
   if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
   const rogue = findRogueReason(answer, context);
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary(context), rogue);
   const adoption = adoptRunningPrimary(context);
   if (adoption !== undefined) return adoption;
-  // The primary's timeline must be recorded before a standby is recorded as current. Without that record, the standby's data would belong
-  // to no known promotion.
+  // The attribute `timeline` must be set before a standby is marked as up to date. Otherwise the standby would be on a timeline that no
+  // recorded promotion has started, and could not be elected.
   const timeline = setOwnAttribute(context.snapshot, context.call, {
     key: 'timeline',
     value: formatTimelineId(answer),
@@ -109,8 +109,8 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
 }
 
 /**
- * Adopts a running primary that a probe has found. In synchronous mode with go_alone=proven, the adoption is recorded like a promotion: the
- * other nodes count as out of date until they stream. These writes also raise the version of this CIB, so Pacemaker does not prefer an
+ * Accepts a primary that a probe has found already running. Applies only in synchronous mode with go_alone=proven. As after a promotion,
+ * the other nodes count as out of date until they stream. These writes also raise the version of this CIB, so Pacemaker does not prefer an
  * older copy when partitions merge.
  */
 function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
@@ -126,6 +126,7 @@ function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | unde
   return { ...lookAgainAfter(...steps), otherwise: { exit: 'promoted', because: { code: 'TAKEOVER_UNRECORDED' } } };
 }
 
+/** As with the pgsql agent, a probe gives a running primary its promotion score only if monitor_sql has its default value. */
 function isDefaultMonitorSql(call: AgentCall): boolean {
   return call.parameters.monitor_sql === parameters.monitor_sql.default;
 }
@@ -160,7 +161,7 @@ function warnAboutUnreadableStandbys(answer: ServerStatus, call: AgentCall): Rea
   return hasHiddenStandbyStates(answer) ? { code: 'MONITOR_BLIND', user: selectMonitorUser(call) } : undefined;
 }
 
-/** Looks again one second after a reload, because the server needs a moment to apply the new standby names. */
+/** Takes a new snapshot one second after a reload, because the server needs a moment to apply the new standby names. */
 function lookAgainAfterReload(steps: readonly Step[], { snapshot, call }: RuleArguments): Decision {
   const { tmpdir, config } = call.parameters;
   const found = findOverridingSyncNames(snapshot, call);

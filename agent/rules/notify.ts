@@ -43,8 +43,8 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
 }
 
 /**
- * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban applies only in synchronous
- * mode with three or more nodes.
+ * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban is a location constraint,
+ * and applies only in synchronous mode with three or more nodes.
  */
 function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision {
   const node = call.notification?.promoting[0];

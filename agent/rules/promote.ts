@@ -20,7 +20,7 @@ import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
 import { deleteStandbyObstacle, findStandbyObstacle, buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
 import { buildSettingOverrides } from './settings/overrides.ts';
-import { hasAllMemberWal } from './election/wal-completeness.ts';
+import { hasAllPeerWal } from './election/wal-completeness.ts';
 import { disqualifyPeers, isEligibleDataStatus } from './sync/standby-record.ts';
 import { banRoguePrimary, findRogueReason } from './election/rogue-primary.ts';
 import { createMissingSlots, takeOverLogicalSlots } from './sync/slots.ts';
@@ -74,7 +74,7 @@ type PromotionCandidate = { readonly answer: ServerStatus; readonly position: st
 function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Snapshot, call: AgentCall): Decision {
   const first = [
     ...deleteElectionFiles(snapshot),
-    ...correctOutdatedRecords({ answer, position }, { snapshot, call }),
+    ...correctOutdatedAttributes({ answer, position }, { snapshot, call }),
     ...recordPromotionIntent(answer, { snapshot, call }),
     ...disqualifyPeers({ snapshot, call }),
   ];
@@ -100,12 +100,13 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
 }
 
 /**
- * Returns the steps that correct outdated records. If this node has all WAL of all members, the record that this node is out of date is
- * wrong. The records of promotions to later timelines are then wrong too. The corrections stay valid even if this promotion fails.
+ * Returns the steps that correct node attributes after a comparison has shown that this node has all WAL of all nodes. A `data-status` that
+ * marks this node as out of date is then wrong. Attributes that record promotions to later timelines are then obsolete. The corrections
+ * stay valid even if this promotion fails.
  */
-function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
+function correctOutdatedAttributes({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
-  if (!hasAllMemberWal(context)) return [];
+  if (!hasAllPeerWal(context)) return [];
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   return [
     ...(isEligibleDataStatus(own, call)
@@ -116,16 +117,17 @@ function correctOutdatedRecords({ answer }: PromotionCandidate, context: RuleArg
 }
 
 /**
- * Returns the steps that delete records of later promotions with the administrator's consent. The consent covers only this promotion, so
- * these steps run only after all checks have passed. A refused promotion thus deletes no record.
+ * If an administrator has accepted any loss (`--accept-loss all`), returns the steps that delete the attributes `timeline` of later
+ * promotions. That consent covers only this promotion, so these steps run only after all checks have passed. A refused promotion thus
+ * deletes none of these attributes.
  */
 function deleteLaterPromotionsByConsent({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
 /**
- * Waits for the proof that no other node is being promoted (sync/record-proof.ts). Without the proof, this primary would acknowledge
- * commits that the other primary lacks.
+ * Waits until it is certain that no other node is or can be promoted (sync/record-proof.ts); returns undefined once that is certain.
+ * Otherwise two primaries could each acknowledge commits that the other lacks. `first`: the steps that must run before the check.
  */
 function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: RuleArguments): Decision | undefined {
   if (first.length > 0) return lookAgainAfter(...first);
@@ -163,8 +165,8 @@ export function finishPromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const rogue = answer === undefined ? undefined : findRogueReason(answer, { snapshot, call });
   if (rogue !== undefined) return exitAfter('generic', banRoguePrimary({ snapshot, call }), rogue);
-  // The attribute `promoting` is deleted only after the timeline is recorded. In the opposite order, a killed agent would leave data that
-  // belong to no known promotion.
+  // The attribute `promoting` is deleted only after the timeline is recorded. In the opposite order, a killed agent would leave a new
+  // timeline that no attribute explains, as after a promotion by hand.
   const record =
     answer === undefined ? [] : setOwnAttribute(snapshot, call, { key: 'timeline', value: formatTimelineId(answer) });
   const isMarked = readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;

@@ -33,7 +33,7 @@ export function hasCandidateNode(context: RuleArguments): boolean {
   return listOnlineScores(context).includes(candidateScore);
 }
 
-/** Returns true if an online node is a candidate, or has won an election. */
+/** Returns true if an online node has the score 100 (candidate) or 1000 (elected). */
 export function hasPromotableNode(context: RuleArguments): boolean {
   return hasCandidateNode(context) || listOnlineScores(context).includes(electedScore);
 }
@@ -43,7 +43,7 @@ function listOnlineScores({ snapshot, call }: RuleArguments): readonly (string |
   return online.map((node) => readAttribute(snapshot, call, { node, key: 'score' }));
 }
 
-/** Returns the step that bans this node from promotion. */
+/** Returns the step that bans this node from promotion, by the score -INFINITY. */
 export function banThisNode({ snapshot, call }: RuleArguments): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'score', value: bannedScore });
 }

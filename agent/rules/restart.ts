@@ -50,7 +50,7 @@ const stoppedServerPid = 0;
 
 /**
  * Returns the steps that restart a primary. A primary restarts with its configured limits, such as max_connections, even if they were
- * lowered. The agent overrides these limits only on a standby.
+ * lowered. Only a standby is started with higher values, because it needs at least those of its primary.
  */
 function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
   return [
@@ -61,8 +61,8 @@ function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
 }
 
 /**
- * Returns the step that records the end of a restart. `cfha restart` waits for this record, so the step comes after the steps that record
- * each standby's data status.
+ * Returns the step that records the end of a restart. `cfha restart` continues when it sees this value. So the step comes last, when each
+ * standby's `data-status` is up to date.
  */
 export function recordRestartEnd(context: RuleArguments): readonly Step[] {
   const request = readRestartRequest(context);

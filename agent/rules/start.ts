@@ -41,10 +41,10 @@ function buildStandbyFileSteps(
 
 /**
  * Returns true if this node ran as a primary without a recorded promotion (a rogue), and the current primary may lack some of its WAL. Such
- * a server needs a recovery.conf without a primary. If a systemd unit started the server at boot, the server could otherwise follow a
+ * a server needs a recovery.conf without a primary. Otherwise a start outside the agent, such as at boot, could make the server follow a
  * different timeline with the same number.
  */
-function isRogueDataUncompared(snapshot: Snapshot, call: AgentCall): boolean {
+function needsIsolatedStart(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';
 }
 
@@ -123,7 +123,7 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...banBeforeStart({ snapshot, call }),
     ...deleteElectionFiles(snapshot),
-    ...buildStandbyFileSteps(snapshot, call, isRogueDataUncompared(snapshot, call)),
+    ...buildStandbyFileSteps(snapshot, call, needsIsolatedStart(snapshot, call)),
     ...setOwnAttribute(snapshot, call, { key: 'xlogLoc', value: undefined }),
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
     ...buildRepModeSteps(call),

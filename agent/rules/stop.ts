@@ -54,8 +54,8 @@ function isDemotedToStandby(call: AgentCall): boolean {
 }
 
 /**
- * Returns true if a promotion of this node has started. A demotion must then stop the server, because only the files of a stopped server
- * show whether that promotion has failed.
+ * Returns true if a promotion of this node has started and is not finished. A demotion must then stop the server, because only the files of
+ * a stopped server show whether that promotion has failed.
  */
 function hasPromotingAttribute(snapshot: Snapshot, call: AgentCall): boolean {
   return readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) !== undefined;
@@ -75,7 +75,7 @@ export function demoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
 
 /** The rule for a demotion whose server has stopped, in replication modes. */
 export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
-  // The server starts as a standby only after a clean shutdown. After a crash Pacemaker recovers the server, and the lock remains. If the
+  // The server starts as a standby only after a clean shutdown. After a crash Pacemaker recovers the server, and PGSQL.lock remains. If the
   // settings forbid a start, the next start reports why.
   const isRogue = hasRogueData({ snapshot, call });
   const startsAsStandby =

@@ -16,7 +16,10 @@ export type NodeFacts = {
   /** The text of the configuration file; undefined if it is missing. */
   readonly configText: string | undefined;
   readonly dataWritable: boolean;
-  /** Returns true if a missing or incomplete data directory is not an error, because this node is being rejoined or may need a rejoin. */
+  /**
+   * Returns true if a missing or incomplete data directory is not an error. That is the case if a base backup is replacing the data, or may
+   * do so at the next start.
+   */
   readonly mayLackData: () => boolean;
   /** Returns true if the file belongs to pgdba and no other user may read it. */
   readonly isPrivate: (file: string) => boolean;

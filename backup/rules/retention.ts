@@ -12,8 +12,9 @@ export const dayMs = 86_400_000;
 export type ExpiryPlan = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
 
 /**
- * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json. Such a
- * backup prevents all pruning of WAL. So an unreadable backup also expires if it is older than the oldest needed backup.
+ * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json.
+ * `cfha wal prune` removes no WAL while such a backup exists, because the WAL that the backup needs is unknown. So an unreadable backup
+ * also expires if it is older than the oldest needed backup.
  */
 export function planExpiry(
   { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
@@ -24,7 +25,7 @@ export function planExpiry(
   if (first === undefined) return { expired: [], mustBeIntact: [] };
   const needed = backups.slice(backups.indexOf(first));
   const isNeeded = (id: string): boolean => needed.some((one) => one.id === id || one.parent === id);
-  // The expired backups are removed from newest to oldest, so an interrupted removal leaves no backup without its parent.
+  // The expired backups are removed from newest to oldest, so an interrupted removal leaves no incremental backup without its full backup.
   const older = [...unreadable.filter((id) => id < first.id), ...backups.map(({ id }) => id)].toReversed();
   const last = selectBackup(backups, lineage, { kind: 'latest' }) ?? first;
   return { expired: older.filter((id) => !isNeeded(id)), mustBeIntact: [first, last] };

@@ -15,6 +15,7 @@ export type ScheduleFacts = {
   readonly nowMs: number;
 };
 
+/** What this node must do now: take a backup, write the hourly marker row (../markers.ts), or run a trial restore (`proof`). */
 export type DueWork = Readonly<Record<'backup' | 'marker' | 'proof', boolean>>;
 
 export function findDueWork(
@@ -33,7 +34,7 @@ function isBackupDue(last: JobResult | undefined, dueMs: number): boolean {
   return last === undefined || last.problem !== undefined || last.succeededAt * 1000 < dueMs;
 }
 
-/** A successful restore proof is repeated after a week, and a failed proof after a day. */
+/** A trial restore is repeated a week after a success, and a day after a failure. */
 function isProofDue(last: JobResult | undefined, nowMs: number): boolean {
   return last === undefined || nowMs - last.endedAt * 1000 >= (last.problem === undefined ? 7 : 1) * dayMs;
 }

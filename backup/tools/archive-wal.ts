@@ -50,7 +50,7 @@ const readSegmentBytes = (path: string): number | undefined =>
  */
 const gapRecheckDelayMs = 5000;
 
-/** `listFiles` returns the paths of the tool's WAL files. */
+/** Access to the WAL archive of pgBackRest or Barman. `listFiles` returns the paths of the archived files. */
 type ToolArchive = Pick<BackupTool, 'fetchWalArgv'> & { readonly listFiles: () => Promise<readonly string[]> };
 
 /** pgBackRest appends a checksum to the name of a segment. Both pgBackRest and Barman append the suffix of the compression format. */
@@ -80,9 +80,9 @@ export async function findMissingSegments(
   if (segmentBytes === undefined)
     return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is not a WAL segment` }];
   const needed = listNeededSegmentRuns(names, range, segmentBytes).flatMap((run) => run.names);
-  if (findGap(needed, new Set(names), 'the archive').length === 0) return [];
+  if (describeMissingSegments(needed, new Set(names), 'the archive').length === 0) return [];
   await sleep(gapRecheckDelayMs);
-  return findGap(needed, new Set(await listNames()), 'the archive');
+  return describeMissingSegments(needed, new Set(await listNames()), 'the archive');
 }
 
 const findLastSegment = (names: readonly string[], { timeline }: Lineage): string | undefined =>
@@ -100,7 +100,11 @@ function listNeededSegmentRuns(
   return listSegmentRuns({ ...lineage, systemId: '', end }, backup.end - (backup.end % size), segmentBytes);
 }
 
-function findGap(needed: readonly string[], present: ReadonlySet<string>, place: string): readonly Damage[] {
+function describeMissingSegments(
+  needed: readonly string[],
+  present: ReadonlySet<string>,
+  place: string,
+): readonly Damage[] {
   const [missing, ...more] = needed.filter((name) => !present.has(name));
   const rest = more.length > 0 ? ` and ${more.length} later segments` : '';
   return missing === undefined ? [] : [{ code: 'BACKUP_DAMAGED', says: `${place} lacks ${missing}${rest}` }];
@@ -118,7 +122,7 @@ async function checkSegmentRun(
   run: SegmentRun,
   { directory, label, segmentBytes, present }: ArchivedSegments,
 ): Promise<readonly Damage[]> {
-  const gap = findGap(run.names, present, label);
+  const gap = describeMissingSegments(run.names, present, label);
   if (gap.length > 0) return gap;
   const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
   if (result.code === 0) return [];

@@ -1,5 +1,5 @@
-// Presents the two archives of a site as one backup tool: the site's own archive, and the read-only mirror of the other site's archive.
-// After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
+// Lets `cfha backup` read two archives as one, in a pair of sites: the site's own archive, and the read-only mirror of the other site's
+// archive. After a failover, a restore needs a backup and WAL from one archive, and the later WAL from the other.
 import { join } from 'node:path';
 import { replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -44,7 +44,10 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   };
 }
 
-/** Returns the site's own archive, then the mirror if it can be read and belongs to the same database cluster. Reports an unusable mirror. */
+/**
+ * Returns the site's own archive, then the mirror if it can be read and belongs to the same database cluster. Prints why a mirror is
+ * unusable.
+ */
 function listReadableArchives(job: Job, { directory, mirror }: MirroredArchive): readonly string[] {
   const own = readOwnSystemId(job, directory);
   try {

@@ -43,7 +43,8 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
   return {
     list: () => Promise.resolve(readBackupCatalog(directory).backups),
     take: async (parent, lineage) => {
-      // Expired backups are removed before the new backup is taken. Otherwise a full archive would never get free space again.
+      // Expired backups are removed before the new backup is taken. In the opposite order, a full disk would make every backup fail before
+      // any space is freed.
       for (const name of listStaleWorkDirectories(directory)) await removeBackup(job, directory, name);
       await removeExpiredBackups(job, { directory, keepDays }, lineage);
       await takeBackup(job, directory, parent);
@@ -66,7 +67,8 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
 
 const buildBackupDataPath = (archive: string, id: string): string => join(buildBackupsPath(archive), id, 'data');
 /**
- * Returns the work directory of this node. Each node has its own work directory, and removes the files that its last backup has left there.
+ * Returns the directory in the archive into which this node writes a backup until the backup is complete. Each node has its own such
+ * directory, and empties it before the next backup.
  */
 const buildUnfinishedPath = (archive: string): string => join(buildBackupsPath(archive), `unfinished-${hostname()}`);
 const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
@@ -75,6 +77,7 @@ const serverFactsSql = `select (select sum(pg_database_size(oid)) from pg_databa
  (select system_identifier::text from pg_control_system()) as system_id,
  coalesce(current_setting('summarize_wal', true) = 'on', false) as summarizes`;
 
+/** Takes an incremental backup on top of `full` if that is possible, and otherwise a full backup. */
 async function takeBackup(job: Job, archive: string, full: Backup | undefined): Promise<void> {
   const source = requireRow((await queryServer(job.settings.data, serverFactsSql))[0]);
   requireSameSystemId(archive, readText(source, 'system_id'));
@@ -173,7 +176,10 @@ async function areBackupsIntact(job: Job, archive: string, backups: readonly Bac
   return true;
 }
 
-/** Moves the backup out of the catalog before deleting it, so that an interrupted removal leaves no partial backup in the catalog. */
+/**
+ * Moves the backup into the work directory, which is then deleted. So an interrupted removal leaves no partial backup under the backup's
+ * ID.
+ */
 function removeBackup(job: Job, archive: string, id: string): Promise<void> {
   job.progress(`removing the expired backup ${id}`);
   return withWorkDirectory(buildUnfinishedPath(archive), (work) =>

@@ -1,4 +1,4 @@
-// Defines the interface between `cfha backup` and a tool that stores backups. The code for the schedule, the recovery and the restore proof
+// Defines the interface between `cfha backup` and a tool that stores backups. The code for the schedule, the recovery and the trial restore
 // is the same for all tools.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';

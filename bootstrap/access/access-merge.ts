@@ -2,6 +2,7 @@
 import { findConflict, type RegionRule } from './conflicts.ts';
 import { regionLineMarker, parseAccessFile, type AccessRecord } from './access-file.ts';
 
+/** A line of pg_hba.conf that PostgreSQL cannot read: its number, and PostgreSQL's error message. */
 export type InvalidLine = { readonly line: number; readonly error: string };
 
 export type AccessMergeResult = {
@@ -18,10 +19,12 @@ export type AccessMergeResult = {
 };
 
 export type AccessMergeOptions = {
+  /** The comment lines that bootstrap writes at the top of pg_hba.conf. */
   readonly head: readonly string[];
   readonly rules: readonly RegionRule[];
   /** Lines that PostgreSQL cannot read. One such line prevents a reload of pg_hba.conf and the next start. */
   readonly invalid: readonly InvalidLine[];
+  /** Whether all rules that an administrator has added are removed (--remove-foreign), and not only those that conflict. */
   readonly removeForeign: boolean;
 };
 

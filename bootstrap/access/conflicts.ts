@@ -8,7 +8,7 @@ import { isLoopback } from '../../lib/host/network/address.ts';
 export type RegionRule = {
   readonly text: string;
   readonly rule: AccessRule;
-  /** Whether the region needs this rule itself: for the agent, replication or the health endpoint. */
+  /** True for a rule that the resource agent, replication or the health endpoint needs. False for a rule that is only for clients. */
   readonly vital: boolean;
 };
 
@@ -32,8 +32,8 @@ export function findConflict(
  * uses the first line that matches.
  */
 function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. If a line overrides that rule, the
-  // region still works, and only a switchover takes longer.
+  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. If an administrator's line overrides
+  // that rule, the region still works. The former primary only needs longer to stream again after a switchover.
   const shadowed = after
     .filter((one) => !one.vital || one.rule.method !== 'reject')
     .find((one) => {
@@ -70,7 +70,7 @@ function describeUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): s
 
 /**
  * Returns the roles that this line admits from other hosts without the TLS that the region file requires. Only a line with the role `all`
- * is checked.
+ * is checked here: `describeUnwantedAccess` checks the lines that name a role.
  */
 export function listRolesAdmittedWithoutTls({ rule }: AccessRecord, all: readonly RegionRule[]): readonly string[] {
   if (typeof rule !== 'object' || rule.type === 'local' || rule.method === 'reject') return [];
@@ -122,12 +122,16 @@ function isStricter(rule: AccessRule, other: AccessRule): boolean {
   return weaknessByMethod[rule.method] === undefined && !hasSameMethod(rule, other);
 }
 
+/** The authentication methods that count as weak, each with the words that describe the weakness in a message. */
 const weaknessByMethod: Readonly<Record<string, string | undefined>> = {
   trust: 'without a password',
   password: 'with a password in clear text',
 };
 
-/** Whether the region file admits the role from this address. For a role that the region itself needs, every address counts as admitted. */
+/**
+ * Whether the region file admits the role from this address. For a role in one of cfha's own rules (`vital`), such as the replication role,
+ * every address counts as admitted.
+ */
 function isAddressAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
   return own.some((one) => one.vital || findAddressOverlap(one.rule.address, address) === 'all');

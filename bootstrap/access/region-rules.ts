@@ -15,8 +15,8 @@ function buildRegionRule(text: string, vital: boolean): RegionRule {
 }
 
 /**
- * Returns the access rules of a region in the order of pg_hba.conf. The rules that the region itself needs come before the rules for
- * clients.
+ * Returns the access rules of a region in the order of pg_hba.conf. The rules for the resource agent, replication and the health endpoint
+ * come before the rules for clients.
  */
 export function listRegionRules(spec: RegionSpec): RegionRule[] {
   const { replication, database, clients, access } = spec.postgres;
@@ -29,7 +29,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
     healthHbaLine,
     ...(spec.pair === undefined ? listSelfReplicationRejects(spec) : []),
     ...peers.map((peer) => `${host} replication,postgres ${replication.user} ${peer} scram-sha-256`),
-    // To check the other site of a pair, a site logs in there as the owner of the database.
+    // In a pair of sites, each site tests the other site's PostgreSQL by logging in as the owner of the database.
     ...(spec.pair === undefined ? [] : peers).map(
       (peer) => `${host} ${database.name} ${database.owner} ${peer} scram-sha-256`,
     ),
@@ -48,7 +48,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
  * Returns the rule that rejects replication connections from an IPv6 virtual IP. In a switchover the former primary starts as a standby
  * while it still has the virtual IP, and would stream from itself. With IPv6 the source address of that replication connection is the
  * virtual IP. Both ends of the connection then lose their address when the virtual IP moves, so no host sends a TCP reset. Without this
- * rule the standby would wait for wal_receiver_timeout.
+ * rule the standby would stay on the dead connection until wal_receiver_timeout.
  */
 function listSelfReplicationRejects(spec: RegionSpec): string[] {
   const address = findReplicationAddress(spec);

@@ -6,8 +6,8 @@ import type { AccessRule } from './access-file.ts';
 export type Overlap = 'all' | 'some' | 'none';
 
 /**
- * Returns whether `first` matches all, some or none of the connections that `second` matches. A group or a regular expression counts as
- * `some`.
+ * Returns whether `first` matches all, some or none of the connections that `second` matches. A group of roles or a regular expression
+ * counts as `some`, because only PostgreSQL can tell which names it matches.
  */
 export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap {
   const parts = [
@@ -20,6 +20,7 @@ export function findRuleOverlap(first: AccessRule, second: AccessRule): Overlap 
   return parts.every((part) => part === 'all') ? 'all' : 'some';
 }
 
+/** Returns whether the connection type `first`, such as `host`, covers all, some or none of the connections of the type `second`. */
 export function findTypeOverlap(first: string, second: string): Overlap {
   if (first === second) return 'all';
   if (first === 'local' || second === 'local') return 'none';

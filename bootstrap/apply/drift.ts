@@ -1,5 +1,5 @@
-// Finds the drift of a running region from its region file, for `cfha verify`. The comparison covers the same goals as
-// `cfha bootstrap --check`.
+// Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as that of
+// `cfha bootstrap --check`: it checks each desired state (goal) that bootstrap establishes.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';

@@ -1,5 +1,5 @@
-// The loop that brings the nodes into the state of each goal, one goal after the other. For each goal that does not hold yet, the loop runs
-// the goal's commands and then checks the goal again.
+// The main loop of bootstrap. A goal is a desired state of the nodes, such as "the archive is mounted". For each goal that is not reached
+// yet, the loop runs the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../messages/messages.ts';
@@ -13,7 +13,10 @@ export type GoalProgress = {
   readonly effects?: readonly string[] | undefined;
 };
 
-/** `holds`: no command was needed. `started`: the commands are running. `reached`: the goal now holds. `waits`: --restart is missing. */
+/**
+ * The state of a goal in a run. `holds`: the nodes were in the desired state already. `started`: the goal's commands are running.
+ * `reached`: the commands have established the state. `waits`: the commands would restart a server or resource, and --restart is not given.
+ */
 export type GoalState = 'holds' | 'started' | 'reached' | 'waits';
 
 /** The name of each goal state in JSON output and in the log. */
@@ -46,6 +49,10 @@ export interface SideEffects<F = Facts> {
   clusterStatus(): Promise<string>;
 }
 
+/**
+ * How the loop has ended. `executed`: the number of commands that ran. `waiting`: the goals that were skipped because they need --restart.
+ * `before`: the step that was next when the run was interrupted.
+ */
 export type GoalLoopOutcome<F = Facts> =
   | { readonly ended: 'done'; readonly facts: F; readonly executed: number; readonly waiting: readonly Goal<F>[] }
   | { readonly ended: 'failed'; readonly report: Message }
@@ -54,7 +61,10 @@ export type GoalLoopOutcome<F = Facts> =
 type UnfinishedOutcome = Exclude<GoalLoopOutcome, { ended: 'done' }>;
 type SingleGoalOutcome<F> = { readonly facts: F; readonly executed: number } | UnfinishedOutcome;
 
-/** Reaches the goals in their order. Stops at the first goal that cannot be reached. */
+/**
+ * Runs the commands of each unreached goal, in order. Stops at the first goal that cannot be reached. `first`: the facts of the nodes
+ * before any command. `world`: the access to the nodes, the clock and the output.
+ */
 export async function reachGoals<F>(
   goals: readonly Goal<F>[],
   first: F,

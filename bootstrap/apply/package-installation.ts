@@ -1,4 +1,5 @@
-// Surveys the nodes and installs missing packages before the preflight starts. The preflight needs programs from these packages.
+// Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede the preflight
+// (bootstrap's checks before any other change), which needs programs from these packages.
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';

@@ -16,7 +16,9 @@ export type Printer = {
   /** Prints a line for an administrator who watches the run. JSON output omits the line. */
   readonly hint: (text: string) => void;
   readonly goal: (progress: GoalProgress, state: GoalState, lacks: readonly string[]) => void;
+  /** Prints a command that has ended, with its duration. `failed`: the error text; undefined after a success. */
   readonly command: (command: Command, seconds: number, failed: string | undefined) => void;
+  /** Prints the errors in a region file or in the command's options. */
   readonly problems: (file: string, problems: readonly Problem[]) => void;
   readonly messages: (heading: string, messages: readonly Message[]) => void;
   /** Prints the accepted warnings and the notes of the preflight. */
@@ -24,6 +26,7 @@ export type Printer = {
   readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined) => void;
   /** Prints each goal that is not reached, with what the nodes lack for that goal. */
   readonly drift: (goals: readonly Omit<PlannedGoal, 'commands'>[]) => void;
+  /** Prints the final line of a run. JSON output also has `outcome` and the fields of `details`. */
   readonly end: (outcome: string, sentence: string, details: object) => void;
 };
 

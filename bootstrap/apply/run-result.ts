@@ -1,4 +1,5 @@
-// Prints the result of cfha bootstrap: the plan, the drift, or how the run ended. Returns the exit code.
+// Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the run ended. Returns
+// the exit code.
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
@@ -36,8 +37,8 @@ export async function printPlan<F extends Facts>(
   goals: readonly Goal<F>[],
 ): Promise<ExitCode> {
   const open = findUnreachedGoals(goals, facts);
-  // `cfha adopt` prints no CIB difference, because pcs needs the new agent, which is not installed yet. The plan lists the agent's
-  // parameters under the goal `adopt/agent`.
+  // `cfha adopt` prints no CIB difference, because pcs can compute the difference only with cfha's resource agent, which is not installed
+  // yet. The plan lists the agent's parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
   const pending = isComparable && open.some(({ goal }) => isCibGoal(goal));
   request.printer.plan(

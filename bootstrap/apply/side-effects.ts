@@ -1,4 +1,4 @@
-// Connects the goal loop to the real nodes: collects facts, runs commands, writes the log and prints the progress.
+// Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and prints the progress.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
 import { maskSecrets } from '../../lib/host/log.ts';

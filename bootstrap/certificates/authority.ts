@@ -30,9 +30,8 @@ const dayMs = 86_400_000;
 /** A run of cfha bootstrap that applies changes also renews a certificate that expires within this number of days. */
 const renewBeforeExpiryDays = 30;
 /**
- * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Some clients refuse a longer
- * validity:
- * https://support.apple.com/en-us/103769
+ * Days from issue to expiry. Certificates are backdated by one day, so they are valid for 825 days in total. Apple's TLS clients refuse a
+ * longer validity: https://support.apple.com/en-us/103769
  */
 const certificateValidDays = 824;
 const authorityValidDays = 20 * 365;
@@ -75,7 +74,7 @@ for node; do
   mv -f -- "$work/pem" "$node.pem"
 done`;
 
-/** Shell programs that run on the administrator's host. */
+/** The script that issues certificates, exported for the checks in test/shell/programs.ts. */
 export const authorityPrograms = { issuing: issueScript } as const;
 
 /** Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a certificate. */

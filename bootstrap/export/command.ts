@@ -1,4 +1,5 @@
-// cfha export --ha-cluster FILE: surveys the nodes, and prints the cluster of the region as variables of an Ansible role.
+// cfha export --ha-cluster FILE: reads the versions and paths on the nodes, and prints the region's cluster as variables of the Ansible
+// role ha_cluster.
 import { dirname, resolve } from 'node:path';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
@@ -11,14 +12,17 @@ import { readRegionFileWithoutPasswords } from '../region-file/file-without-pass
 import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 
-/** Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or has sbd. */
+/**
+ * Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or has `fencing.sbd`,
+ * which cannot be exported.
+ */
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
   const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
   const { spec } = read;
   if (spec.fencing.sbd !== undefined) {
     output.err(
-      `cfha: ${file}: fencing.sbd cannot be exported, and the role would switch sbd off: use cfha bootstrap\n`,
+      `cfha: ${file}: fencing.sbd cannot be exported, and the Ansible role would switch sbd off: use cfha bootstrap\n`,
     );
     return 2;
   }

@@ -1,5 +1,5 @@
-// Shell programs that create and change a data directory on a node. The programs run as the service user, who owns the files, and not as
-// root. docs/decisions/0019 has the reasons.
+// Shell programs that create and change a data directory on a node. The programs run as the service user (postgres), who owns the files,
+// and not as root. docs/decisions/0019 has the reasons.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 
@@ -21,7 +21,10 @@ as_owner "$building" "$user" rm -rf --one-file-system -- "$building" </dev/null
 make_directory "\${building%/*}" "$user" 0755
 make_directory "$building" "$user" 0700`;
 
-/** Returns the command that creates an empty directory for the new data. The command first removes the files of an interrupted run. */
+/**
+ * Returns the command that creates an empty directory for the new data. The command first removes the files of an interrupted run.
+ * `building`: the temporary name that the data directory has until it is complete.
+ */
 export function prepareDirectoryArgv(building: string, bindir: string, user = serviceUser): Argv {
   return rootScriptArgv(prepareDirectoryProgram, ['prepare', building, `${bindir}/pg_ctl`, user]);
 }
@@ -32,8 +35,8 @@ export function renameCompleteDirectoryArgv(building: string, data: string, user
   return ownerScriptArgv({ path: data, user }, program, ['name', building, data]);
 }
 
-// Removes the recovery files that the source server has left, and keeps that server's settings. On Debian the settings are copied from
-// /etc/postgresql.
+// Adapts a data directory that comes from another server: removes its recovery files, and keeps its settings. Debian has postgresql.conf in
+// /etc/postgresql, so the program copies that file into the data directory.
 const adaptImportedDataProgram = `umask 077
 cd "$1" || exit 1
 rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
@@ -120,8 +123,8 @@ export function commentOutSettingsArgv(
 type OwnedDirectory = { readonly data: string; readonly user: string };
 
 /**
- * Returns a command that runs as the service user in the data directory, for at most 60 s. The time limit is needed because that user could
- * replace a file by a pipe that blocks.
+ * Returns a command that runs as the service user in the data directory, for at most 60 s. Without the time limit, that user could make
+ * bootstrap wait forever by replacing a file with a named pipe.
  */
 function runInDirectoryArgv(
   { data, user }: OwnedDirectory,

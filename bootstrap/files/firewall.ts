@@ -6,13 +6,14 @@ import { gateTableName } from '../../lib/host/network/nftables.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
+/** A port or a range of ports, and the addresses and networks (`from`) that may connect to it. */
 export type PortOpening = {
   readonly protocol: 'tcp' | 'udp';
   readonly ports: string;
   readonly from: readonly string[];
 };
 
-/** Returns the ports of pcs, Corosync and PostgreSQL, each with the addresses that may connect. */
+/** Returns the ports of pcs, Corosync, PostgreSQL and the health endpoint, each with the addresses that may connect. */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
   const { nodes, postgres, firewall, monitoring, pair } = spec;
   if (pair !== undefined) return listSitePortOpenings(spec, pair);
@@ -38,8 +39,9 @@ export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
 }
 
 /**
- * Returns the ports to open on a site of a pair. PostgreSQL's port is also open to the witnesses, which test it as clients would. The port
- * of the voter (the service that grants the lease) is open only to the sites.
+ * Returns the ports to open on a site of a pair. Witnesses are hosts without PostgreSQL that vote on which site may accept clients.
+ * PostgreSQL's port is also open to the witnesses, which test it as clients would. The port of the voting service, which also runs on each
+ * site, is open only to the sites.
  */
 function listSitePortOpenings(spec: RegionSpec, { witnesses }: NonNullable<RegionSpec['pair']>): PortOpening[] {
   const { port, clients } = spec.postgres;
@@ -103,9 +105,9 @@ const nftablesNamesByFamily = {
   ipv6: { table: 'ip6', comment: 'cfha-ip6' },
 } as const;
 
-// A packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and puts the drop
-// rules into a separate table. A site of a pair also has a table that keeps clients away from a standby (the gate). That table gets no
-// accept rule, because the rule would admit clients to the standby.
+// In nftables a packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and
+// puts the drop rules into a separate table. A site of a pair also has a table that keeps clients away from a standby (the gate). That
+// table gets no accept rule, because the rule would admit clients to the standby.
 function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
   const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
   const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));

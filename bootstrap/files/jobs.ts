@@ -12,8 +12,9 @@ import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 
 /**
- * The background jobs, each with its key in the region file and the systemd unit to enable. `attributes`: the node attributes to delete
- * when the key is removed.
+ * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.
+ * `watcher` starts a failover without waiting for Pacemaker's next monitor. `attributes`: the node attributes to delete when the key is
+ * removed.
  */
 export const jobs = [
   {
@@ -120,6 +121,7 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
     : [...units, buildRootOwnedFile(jobSettingsFile, settings, 'the settings of the jobs')];
 }
 
+/** Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`. */
 export function listWatcherFiles(
   { cluster: { watcher, failover, resources }, fencing }: RegionSpec,
   executableHash: string,
@@ -131,6 +133,7 @@ export function listWatcherFiles(
     : [];
 }
 
+/** Returns the file that lists the PgBouncer instances which a switchover pauses, with their password; none without `poolers`. */
 export function listPoolerFiles({ poolers, postgres }: RegionSpec, password: string) {
   if (poolers === undefined) return [];
   const content: Poolers = { ...poolers, password, databases: poolers.databases ?? [postgres.database.name] };

@@ -1,4 +1,4 @@
-// The command that installs the health endpoint, and the file that configures where the status recorder sends events.
+// The command that installs the health endpoint, and the file that configures where cfha-status.service sends events, such as a failover.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
 import { executablePath } from '../inventory/paths.ts';

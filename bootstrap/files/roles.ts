@@ -38,8 +38,8 @@ export function listRolePasswords({ postgres }: RegionSpec, passwords: Passwords
 const rolePrivileges = ['createdb', 'createrole', 'replication'] as const;
 
 /**
- * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's attributes on the server, such as
- * `createdb` and `member of pg_monitor`.
+ * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's present attributes on the server, such
+ * as `createdb` and `member of pg_monitor`.
  */
 export function findRoleDifferences(role: WantedRole, found: readonly string[]): string[] {
   const wanted = [['login', role.login], ...rolePrivileges.map((power) => [power, role[power]] as const)] as const;

@@ -30,7 +30,10 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 `;
 }
 
-/** The minimum size of a disk for sbd, in bytes. On a disk with sectors of 4 kB, sbd uses half of this size. */
+/**
+ * The minimum size of a disk for sbd, in bytes. The size leaves a margin: sbd's header and message slots take 4 MB on a disk with sectors
+ * of 4 kB.
+ */
 const smallestDiskBytes = String(8 * 1024 * 1024);
 
 const printSbdFactsProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
@@ -70,5 +73,5 @@ export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
   ];
 }
 
-/** Shell programs that run on a node. */
+/** The script that writes sbd's header, exported for the checks in test/shell/programs.ts. */
 export const sbdPrograms = { creating: writeSbdHeaderProgram } as const;

@@ -29,8 +29,8 @@ export const formatLogDirectoryRights = (group: string): string => `${serviceUse
 export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-directory $(stat -c '%U:%G %a' ${groupLogDirectory})"\n`;
 
 /**
- * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses that program because it follows no
- * symbolic link.
+ * Returns the input with which systemd-tmpfiles creates or corrects the log directory. Bootstrap uses systemd-tmpfiles because that program
+ * follows no symbolic link, which could redirect the change of ownership to another file.
  */
 export const formatLogDirectoryRule = (group: string): string =>
   `d ${groupLogDirectory} ${directoryMode} ${serviceUser} ${group}\n`;

@@ -61,6 +61,10 @@ blank() {
 }
 `;
 
+/**
+ * Shell functions that test the storage device: `blank`, `grouped` (cfha created its volume group) and `made` (cfha created its file
+ * system).
+ */
 const deviceCheckFunctions = `${blankDeviceFunction}# Whether cfha created the volume group, on this device.
 grouped() { vgs --noheadings -o vg_tags,pv_name "$group" 2>/dev/null | grep -q "^ *$tag *$(readlink -f "$device")\\$"; }
 made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
@@ -97,8 +101,9 @@ mount_fault() {
 } 2>/dev/null
 `;
 
-// The mount is refused if a user other than root can write to a directory above the mount point. That user could make root mount the file
-// system elsewhere at each boot. NFS is mounted with `fg`, because with the option `bg` from /etc/fstab a failed mount would exit with 0.
+// The mount is refused if a user other than root can write to a directory above the mount point. With a symbolic link, that user could make
+// root mount the file system elsewhere at each boot. NFS is mounted with `fg`, because with the option `bg` from /etc/fstab a failed mount
+// would exit with 0.
 const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
@@ -141,6 +146,7 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
   return rootScriptArgv(changeOwnerProgram, ['own', at, mode, user]);
 }
 
+// The shell function `place DIRECTORY SOURCE` prints the state of a mount point: its source, /etc/fstab entry, fault, owner and mode.
 // findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
 // before they are compared.
 //
@@ -191,7 +197,7 @@ fi
 `;
 }
 
-/** Returns the mounts that the region file defines for a node: its storage, then the WAL archives. */
+/** Returns the mounts that the region file defines for a node: the file system for the data (`storage`), then the WAL archives. */
 export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): readonly Mount[] {
   const storage = deriveNodeStorage(spec, layout, node);
   return [...(storage === undefined ? [] : [storage.mount]), ...listArchiveMounts(spec, node)];

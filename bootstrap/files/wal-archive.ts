@@ -30,6 +30,7 @@ function listArchiveCommands(archive: WalArchive): { archive: string; restore: s
     : { archive: `${executablePath} wal archive %p %f`, restore: `${executablePath} wal restore %f %p` };
 }
 
+/** Returns the value of restore_command; undefined without a WAL archive. */
 export function findRestoreCommand(spec: RegionSpec): string | undefined {
   const archive = findWalArchive(spec);
   return archive && listArchiveCommands(archive).restore;

@@ -24,8 +24,9 @@ exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
 /**
- * `impatient` is for commands that only read, and for drills, which make nodes fail on purpose. In that mode commands do not wait for the
- * lock of another run, and ssh disconnects early from a node that does not answer.
+ * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for the
+ * failure drills of `cfha verify`. In that mode commands do not wait for /run/cfha.lock, and ssh disconnects early from a node that does
+ * not answer.
  */
 export type ConnectionMode = 'patient' | 'impatient';
 

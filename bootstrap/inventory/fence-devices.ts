@@ -44,8 +44,8 @@ export function listFenceDevices({ fencing, nodes }: RegionSpec): readonly Fence
 }
 
 /**
- * Returns the fence device for `fencing.sbd`. A fencing by sbd takes `msgwait` seconds, so the timeouts of fence_sbd and of Pacemaker must
- * be longer. Otherwise every fencing times out.
+ * Returns the fence device for `fencing.sbd`. sbd needs `msgwait` seconds to fence a node. The timeouts of fence_sbd and of Pacemaker are
+ * set longer than that, because otherwise every fencing would time out.
  */
 function buildSbdDevice(sbd: SbdSpec, nodes: RegionSpec['nodes']): FenceDevice {
   const [agentSeconds = '', pacemakerSeconds = ''] = [10, 60].map((more) => String(calculateMessageWait(sbd) + more));
@@ -72,6 +72,9 @@ export function listFenceAgents(spec: RegionSpec): readonly string[] {
   return [...new Set(listFenceDevices(spec).map(({ agent }) => agent))];
 }
 
+/**
+ * One level of Pacemaker's fencing topology. `target`: the node. `index`: the level's number. `devices`: their names, separated by commas.
+ */
 export type FencingLevel = { readonly target: string; readonly index: string; readonly devices: string };
 
 /** Returns the fencing levels of each node; none if each node has only one device. */

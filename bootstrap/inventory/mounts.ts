@@ -2,6 +2,7 @@
 import type { ByArchive, RegionSpec } from '../region-file/schema.ts';
 import type { MountKeys } from '../region-file/schema/storage.ts';
 
+/** A file system to mount. `at`: the mount point. `from`: the device or NFS export. */
 export type Mount = {
   readonly at: string;
   readonly from: string;
@@ -43,7 +44,10 @@ export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount |
   return directory === undefined || mount === undefined ? undefined : buildArchiveMount(directory, mount);
 }
 
-/** Returns the mount of one WAL archive on a site of a pair; undefined without that key in the site's `mounts`. */
+/**
+ * Returns the mount of a WAL archive on one site of a pair: the site's own archive (`write`) or the other site's (`read`). Returns
+ * undefined if the site's `mounts` has no such key.
+ */
 export function findSiteMount({ pair }: RegionSpec, site: string, archive: keyof ByArchive<never>): Mount | undefined {
   const mount = pair?.archives?.mounts[site]?.[archive];
   return pair?.archives && mount && buildArchiveMount(pair.archives[archive], mount, archive === 'read');

@@ -4,7 +4,10 @@ import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from './survey.ts';
 
-/** PostgreSQL's version, directories and systemd unit on the nodes. Bootstrap creates the instance on the node `first`. */
+/**
+ * PostgreSQL's version, directories and systemd unit on the nodes. Bootstrap creates the instance on the node `first`, and clones it to the
+ * `others`.
+ */
 export type NodeLayout = {
   readonly first: Node;
   readonly others: readonly Node[];
@@ -18,6 +21,7 @@ export type NodeLayout = {
   readonly building: string;
   /** Directory in which the resource agent stores its state files (parameter tmpdir). */
   readonly agentFolder: string;
+  /** Path of the libpq password file with the replication password. */
   readonly passfile: string;
   /** The distribution's systemd unit for PostgreSQL. Bootstrap disables the unit, because only the cluster starts PostgreSQL. */
   readonly unit: string;

@@ -84,9 +84,10 @@ export function listMissingPackages(lacks: readonly MissingSoftware[]): string[]
   return [...new Set(lacks.filter(isMissingProgram).map(({ from }) => from))];
 }
 
-// By default Debian's packages start their services and create a PostgreSQL instance. A temporary policy-rc.d prevents the start, and a
-// line in createcluster.conf prevents the instance. If this shell is killed, policy-rc.d removes itself the next time it runs. A host that
-// has just booted often runs its daily updates. The script therefore waits up to ten minutes for the locks of apt and dpkg.
+// By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d prevents the start,
+// and a line in createcluster.conf prevents the instance. If the installation is killed and leaves policy-rc.d behind, that script removes
+// itself the next time it runs. A host that has just booted often runs its daily updates. The script therefore waits up to ten minutes for
+// the locks of apt and dpkg.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive
 version=$1; shift
 config=/etc/postgresql-common/createcluster.conf

@@ -14,7 +14,9 @@ import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fenc
 export type Survey = {
   /** The host name (`uname -n`) in lower case. */
   readonly name: string;
+  /** Whether commands run as root on this host. */
   readonly root: boolean;
+  /** The processor architecture (`uname -m`), such as `x86_64`. */
   readonly machine: string;
   readonly family: 'debian' | 'redhat' | 'other';
   /** Distribution and version from /etc/os-release, such as `debian 12`. */

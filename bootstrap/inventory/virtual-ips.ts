@@ -28,7 +28,7 @@ export function findReplicationAddress(spec: RegionSpec): string {
 /**
  * Returns the addresses and networks from which nodes connect to each other. The primary may connect to itself through a virtual IP: its
  * source address is then the virtual IP. A host can have further, autoconfigured IPv6 addresses in a network, and connect from any of them
- * (RFC 6724). Therefore, for IPv6, the result contains the whole network of each virtual IP.
+ * (RFC 6724). Therefore the result contains the whole network of each IPv6 virtual IP, instead of the single addresses in that network.
  */
 export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
   const virtuals = listVirtualIps(spec);

@@ -1,4 +1,4 @@
-// Parses the output of the look script (look-script.ts) into the facts of one host.
+// Parses the output of look-script.ts, the script that prints a host's current state. The result is called the facts of that host.
 import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { parseCluster } from '../../lib/pacemaker/cib/state.ts';

@@ -57,7 +57,7 @@ export type ReplicationUse = {
   readonly slots: readonly ReplicationSlot[];
   /** The application names of connected standbys and subscribers; base backups are left out. */
   readonly receivers: readonly string[];
-  /** The names of the origins from which this server receives changes by logical replication. */
+  /** The names of the replication origins, from which this server receives changes by logical replication. */
   readonly origins: readonly string[];
 };
 
@@ -76,6 +76,7 @@ export type SettingLine = {
 
 export type CorosyncFacts = CorosyncConf;
 
+/** The state of a mount point. `from`: the source that is mounted now. `fstab`: the source that /etc/fstab names for it. */
 export type MountPointFacts = {
   readonly from?: string;
   readonly fstab?: string;
@@ -108,13 +109,14 @@ export type SbdDiskFacts =
   | { readonly state: 'absent' | 'blank' | 'foreign' }
   | { readonly state: 'made'; readonly uuid: string; readonly timeouts: readonly number[] };
 
+/** The current state of one host, as the script from look-script.ts has read it. */
 export type HostFacts = {
   readonly files: Readonly<Record<string, FileFacts | undefined>>;
   /** The addresses to which each node's name resolves on this host, by name. */
   readonly names: Readonly<Record<string, readonly string[]>>;
   readonly addresses: readonly string[];
   readonly units: Readonly<Record<string, UnitFacts | undefined>>;
-  /** The services of cfha that still run an executable that has been replaced. */
+  /** The systemd services that still run the former cfha executable, because they were not restarted after its replacement. */
   readonly outdatedServices?: readonly string[];
   readonly corosync: CorosyncFacts | undefined;
   /** The hosts for which pcs on this host has an authentication token (`pcs host auth`). */
@@ -150,6 +152,7 @@ export type HostFacts = {
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
   /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it is missing. */
   readonly logDirectory?: string | undefined;
+  /** Whether this host gets an answer from PostgreSQL at the clients' virtual IP. */
   readonly vipAnswers: boolean;
   /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;

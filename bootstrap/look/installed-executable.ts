@@ -41,7 +41,7 @@ export async function checkInstalledExecutables(
 }
 
 // Copies the new executable from standard input to the temporary file $1, and validates the resource $2 with that copy. The copy is next to
-// the installed executable, because other file systems may forbid programs (noexec).
+// the installed executable, because a file system such as /tmp may be mounted with noexec.
 export const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
@@ -51,7 +51,8 @@ timeout 120 "$1" explain "$2" --validate </dev/null >/dev/null`;
 
 /**
  * Returns UPGRADE_TRIAL_FAILED for each node on which a temporary copy of this cfha does not start, or rejects the PostgreSQL resource's
- * configuration. After the installation such a failure would make Pacemaker stop PostgreSQL, or fence the node.
+ * configuration. cfha is also the resource agent. After the installation, such a failure would therefore make Pacemaker stop PostgreSQL, or
+ * fence the node.
  */
 export async function tryNewExecutable(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const resource = context.spec.cluster.resources.postgresql;

@@ -1,5 +1,5 @@
-// Creates the look script. The script prints a host's current state, which bootstrap compares with the goals. The script changes nothing,
-// and runs again after the commands of each goal.
+// Creates the "look script": the shell script that prints a host's current files, units, data directory and cluster state. Bootstrap
+// compares that output with each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
@@ -30,8 +30,8 @@ const longRunningServices = [...monitoringUnits, ...jobs.map(({ unit }) => unit)
   unit.endsWith('.service'),
 );
 
-// `known` has the size, modification time, inode and hash of the executable from the previous run of the script. With `known` the script
-// hashes the executable (117 MB) again only after a change.
+// Prints the hash, mode and owner of the installed cfha. The shell variable `known` has the size, modification time, inode and hash of the
+// executable from the previous run of the script. With `known` the script hashes the executable (117 MB) again only after a change.
 export const executableFactsScript = `if [ -f "$executable" ]; then
   stat=$(stat -c '%s:%Y:%i' "$executable")
   case $known in
@@ -46,6 +46,7 @@ fi
 /** Turns the output of `systemctl show -p Id,ActiveState,UnitFileState` into one line for each unit. */
 export const unitLinesFilter = `sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -`;
 
+/** The main part of the script that prints a host's state. `formatLookScript` defines its shell variables. */
 const lookProgram = `
 ${fileFactsScript}${executableFactsScript}for name in $names; do
   echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"
@@ -77,9 +78,9 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
  * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
  * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
  * limits (such as max_connections) on the command line. These values stay in effect after a promotion, so they count as pending if the
- * configuration files have other values. Other settings on the command line never count as pending, because a restart does not change them.
- * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a `hostssl` line has both a
- * type and an error while `ssl` is off.
+ * configuration files have other values. Other settings on the command line never count as pending, because the agent passes the same
+ * values at the next start. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a
+ * `hostssl` line has both a type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
@@ -142,8 +143,8 @@ function listConnectionVariables(spec: RegionSpec) {
 }
 
 /**
- * Returns the look script for one host. `known`: the executable's hash, as the previous run of the script printed it on this host.
- * `functions`: empty if the caller's script has defined the shell functions already.
+ * Returns the script that prints the current state of one host. `known`: the executable's hash, as the previous run of the script printed
+ * it on this host. `functions`: empty if the caller's script has defined the shell functions already.
  */
 export function formatLookScript(
   spec: RegionSpec,

@@ -1,5 +1,5 @@
-// The part of the look script (look-script.ts) that reads files of the service user and queries PostgreSQL. This part runs as the service
-// user, and root filters its output, because the service user could forge lines about other files.
+// The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries PostgreSQL. This part runs
+// as the service user. Root filters its output, because that user could forge lines about other files.
 
 /**
  * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
@@ -57,12 +57,12 @@ fi
 echo "pid $(first "$1" postmaster.pid)"
 [ ! -f "$1/pg_hba.conf" ] || echo "access $(head -c ${maxAccessFileBytes} <"$1/pg_hba.conf" | base64 -w0)"`;
 
-/** Shell programs that the look script runs as the service user, by the name of the shell variable that contains each program. */
+/** Shell programs that look-script.ts runs as the service user, by the name of the shell variable that contains each program. */
 export const serviceUserLookPrograms = { hashing: hashFilesProgram, indata: printDataStateProgram } as const;
 
 /**
- * Prints the state of the data directory, PostgreSQL's answer to the query of the look script, and whether PostgreSQL answers at the
- * virtual IP.
+ * Prints the state of the data directory, PostgreSQL's answer to the query from `formatServerFactsSql`, and whether PostgreSQL answers at
+ * the virtual IP.
  */
 export const dataAndServerFactsScript = `
 pid=

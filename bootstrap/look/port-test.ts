@@ -4,6 +4,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
+/** A port to test. `of`: the program that uses the port, for messages. */
 export type TestedPort = { readonly kind: 'tcp' | 'udp'; readonly port: number; readonly of: string };
 
 /** Whether a node reaches one port of another node. `taken`: another program uses the UDP port, so the port was not tested. */
@@ -19,6 +20,7 @@ export type PortTestNetwork = {
   readonly ports: readonly TestedPort[];
 };
 
+/** Returns the port test for the nodes' main addresses, which pcsd, Corosync's first ring and PostgreSQL use. */
 export function buildFirstRingTest({
   nodes,
   postgres,

@@ -19,7 +19,10 @@ const listDebianClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; d
   echo "cluster \${folder#/etc/postgresql/} $(grep -Eo '^[[:space:]]*(auto|manual|disabled)' "$conf" | tr -d '[:space:]') $place"
 done`;
 
-/** Shell variables that `findStartersScript` needs, besides `user` and the functions of owner-script.ts. */
+/**
+ * The shell variable `listing`, which `findStartersScript` needs. That script also needs the variable `user`, and the functions of
+ * owner-script.ts.
+ */
 export const starterVariables = { listing: listDebianClustersProgram } as const;
 
 // Prints everything that may start PostgreSQL: enabled or active systemd units, Debian's PostgreSQL clusters, and lines of cron and

@@ -1,4 +1,5 @@
-// Runs the read-only tests of the preflight on all nodes at the same time: survey, probe, clocks, sizes, settings and ports.
+// Runs the read-only tests of the preflight on all nodes at the same time: installed software, fence devices, clocks, sizes, settings and
+// ports.
 import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -41,6 +42,7 @@ async function onEachNode<T>(names: HostNames, question: (name: string) => Promi
   return Object.fromEntries(answers);
 }
 
+/** Returns each node's distribution, programs and versions (its survey), or why commands cannot run there as root. */
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
   const script = formatSurveyScript(listRequiredPrograms(spec), listFenceAgents(spec));
   return onEachNode(listNames(spec.nodes), async (name) => {
@@ -56,6 +58,7 @@ export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Recor
   });
 }
 
+/** Tests the virtual IPs, disk space, fence devices and `postgres.source` on each node. This is not a Pacemaker probe. */
 export function probeNodes(context: RegionContext, hosts: Hosts, names: HostNames): Promise<Record<string, HostProbe>> {
   const script = formatProbeScript(context);
   return onEachNode(names, async (name) => parseProbeOutput(await runScript(hosts, name, script)));
@@ -110,6 +113,7 @@ export function measureSchedulingDelays(hosts: Hosts, names: HostNames): Promise
 /** Time limit of the port test, in seconds. The test runs on all nodes at once, so every node must start listening within this time. */
 const portTestSeconds = 8;
 
+/** Tests which ports of the other nodes each node reaches, on each Corosync ring. */
 export function testPorts(
   { spec }: RegionContext,
   hosts: Hosts,

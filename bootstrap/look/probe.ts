@@ -1,5 +1,5 @@
-// The probe script tests a host before bootstrap changes anything. The tests cover virtual IPs, PostgreSQL's port, disk space, fence
-// devices and `postgres.source`.
+// The probe script runs the slow tests on a host before bootstrap changes anything. The script is not related to Pacemaker's probes. The
+// tests cover virtual IPs, PostgreSQL's port, disk space, fence devices and `postgres.source`.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
@@ -33,6 +33,7 @@ export type HostProbe = AutomaticUpdates & {
 
 export type FenceDeviceAnswer = { readonly machines: readonly string[] } | { readonly failed: string };
 
+/** A file system. `free`: its free bytes. `kind`: its type, such as `ext4`. `at`: the directory at which it was measured. */
 export type DiskSpace = {
   readonly free: number;
   readonly kind: string;
@@ -142,7 +143,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     ownerShellFunctions +
     tarFunctions +
     probeProgram +
-    // sbd is not probed, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
+    // The script does not test sbd, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
     (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
       .join('') +

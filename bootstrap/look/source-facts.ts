@@ -1,5 +1,5 @@
-// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over. The source may be
-// hostile, so the parser validates every answer and replaces control characters in names and errors.
+// Parses the output of the scripts that inspect `postgres.source`, the existing database that a new region takes over. The source server is
+// not trusted, so the parser validates every answer and replaces control characters in names and errors.
 import * as z from 'zod';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';

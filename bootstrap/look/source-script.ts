@@ -1,4 +1,5 @@
-// The scripts that read the extensions, locales, collations and settings of `postgres.source`. The scripts change nothing.
+// The scripts that read the extensions, locales, collations and settings of `postgres.source`, the existing database that a new region
+// takes over. The scripts change nothing.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -13,7 +14,8 @@ const maxAnswerBytes = 1_048_576;
 
 /**
  * Returns the query that describes the current database as one JSON object. The query works with PostgreSQL 9.2 and later: it returns whole
- * catalog rows, because their columns differ between versions. `actual`: the expression for the present version of the collation `c`.
+ * catalog rows, because their columns differ between versions. `actual`: the SQL expression for the installed library's version of a
+ * collation, whose row has the alias `c`.
  */
 const formatDescribeDatabaseSql = (
   actual: string,
@@ -132,7 +134,7 @@ export function describeDatabasesArgv(bindir: string, instance?: NewInstance): A
   return ['sh', '-euc', program, 'describe', bindir, `connect_timeout=10${socket}`, sql, ''];
 }
 
-/** Returns the script that prints the locales of a node, and those of the extensions that the node lacks. */
+/** Returns the script that prints a node's locales, and which of the given extensions the node lacks. */
 export function formatRequirementsScript({ layout }: RegionContext, extensions: readonly string[]): string {
   const variables = { bindir: layout.bindir, version: String(layout.version), extensions: extensions.join(' ') };
   return `${formatAssignments(variables)}${findMissingExtensionsScript}locale -a | sed 's/^/locale /'\necho end\n`;

@@ -4,12 +4,12 @@
 // - `preflightErrors`: the run ends before anything is changed
 // - `preflightWarnings`: the same, unless an administrator accepts the code (--accept CODE, or `accept` in the region file)
 // - `preflightNotes`: the message is printed, and the run continues
-// - `runFailures`: a command or a goal has failed after the preflight
+// - `runFailures`: after the preflight, a command has failed or has not established its desired state (goal)
 // - `pairErrors`: only `cfha sites bootstrap` prints the message, and ends
 //
-// A new check of the preflight takes its facts from one of three scripts, which change nothing:
+// A new check of the preflight takes its facts from one of three read-only scripts:
 // - The survey script (inventory/survey.ts) reads the distribution, programs and versions. Runs before the package installation.
-// - The look script (look/look-script.ts) reads the state that goals change: files, units, data, cluster. Runs again after each goal.
+// - The look script (look/look-script.ts) reads the state that bootstrap changes: files, units, data, cluster. Runs after each change.
 // - The probe script (look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
 
@@ -77,7 +77,7 @@ export const preflightErrors = {
     `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
   ],
   REGION_FOLLOWS_SITE: (_: object): MessageText => [
-    'the region is the standby site of a pair, so it has no primary on which bootstrap could apply the file',
+    'the region is the standby site of a pair and streams from the other site, so it has no primary on which bootstrap could apply the region file',
     'Run cfha sites switchover on a node of this region, then run this command again.',
   ],
   ADOPT_MAINTENANCE: (r: { command: string }): MessageText => [
@@ -90,7 +90,7 @@ export const preflightErrors = {
   ],
   RELEASE_UNSAVED: (r: HostDetails & { file: string }): MessageText => [
     `${r.file} does not exist, so the configuration from before cfha adopt is unknown`,
-    'Only a cluster that cfha adopt has taken over can be released, and only once. To change the agent alone, run cfha migrate --back on a node.',
+    'cfha adopt --release works only on a cluster that cfha adopt has taken over, and only once. To change only the resource agent, run cfha migrate --back on a node.',
   ],
   RESOURCE_ELSEWHERE: (r: { found: string; wanted: string }): MessageText => [
     `the PostgreSQL resource of this cluster has the id ${r.found}, not ${r.wanted}`,
@@ -102,7 +102,7 @@ export const preflightErrors = {
   ],
   REPLACED_WITHOUT_PRIMARY: (_: HostDetails): MessageText => [
     'no other node is the primary, so this machine has no source for a base backup',
-    'Run cfha status on a remaining node, and follow its remedy. A node that starts alone needs pcs quorum unblock.',
+    'Run cfha status on a remaining node, and follow its remedy. A node that starts alone has no quorum: run pcs quorum unblock there only if you have made sure that the missing nodes are off.',
   ],
   CLUSTER_INCOMPLETE: (r: HostDetails): MessageText => [
     'the region is already running, but this host is not a member of its cluster',
@@ -122,7 +122,7 @@ export const preflightErrors = {
   ],
   HOST_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the region has been built before`,
-    `Check the mounts. To copy the primary’s data, add --replace ${r.host} for a new machine, or run cfha rejoin ${r.host} --clone for a member.`,
+    `Check that the file system with the data is mounted. To copy the primary’s data, add --replace ${r.host} for a new machine, or run cfha rejoin ${r.host} --clone for a member.`,
   ],
   VIP_USED: (r: HostDetails & { address: string }): MessageText => [
     `another host already answers at ${r.address}`,
@@ -162,7 +162,7 @@ export const preflightErrors = {
   ],
   SBD_LATE: (r: HostDetails & { change: string }): MessageText => [
     `${r.change}, and sbd reads its settings only when the cluster starts`,
-    'Restore the former keys of fencing, and the settings file of sbd. Or plan a stop of the region (docs/bootstrap.md#fencing-by-sbd).',
+    'Restore the former values of fencing in the region file, and the settings file of sbd. To make the change, first stop and disable the cluster on all nodes (docs/bootstrap.md#fencing-by-sbd).',
   ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,
@@ -295,15 +295,15 @@ export const preflightErrors = {
     'Set cluster.failover: normal in the region file, or give the machine dedicated processors.',
   ],
   STATE_FORMAT_NEWER: (r: HostDetails & { found: string; format: number; readable: number }): MessageText => [
-    `the installed cfha ${r.found} writes state format ${String(r.format)}, and this cfha reads formats up to ${String(r.readable)}: its agent could misread the node’s records`,
+    `the installed cfha ${r.found} writes state format ${String(r.format)}, and this cfha reads formats up to ${String(r.readable)}: the resource agent of this cfha could misread the attributes and files that the installed one has written`,
     `Run the command with a cfha that has state format ${String(r.format)} or higher (cfha --version).`,
   ],
   UPGRADE_UNHEALTHY: (r: { because: string }): MessageText => [
-    `the region is not healthy, so a failure of the new agent would stay hidden: ${r.because}`,
+    `the region is not healthy, so the upgrade could not tell a failure of the new resource agent from the existing problem: ${r.because}`,
     'Run cfha status on a node, and follow its remedy; cfha cleanup deletes recorded failures. To replace cfha without these checks, run cfha bootstrap REGION.',
   ],
   UPGRADE_TRIAL_FAILED: (r: HostDetails & { because: string }): MessageText => [
-    `a temporary copy of this cfha has failed, so its agent would fail too: ${r.because}`,
+    `a trial run of this cfha has failed on this node, so it would also fail as the resource agent: ${r.because}`,
     'Remove the cause, then run the same command again. "Before you update" in CHANGELOG.md lists what a new agent refuses.',
   ],
   HOST_LOCKED: (r: HostDetails & { holder: string }): MessageText => [
@@ -332,7 +332,7 @@ export const preflightWarnings = {
   ],
   LIBRARIES_DIFFER: (r: { found: string }): MessageText => [
     `the nodes have different versions of glibc, which sorts text: ${r.found}`,
-    'Install the same release of the distribution on all nodes. With different versions, indexes on text are wrong after a failover, without an error message.',
+    'Install the same release of the distribution on all nodes. With different versions, a promoted standby may sort text differently: queries that use indexes on text then miss rows, without an error message.',
   ],
   STARTED_ELSEWHERE: (r: HostDetails & { what: string; command: string }): MessageText => [
     `${r.what} starts PostgreSQL outside the cluster: ${r.command}`,
@@ -412,7 +412,7 @@ export const preflightWarnings = {
   ],
   ADOPT_ACCESS: (r: HostDetails & { line: number; rule: string; because: string }): MessageText => [
     `the adoption changes client access at line ${String(r.line)} of pg_hba.conf, "${r.rule}": ${r.because}`,
-    'Describe these clients in postgres.access and postgres.clients. A last line that rejects all others needs no change: accept this warning.',
+    'Describe the clients of that line in postgres.access and postgres.clients. If the line is the last one and only rejects all other clients, accept this warning.',
   ],
   SETTING_CONFLICT: (
     r: HostDetails & { file: string; line: number; setting: string; found: string; wanted: string; at: string },
@@ -425,7 +425,7 @@ export const preflightWarnings = {
     'Run the command with the newer cfha, unless you want a downgrade.',
   ],
   EXECUTABLE_PACKAGED: (r: HostDetails & { installer: string }): MessageText => [
-    'another build of cfha is installed as a package: after a copy of this executable, the package would report a wrong version',
+    'another build of cfha is installed as a package: if this run replaced its executable, the package manager would report a wrong version',
     `Install the package of this cfha on each standby, then on the primary: ${r.installer} FILE. Then run the same command again.`,
   ],
   SOURCE_LIBRARY_MISSING: (r: HostDetails & { library: string }): MessageText => [
@@ -445,7 +445,7 @@ export const preflightNotes = {
     'Rename the key. The former name is still read.',
   ],
   ADOPT_SYNC: (_: object): MessageText => [
-    'after the adoption, commits wait for a lost synchronous standby until its node confirms the loss or is fenced; the pgsql agent did not wait',
+    'after the adoption, commits wait for a lost synchronous standby until its node confirms that the standby is recorded as out of date, or is fenced; the former resource agent, pgsql, did not wait',
     'To continue without waiting, set agent.parameters.go_alone: unproven. A network partition can then lose acknowledged commits.',
   ],
   AUTOMATIC_UPDATES: (r: HostDetails & { what: string }): MessageText => [
@@ -497,16 +497,16 @@ export const preflightNotes = {
     'To check them, run cfha bootstrap REGION --plan while the source runs and admits the user to every database.',
   ],
   SOURCE_SETTINGS: (r: { settings: string }): MessageText => [
-    'the source has settings that the region does not take over',
+    'the server of postgres.source has settings that cfha does not copy to the region',
     `Paste those that you need below postgres.settings:${r.settings}Settings that you leave out get their defaults.`,
   ],
   SOURCE_SETTINGS_REFUSED: (r: { version: string; settings: string }): MessageText => [
-    `these settings of the source cannot be pasted for PostgreSQL ${r.version}: ${r.settings}`,
-    'If you need one of them, write its successor or a valid value into postgres.settings.',
+    `these settings of the source server cannot be copied into postgres.settings for PostgreSQL ${r.version}: ${r.settings}`,
+    'If you need one of them, write a valid value, or the setting that has replaced it, into postgres.settings.',
   ],
   SOURCE_SETTINGS_OWNED: (r: { settings: string }): MessageText => [
-    `cfha sets these settings of the source itself: ${r.settings}`,
-    'Use the key of the region file that is named in brackets. A value in postgres.settings replaces a default of cfha.',
+    `cfha determines these settings itself, and does not copy them from the source server: ${r.settings}`,
+    'If the parentheses name a key of the region file, set that key. If they name a default of cfha, a value in postgres.settings replaces it.',
   ],
   SOURCE_COLLATION: (r: {
     database: string;
@@ -528,7 +528,7 @@ export const preflightNotes = {
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',
-    'Exclude these machines from DRS and vMotion, or put the node on standby first.',
+    'Exclude these machines from DRS and vMotion, or run pcs node standby before a migration.',
   ],
   SUPPORT_AGENT: (_: object): MessageText => [
     'Red Hat’s support covers Pacemaker and the fence agents on these nodes, but not this resource agent',
@@ -544,7 +544,7 @@ export const runFailures = {
   ],
   COMMAND_FAILED: (r: HostDetails & { goal: string; command: string; because: string }): MessageText => [
     `${r.goal}: "${r.command}" failed: ${r.because}`,
-    'Remove the cause, then run the same command again: it continues with this goal.',
+    'Remove the cause, then run the same command again: it skips the completed steps.',
   ],
   NOT_REACHED: (r: { goal: string; lacks: string; evidence: string }): MessageText => [
     `${r.goal}: the commands succeeded, but the goal was not reached: ${r.lacks}${r.evidence}`,
@@ -552,7 +552,7 @@ export const runFailures = {
   ],
   UPGRADE_STOPPED: (r: HostDetails & { because: string }): MessageText => [
     `the region has a problem after the upgrade of this node, so no further node was changed: ${r.because}`,
-    'Run cfha status on a node, follow its remedy, and run the same command again. To go back, run cfha bootstrap REGION --accept DOWNGRADE with the former cfha.',
+    'Run cfha status on a node, follow its remedy, and run the same command again. To return to the former version, run cfha bootstrap REGION --accept DOWNGRADE with the former cfha.',
   ],
   NOT_ISSUED: (r: { because: string }): MessageText => [
     `openssl on this host could not issue the certificates of the nodes: ${r.because}`,
@@ -575,19 +575,19 @@ export const pairErrors = {
     'Restore the former value, or follow docs/sites-bootstrap.md, “Changes”.',
   ],
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
-    'the password file would change, and this pair has no witnesses: a refused login would promote the second site beside the first',
-    'First run the command with the former passwords and failover.automatic: false. Then change the passwords, and last restore that key.',
+    'the password file would change, and this pair has no witnesses: the second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
+    'First run the command with the former passwords and failover.automatic: false. Then run it with the new passwords. Finally run it with the former value of failover.automatic.',
   ],
   SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the pair has been built before`,
-    'Check the mounts. If the data are lost, make the other site the primary, and run cfha sites rejoin --clone on this site.',
+    'Check that the file system with the data is mounted. If the data are lost, make the other site the primary, and run cfha sites rejoin --clone on this site.',
   ],
   TWO_PRIMARIES: (_: object): MessageText => [
     'PostgreSQL runs as a primary on both sites',
     'Run cfha sites status on both sites, and follow its advice.',
   ],
   WITNESS_IN_REGION: (_: HostDetails): MessageText => [
-    'this witness is a node of a region with another cfha, whose resource agent this run would replace',
+    'this witness is also a node of a region that runs another build of cfha: this run would replace the resource agent of that region',
     'Run cfha upgrade for that region with this cfha first.',
   ],
   PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [

@@ -1,4 +1,5 @@
-// Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM.
+// Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM. Such settings are
+// called foreign, because they do not come from the region file.
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
@@ -43,7 +44,8 @@ const listForeignLines = ({ settingLines = [] }: HostFacts) =>
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
   const written = new Map(parseConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
-  // Before an adoption there is no cfha.conf. PostgreSQL will read cfha.conf after all other files, except postgresql.auto.conf.
+  // Before `cfha adopt` has run, a data directory has no cfha.conf. Afterwards PostgreSQL will read cfha.conf after all other files, except
+  // postgresql.auto.conf.
   const overridesCfhaConf = ({ file, last }: SettingLine) =>
     host.data.state === 'ours' ? last : file.endsWith('.auto.conf');
   const effective = lines.filter(

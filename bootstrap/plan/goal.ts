@@ -5,6 +5,7 @@ import type { Message } from '../messages/messages.ts';
 
 /** A command that bootstrap runs on a node to reach a goal. */
 export type Command = {
+  /** The name of the node on which the command runs. */
   readonly on: string;
   /** What the command does, as it is printed: "install …". */
   readonly summary: string;

@@ -1,4 +1,4 @@
-// Lists all goals of `cfha bootstrap`, in the order in which it reaches them.
+// Lists the desired states (goals) that `cfha bootstrap` establishes on the nodes, in their order.
 import type { RegionContext } from '../context.ts';
 import type { Goal } from './goal.ts';
 import {
@@ -73,6 +73,10 @@ export function listGoals(context: RegionContext): Goal[] {
   return goals.flatMap((goal) => goal(context));
 }
 
+/**
+ * Groups of goals. `instance`: create the first data directory. `copies`: take base backups. `handover`: stop servers that run outside
+ * Pacemaker. `membership`: form or join the Corosync cluster. `configured`: create Pacemaker's resources.
+ */
 type StartingPointGoals = Record<
   'instance' | 'copies' | 'handover' | 'membership' | 'configured',
   readonly ((context: RegionContext) => Goal)[]

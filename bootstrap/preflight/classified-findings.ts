@@ -1,4 +1,4 @@
-// Sorts the findings of a preflight by their effect on the run, and prints a failed preflight.
+// Sorts the results (findings) of bootstrap's preflight checks by their effect on the run, and prints a failed preflight.
 import type { ExitCode } from '../apply/run-result.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../messages/messages.ts';
 import type { BootstrapRunContext } from '../request.ts';
@@ -10,6 +10,10 @@ type ClassifiedFindings = {
   readonly notes: readonly Message[];
 };
 
+/**
+ * Sorts the findings. `codes`: the codes that the administrator accepts. An accepted warning does not block, and an accepted note is
+ * dropped.
+ */
 export function classifyFindings(findings: readonly Message[], codes: readonly string[]): ClassifiedFindings {
   const problems = findings.filter((message) => !isNote(message));
   const isAccepted = ({ code }: Message) => isPreflightWarningCode(code) && codes.includes(code);

@@ -74,8 +74,8 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
 }
 
 /**
- * Returns REGION_FOLLOWS_SITE if the region is the standby site of a pair. Bootstrap needs a primary, and such a region has none. Bootstrap
- * would also report the agent's parameters for streaming from the other site as drift.
+ * Returns REGION_FOLLOWS_SITE if the region is the standby site of a pair. All nodes of such a region stream from the other site, so it
+ * lacks the primary that bootstrap needs. Bootstrap would also report the agent's parameters for streaming from the other site as drift.
  */
 const listStandbySiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];

@@ -11,8 +11,8 @@ import { listSourceContentFindings } from './findings/source/source.ts';
 import { isRegionBuilt, type PreflightInput } from './preflight.ts';
 
 /**
- * Runs the probe script on a running cluster only for `cfha adopt`, which changes the fence devices, and for a replacement machine. In all
- * other cases these tests ran when the region was built.
+ * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it changes the fence
+ * devices, and --replace because the machine is new. In all other cases these tests ran when the region was built.
  */
 export async function probeRunningCluster(
   context: RegionContext,
@@ -32,6 +32,7 @@ export async function probeRunningCluster(
   return { probes, ports: Object.fromEntries(inbound) };
 }
 
+/** Runs the slow tests of look/probe.ts on each node, and tests the ports between the nodes. */
 export async function probeAndCheckPorts(
   context: RegionContext,
   hosts: Hosts,

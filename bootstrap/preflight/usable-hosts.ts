@@ -1,4 +1,4 @@
-// Selects the hosts on which commands run as root, and derives paths and versions from their surveys.
+// Selects the hosts on which commands run as root, and derives paths and versions from their installed software (inventory/survey.ts).
 import { selectDialect } from '../../lib/pacemaker/dialect.ts';
 import { buildRegionContext, type AdoptionMode, type RegionContext, type CfhaExecutable } from '../context.ts';
 import { buildNoPostgresFinding } from './findings/node-differences.ts';

@@ -18,7 +18,7 @@ const manageiqSettings = {
   max_connections: 1000,
   tcp_keepalives_idle: 3,
   deadlock_timeout: '5s',
-  // ManageIQ copies each region's tables to its global database by logical replication.
+  // ManageIQ copies the tables of each region to one central (global) database by logical replication.
   wal_level: 'logical',
   max_worker_processes: 10,
   wal_buffers: '16MB',

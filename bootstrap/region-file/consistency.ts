@@ -76,7 +76,10 @@ function findRepeatedNodeProblems(nodes: readonly UnvalidatedNode[], key: 'name'
   });
 }
 
-/** Checks that `postgres.version` is set if the file has `packages: install`. Otherwise two runs could install different versions. */
+/**
+ * Checks that `postgres.version` is set if the file has `packages: install`. Without a fixed version, two runs could install different
+ * major versions of PostgreSQL.
+ */
 function findPackageProblems(top: UntypedMapping): Problem[] {
   if (top['packages'] !== 'install' || toMapping(top['postgres'])['version'] !== undefined) return [];
   return [
@@ -181,6 +184,7 @@ function findSynchronousStandbyProblems(replication: UntypedMapping, nodes: numb
 
 const sourceKeys = ['in_place', 'tar', 'clone', 'dump', 'dump_file', 'upgrade'];
 
+/** Checks that `postgres.source` names exactly one way to take over an existing database. */
 function findSourceProblems(source: unknown): Problem[] {
   const ways = Object.keys(toMapping(source)).filter((way) => sourceKeys.includes(way));
   if (source === undefined || ways.length === 1) return [];

@@ -71,7 +71,10 @@ export type SecretsResult = {
   readonly passwords: () => Passwords | { readonly problem: Problem };
 };
 
-/** Reads the region file's passwords from files and environment variables. Relative paths start at `folder`. */
+/**
+ * Reads the region file's passwords from files and environment variables, and checks that its ssh and TLS files are readable. Relative
+ * paths start at `folder`. `here`: the environment and the terminal of this process.
+ */
 export function readSecrets(file: unknown, folder: string, here: SecretInput): SecretsResult {
   const problems: Problem[] = [];
   const found = new Map<string, string>();

@@ -191,7 +191,7 @@ export const regionFileSchema = mapping({
   monitoring: key(
     monitoringSchema.optional(),
     'enables on all nodes: the HTTP endpoint, one year of status history, a daily test of the fence devices, and events ([monitoring](monitoring.md))',
-    'bootstrap installs none of them',
+    'bootstrap installs no monitoring',
   ),
   backup: key(
     backupSchema.optional(),
@@ -206,7 +206,7 @@ export const regionFileSchema = mapping({
   scan: key(
     scanSchema.optional(),
     'a daily search for corruption on each standby ([damage](maintenance.md#damage-on-a-standby))',
-    'no search',
+    'no search for corruption',
   ),
   poolers: key(
     poolersSchema.optional(),
@@ -217,7 +217,7 @@ export const regionFileSchema = mapping({
     mapping({
       max_gap: key(
         integer(1, 3600).optional(),
-        'longest time in which clients may be unable to write during a drill, in seconds',
+        'longest time in which clients may be unable to write during a drill (a failure that `cfha verify` causes), in seconds',
         'the limit of each drill',
       ),
       max_recovery: key(
@@ -227,7 +227,7 @@ export const regionFileSchema = mapping({
       ),
       no_loss: key(
         oneOf(['always', 'as the mode']).default('as the mode'),
-        '`always`: a drill fails if an acknowledged write is lost, also in asynchronous mode',
+        '`always`: a drill fails if an acknowledged write is lost, also in asynchronous mode; `as the mode`: only in synchronous mode',
         'as the mode',
       ),
     }).prefault({}),
@@ -299,7 +299,10 @@ export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
   readonly vip?: RegionFileSpec['vip'];
   readonly pair?: {
     readonly name: string;
-    /** The addresses of the witnesses, and the port of the voter, the service on each site and witness that grants the lease. */
+    /**
+     * Witnesses are hosts without PostgreSQL that vote on which site may accept clients. `hosts`: their addresses. `port`: the port of the
+     * voting service, which runs on each witness and each site.
+     */
     readonly witnesses?: { readonly hosts: readonly string[]; readonly port: number } | undefined;
     /**
      * The directories of the two WAL archives. `mounts`: the file systems that bootstrap mounts at these directories, by the name of the
@@ -310,7 +313,8 @@ export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
 };
 
 /**
- * One value for each of a site's two WAL archives. `write`: the site's own archive. `read`: the other site's archive, or a mirror of it.
+ * One value for each of a site's two WAL archives. `write`: the site's own archive. `read`: the other site's archive, or a read-only copy
+ * of it.
  */
 export type ByArchive<T> = Readonly<Record<'write' | 'read', T>>;
 type SiteMounts = Partial<ByArchive<MountKeys | undefined>> | undefined;

@@ -1,5 +1,5 @@
-// The rules of `cfha upgrade`: the order of the nodes, the goals of one node, and the problems that stop the command. The functions here
-// have no side effects.
+// The rules of `cfha upgrade`: the order of the nodes, the desired states (goals) of one node, and the problems that stop the command. The
+// functions here have no side effects.
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import type { RegionContext } from '../context.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
@@ -61,8 +61,9 @@ function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal 
 }
 
 /**
- * Returns why the upgrade must not begin or continue. A fail count is an obstacle, because it shows a failure even after the region has
- * recovered. A missing monitor is an obstacle too: Pacemaker would not run the new agent, so a failure of that agent would stay hidden.
+ * Returns why the upgrade must not begin or continue. A fail count stops the upgrade, because it shows a failure even after the region has
+ * recovered. A node without a recurring monitor stops it too. Pacemaker would not call the new resource agent there, so a failure of that
+ * agent would stay hidden.
  */
 export function listUpgradeObstacles(context: RegionContext, facts: Facts): string[] {
   const cluster = findClusterFacts(facts);

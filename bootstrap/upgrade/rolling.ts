@@ -1,4 +1,5 @@
-// cfha upgrade: installs the running version of cfha on one node after the other, and observes the region after each node.
+// cfha upgrade: installs this cfha executable on one node after the other. After each node, the command checks for some seconds that the
+// region stays healthy.
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
 import { findUnreachedGoals, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
@@ -55,8 +56,8 @@ async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, f
 }
 
 /**
- * Reaches the goals of each node, the primary last, and stops at the first problem. A node that needs no command is observed too, because
- * an interrupted run may have changed that node a moment ago.
+ * Reaches the goals of each node, the primary last, and stops at the first problem. The health check also follows a node that needs no
+ * command, because an interrupted run may have changed that node a moment ago.
  */
 export async function upgradeNodes(context: RegionContext, first: Facts, world: SideEffects): Promise<GoalLoopOutcome> {
   let facts = first;

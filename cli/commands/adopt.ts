@@ -35,7 +35,7 @@ export function addAdoptCommand(program: Argv, { terminal, exitWith }: CommandCo
           formatExitCodes({
             0: 'done',
             1: 'failed',
-            2: 'invalid region file or failed preflight; nothing was changed, except by packages: install',
+            2: 'invalid region file or failed preflight; nothing was changed, but packages may have been installed',
             3: 'done, and some settings wait for a restart of PostgreSQL',
             130: 'interrupted',
           }),

@@ -49,8 +49,8 @@ export function addBootstrapCommand(program: Argv, { terminal, exitWith }: Comma
           formatExitCodes({
             0: 'done',
             1: 'failed',
-            2: 'invalid region file or failed preflight; nothing was changed, except by packages: install',
-            3: 'the region differs from its file: --check has found drift, or a change waits for --restart',
+            2: 'invalid region file or failed preflight; nothing was changed, but packages may have been installed',
+            3: 'the region differs from its file: --check has found a difference, or a change waits for --restart',
             130: 'interrupted',
           }),
         ),
@@ -89,8 +89,8 @@ export function addSitesBootstrapCommand(sites: Argv, { terminal, exitWith }: Co
           formatExitCodes({
             0: 'done',
             1: 'failed',
-            2: 'invalid sites file or failed preflight; nothing was changed, except by packages: install',
-            3: 'the pair differs from its file: --check has found drift, or a setting waits for a restart',
+            2: 'invalid sites file or failed preflight; nothing was changed, but packages may have been installed',
+            3: 'the pair differs from its file: --check has found a difference, or a setting waits for a restart',
             130: 'interrupted',
           }),
         ),

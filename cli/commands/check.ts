@@ -6,10 +6,10 @@ import { formatExitCodes, resourceOption } from '../help.ts';
 export function addCheckCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'check [name]',
-    'Check one or all services of the region, as a Nagios or Icinga plugin',
+    'Run one or all checks of the region, as a Nagios or Icinga plugin',
     (command) =>
       command
-        .positional('name', { type: 'string', describe: 'Service to check; --list prints the names' })
+        .positional('name', { type: 'string', describe: 'Check to run (a Nagios service); --list prints the names' })
         .option('warning', {
           alias: 'w',
           type: 'string',
@@ -25,11 +25,11 @@ export function addCheckCommand(program: Argv, { output, exitWith }: CommandCont
         .option('list', {
           type: 'boolean',
           default: false,
-          describe: 'List the services, their thresholds and the privileges they need',
+          describe: 'List the checks, their thresholds and the privileges they need',
         })
         .option('resource', resourceOption)
         .example('$0 check lag -w 16MB -c 256MB', 'the lag of the standbys, as root on any node')
-        .example('$0 check', 'all services, with the worst result as exit code')
+        .example('$0 check', 'all checks, with the worst result as exit code')
         .epilogue(
           formatExitCodes({
             0: 'ok',

@@ -22,8 +22,8 @@ export function addDiagnoseCommand(program: Argv, { output, exitWith }: CommandC
         .example('$0 diagnose', 'on a node, as root')
         .epilogue(
           formatExitCodes({
-            0: 'no step found a problem',
-            1: 'at least one step found a problem',
+            0: 'no problem was found',
+            1: 'at least one problem was found',
             2: 'invalid call or region file',
           }),
         ),

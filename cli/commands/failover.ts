@@ -13,7 +13,7 @@ export function addFailoverCommand(program: Argv, { terminal, exitWith }: Comman
         .option('accept-loss', {
           type: 'string',
           requiresArg: true,
-          describe: 'Bytes of WAL that may be lost; "all" also overrides a record that the node is out of date',
+          describe: 'Bytes of WAL that may be lost; "all" also promotes a node that is marked as out of date',
         })
         .example('$0 failover --to db2', 'show what may be lost, and ask for confirmation')
         .example('$0 failover --to db2 --accept-loss all --yes', 'promote db2 with the data that it has'),

@@ -9,7 +9,7 @@ import { printFromReportArchive } from '../report-file.ts';
 export function addHistoryCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
     'history [file]',
-    'Show each failover, switchover, fencing, rejoin and refusal: its cause, its phases and what was lost',
+    'Show each failover, switchover, fencing, rejoin, and refused start or promotion: its cause, its phases and what was lost',
     (command) =>
       command
         .positional('file', {

@@ -6,7 +6,7 @@ import { formatExitCodes, planOptions } from '../help.ts';
 export function addUpgradeCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
     'upgrade <file>',
-    'Install this cfha on the nodes, the primary last, while PostgreSQL keeps running; for other software, see update',
+    'Install this version of cfha on the nodes, the primary last, while PostgreSQL keeps running; for other software, see cfha update',
     (command) =>
       command
         .positional('file', { type: 'string', demandOption: true, describe: 'Region file (YAML)' })

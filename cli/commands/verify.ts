@@ -9,7 +9,7 @@ import { printFromReportArchive } from '../report-file.ts';
 export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
   return program.command(
     'verify [file]',
-    'Test the failover of a region: by static checks, and by drills that cause failures and undo them',
+    'Test the failover of a region: by read-only (static) checks, and by drills that cause failures and undo them',
     (command) =>
       addDrillOptions(addStaticAndReportOptions(command))
         .positional('file', {

@@ -111,7 +111,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last restore proof has failed or is too old"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last trial restore (restore proof) has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
           runbook: docs/messages.md#RESTORE_UNPROVEN
       - alert: CfhaSettingsDrift
@@ -151,7 +151,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it at the end of the pause"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a server runs as a primary that Pacemaker has not promoted; Pacemaker stops it when the region leaves maintenance mode"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTED_BY_HAND"
           runbook: docs/messages.md#PROMOTED_BY_HAND
       - alert: CfhaProblemMaintenance
@@ -191,7 +191,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not recorded its server as the primary yet"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the promoted node has not marked its server as the primary in its node attributes yet"
           description: "Run cfha status on a node of the region. The remedy: cfha explain PRIMARY_NOT_READY"
           runbook: docs/messages.md#PRIMARY_NOT_READY
       - alert: CfhaProblemPrimaryReadOnly
@@ -383,7 +383,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site runs a primary, but its gate is closed, so clients cannot reach that server"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server"
           description: "Run cfha sites status. The remedy: cfha explain GATE_CLOSED"
           runbook: docs/messages.md#GATE_CLOSED
       - alert: CfhaProblemPortUnreachable
@@ -391,7 +391,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the gate of a site is open, but no witness reaches the port of PostgreSQL"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL"
           description: "Run cfha sites status. The remedy: cfha explain PORT_UNREACHABLE"
           runbook: docs/messages.md#PORT_UNREACHABLE
       - alert: CfhaProblemOtherSiteSilent
@@ -407,7 +407,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the watch of a site does not run, so that site neither takes over nor renews its lease"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the service cfha-global-watch does not run on a site, so that site neither takes over nor renews its right to accept clients (lease)"
           description: "Run cfha sites status. The remedy: cfha explain WATCH_STOPPED"
           runbook: docs/messages.md#WATCH_STOPPED
       - alert: CfhaProblemVotersTooFew
@@ -415,7 +415,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: a site cannot take over, because its own voter does not answer, or too few witnesses do"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a site cannot take over, because the service that votes on a takeover does not answer on that site, or answers on too few witnesses"
           description: "Run cfha sites status. The remedy: cfha explain VOTERS_TOO_FEW"
           runbook: docs/messages.md#VOTERS_TOO_FEW
       - alert: CfhaProblemWitnessSilent
@@ -439,7 +439,7 @@ groups:
         for: 60s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the WAL archive of a site, or its mirror, needs repair"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the WAL archive of a site, or its copy on the other site, needs repair"
           description: "Run cfha sites status. The remedy: cfha explain SITE_ARCHIVE"
           runbook: docs/messages.md#SITE_ARCHIVE
       - alert: CfhaProblemSiteStatusMissing
@@ -447,6 +447,6 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the endpoint of a site gets no status of the pair"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the HTTP health endpoint of a site gets no status of the pair"
           description: "Run cfha sites status. The remedy: cfha explain SITE_STATUS_MISSING"
           runbook: docs/messages.md#SITE_STATUS_MISSING

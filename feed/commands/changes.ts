@@ -21,7 +21,10 @@ import {
 
 export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 
-/** Disables the subscriptions, and shows how long the regions can retain their WAL. Returns the exit code of `confirmAndRunPlan`. */
+/**
+ * Disables the subscriptions, and shows how long the pause can last before each slot exceeds max_slot_wal_keep_size. Returns the exit code
+ * of `confirmAndRunPlan`.
+ */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return confirmAndRunPlan(options, terminal, async (file) => {
     const streams = await readStreamFacts(file);

@@ -1,4 +1,4 @@
-// Reports the progress of the initial copies of all regions until every table streams.
+// Reports the progress of logical replication's initial table copies, for all regions, until every table is ready and receives changes.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';

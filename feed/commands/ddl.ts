@@ -90,6 +90,7 @@ async function applyDdlToAllDatabases(
  */
 const mayComputeColumnValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 
+/** Records in each subscription's SQL comment that rows may differ. `cfha feed status` then reports `incomplete` until a full repair. */
 async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise<void> {
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
   for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
@@ -131,7 +132,8 @@ async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string 
   }
 }
 
-// A table rewrite does not count as a change of rows: PostgreSQL counts those rows for a temporary table with another OID.
+// Selects whether this transaction has changed rows of a subscribed table. A table rewrite by ALTER TABLE does not count: PostgreSQL counts
+// those rows for a temporary table with another OID.
 const hasChangedRowsSql = `select exists (select from pg_stat_xact_user_tables
  where n_tup_ins + n_tup_upd + n_tup_del > 0 and relid in (select srrelid from pg_subscription_rel)) as changed`;
 

@@ -79,7 +79,7 @@ async function performStep(file: FeedFile, step: Step): Promise<void> {
   try {
     await send(step.statements);
   } finally {
-    // These statements use a new session, because an error may have closed the session of `step.statements`.
+    // The statements in `step.lastly` use a new session, because an error may have closed the session of `step.statements`.
     if (step.lastly !== undefined) await send(step.lastly);
   }
 }

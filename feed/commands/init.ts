@@ -1,10 +1,10 @@
 // cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { buildSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { buildLoginSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import {
-  findAdditionProblems,
+  findAddedTableProblems,
   findGlobalProblems,
   findRegionProblems,
   formatFinding,
@@ -32,14 +32,14 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const facts = await readFeedFacts(file, options.replaceRegions);
-    const additions = options.updateTables ? await readAdditions(file, facts) : [];
+    const additions = options.updateTables ? await readTablesToAdd(file, facts) : [];
     const findings = listFindings(facts, additions);
     for (const finding of findings) io.report('finding', finding, formatFinding(finding));
     if (findings.some(({ level }) => level === 'error')) {
       terminal.err('cfha: the feed cannot be created; nothing was changed\n');
       return 2;
     }
-    const steps = [...planAllFeeds(file, facts), ...planAdditions(facts, additions)];
+    const steps = [...planAllFeeds(file, facts), ...planTableUpdates(facts, additions)];
     printPlan(steps, 'Everything exists already.', io);
     if (options.plan) return 0;
     if (steps.length > 0 && !(await askToContinue(options.yes, terminal, 'These steps change the databases.')))
@@ -50,7 +50,7 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
 }
 
 /** Returns the regions whose subscription is enabled, each with only the tables that its publication lacks. */
-async function readAdditions(file: FeedFile, facts: FeedFacts): Promise<readonly InspectedRegion[]> {
+async function readTablesToAdd(file: FeedFile, facts: FeedFacts): Promise<readonly InspectedRegion[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
   return Promise.all(existing.map((one) => readTableAdditions(file, facts, one)));
 }
@@ -74,7 +74,7 @@ function listFindings(
       const isUpdated = additions.some(({ number }) => number === one.number);
       return findRegionProblems(isUpdated ? { ...one, changes: { added: [], removed: [] } } : one, global);
     }),
-    ...additions.flatMap((one) => findAdditionProblems(one, global)),
+    ...additions.flatMap((one) => findAddedTableProblems(one, global)),
   ];
 }
 
@@ -84,13 +84,14 @@ function planAllFeeds(file: FeedFile, { global, candidates }: FeedFacts): readon
     return candidate === undefined
       ? []
       : [
-          ...planFeedSetup(candidate, global, buildSecrets(file, region, global)),
+          ...planFeedSetup(candidate, global, buildLoginSecrets(file, region, global)),
           ...planFirstRecord(candidate, global),
         ];
   });
 }
 
-function planAdditions(facts: FeedFacts, additions: readonly InspectedRegion[]): readonly Step[] {
+/** Returns the steps of --update-tables, which add tables to existing publications and remove excluded ones. */
+function planTableUpdates(facts: FeedFacts, additions: readonly InspectedRegion[]): readonly Step[] {
   return additions.flatMap((one) => {
     const subscription = findSubscription(facts.global, one.name);
     return subscription === undefined ? [] : planTableChanges(one, one.changes.removed, subscription);

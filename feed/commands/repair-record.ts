@@ -1,6 +1,7 @@
-// Updates the `FeedRecord` before and after a repair. A repair copies rows from the region's primary, and the region's standbys may still
-// lack those rows. So the feed counts as incomplete until the subscription has confirmed a WAL message that cfha writes after the repair.
-// The commit of that message waits for the region's synchronous standbys, which then also have the copied rows.
+// Updates the `FeedRecord` before and after `cfha feed repair`. That record is the subscription's SQL comment, and shows whether the global
+// database may lack rows. A repair copies rows from the region's primary, and the region's standbys may still lack those rows. So the feed
+// counts as incomplete until the subscription has confirmed a WAL message that cfha writes after the repair. The commit of that message
+// waits for the region's synchronous standbys, which then also have the copied rows.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
@@ -8,7 +9,7 @@ import { createFeedRecord, formatWriteRecordSql, type FeedRecord } from '../rule
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings.ts';
 
-/** Records that the feed is incomplete. Returns the former record; undefined if the subscription has none. */
+/** Records in the subscription's SQL comment that rows may differ. Returns the former record; undefined if the subscription has none. */
 export async function beginRepair(
   { global }: ComparedFeed,
   { name }: InspectedRegion,
@@ -18,12 +19,13 @@ export async function beginRepair(
   return record;
 }
 
-/** `record`: the result of `beginRepair`. `isWhole`: all tables were compared. */
-type RepairState = { readonly record: FeedRecord | undefined; readonly isWhole: boolean };
+/** `record`: the result of `beginRepair`. `coversAllTables`: all tables were compared. */
+type RepairState = { readonly record: FeedRecord | undefined; readonly coversAllTables: boolean };
 
 /**
- * Records that the feed is complete. After a repair of only some tables, restores the record from before the repair instead. Throws
- * `OperationalError` if `skip` or `apply-ddl` has changed the record during the repair.
+ * Records in the subscription's SQL comment that the global database has all rows of the region. After a repair of only some tables,
+ * restores the record from before the repair instead. Throws `OperationalError` if `skip` or `apply-ddl` has changed the record during the
+ * repair.
  */
 export async function endRepair(feed: ComparedFeed, region: InspectedRegion, before: RepairState): Promise<void> {
   const { name } = region;
@@ -34,10 +36,11 @@ export async function endRepair(feed: ComparedFeed, region: InspectedRegion, bef
     throw new OperationalError(
       `region ${feed.number}: cfha feed skip or apply-ddl ran during the repair. Run the same command again`,
     );
-  const next = before.isWhole ? createCompleteRecord(region, global) : before.record;
+  const next = before.coversAllTables ? createCompleteRecord(region, global) : before.record;
   if (next !== undefined) await feed.global.query(formatWriteRecordSql(name, next));
 }
 
+/** Returns the record after a full repair. If the subscription does not wait for the global standbys, they count as asynchronous. */
 function createCompleteRecord({ name, facts }: InspectedRegion, global: GlobalFacts): FeedRecord {
   const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);

@@ -45,7 +45,7 @@ function createRepairAttempt(file: FeedFile, options: VerifyOptions, io: Command
     );
     io.report('gap', { region, state, reason }, `region ${region}: ${String(reason)}`);
     return compareFeeds(file, options, io).catch((error: unknown) => {
-      // Remember the refusal, because each further attempt would read all rows again.
+      // Do not retry after the repair has hit --max-deletions: each attempt would read all rows, and then hit the limit again.
       if (error instanceof DeletionLimitError)
         deletionRefusal = `the repair would delete more than ${options.maxDeletions} rows`;
       throw error;

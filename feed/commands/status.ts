@@ -30,7 +30,7 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
     const streams = await readStreamFacts(file);
     const feeds = streams.map(computeFeedStatus);
     output.out(json ? `${JSON.stringify({ feeds })}\n` : streams.map(format).join(''));
-    if (html !== undefined) updatePage(resolve(html), streams);
+    if (html !== undefined) updateBacklogPage(resolve(html), streams);
     return selectExitCode(feeds);
   };
   return watch === undefined ? runReportingErrors(output, report) : repeatWork(report, watch, output);
@@ -39,7 +39,7 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
 const maxPageBytes = 16 * 1024 * 1024;
 
 /** Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be written. */
-function updatePage(path: string, streams: readonly StreamFacts[]): void {
+function updateBacklogPage(path: string, streams: readonly StreamFacts[]): void {
   const read = readBoundedText(path, maxPageBytes);
   const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
   if (earlier === undefined)

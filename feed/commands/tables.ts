@@ -4,7 +4,7 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
-import { findAdditionProblems, formatFinding, type InspectedRegion } from '../rules/findings.ts';
+import { findAddedTableProblems, formatFinding, type InspectedRegion } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
 import { waitForInitialCopies } from './copies.ts';
@@ -44,7 +44,7 @@ async function planTableAddition(file: FeedFile, { table, replaceRegions }: AddO
     ),
   );
   const errors = additions
-    .flatMap((one) => findAdditionProblems(one, facts.global))
+    .flatMap((one) => findAddedTableProblems(one, facts.global))
     .filter(({ level }) => level === 'error');
   if (errors.length > 0) return { refused: errors.map(formatFinding).join('\n') };
   return additions.flatMap((one) => planRegionTableChanges(facts, one, []));

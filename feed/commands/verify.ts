@@ -22,7 +22,7 @@ import {
 } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
-import { findFeedGap, isPromotedSince, type FeedGap } from '../rules/continuity.ts';
+import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type InspectedRegion } from '../rules/findings.ts';
@@ -45,7 +45,10 @@ export type VerifyOptions = FeedOptions & {
   readonly maxDeletions: number;
 };
 
-/** `busyBlocks`: ID ranges that kept changing, and could not be compared. `foreignIds`: rows not copied because of another region's ID. */
+/**
+ * `busyBlocks`: ID ranges that kept changing, and could not be compared. `foreignIds`: rows that were not copied, because their ID lies in
+ * the range of another region.
+ */
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
 
 /** Thrown when a repair stops because it would delete more than `maxDeletions` rows. */
@@ -151,21 +154,22 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
 async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // The deletion limit stopped the repair, and no change of the region was lost. So the `FeedRecord` from before the repair is restored.
-    if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, isWhole: false });
+    // A repair that --max-deletions stops has lost no change of the region. So `endRepair` takes back the mark "rows may differ" that
+    // `beginRepair` has set.
+    if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, coversAllTables: false });
     throw error;
   });
   if (!comparison.io.stopping())
-    await endRepair(feed, candidate, { record, isWhole: repairsAllTables(comparison.options) });
+    await endRepair(feed, candidate, { record, coversAllTables: repairsAllTables(comparison.options) });
 }
 
 const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
   (repair || plan) && tables.length === 0;
 
 /**
- * Throws `OperationalError` unless the server in the feed file is the feed's source. A running feed needs no test of the address: the
- * comparison writes a WAL message on that server, and waits until the subscription confirms it. Without a slot, the only proof is that the
- * subscription connects to the address in the feed file.
+ * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription replicates. For a running
+ * feed, the comparison tests that: it writes a WAL message on that server, and waits until the subscription confirms the message. That test
+ * needs a slot. So if the slot is being replaced, the subscription must connect to the address in the feed file.
  */
 function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
@@ -192,10 +196,14 @@ function requirePublishedTables({ number, name, publication, facts }: InspectedR
     throw new OperationalError(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
 }
 
-function findGap({ name, facts: region }: InspectedRegion, { global }: FeedFacts): FeedGap | undefined {
+/** Returns why the global database may lack rows of the region; undefined if no reason is known. */
+function checkForMissingRows(
+  { name, facts: region }: InspectedRegion,
+  { global }: FeedFacts,
+): MissingRowsCause | undefined {
   const subscription = findSubscription(global, name);
   const slot = region.slots.find((one) => one.name === subscription?.slot);
-  return findFeedGap({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
+  return findMissingRowsCause({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
 }
 
 /**
@@ -205,15 +213,15 @@ function findGap({ name, facts: region }: InspectedRegion, { global }: FeedFacts
 function needsNewSlot(candidate: InspectedRegion, { facts, options }: ComparisonRun): boolean {
   const { name, number, facts: region } = candidate;
   const subscription = findSubscription(facts.global, name);
-  const gap = findGap(candidate, facts);
+  const gap = checkForMissingRows(candidate, facts);
   if (gap?.state === 'lost') {
     if (repairsAllTables(options)) return true;
     throw new OperationalError(
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  // A repair of all tables also replaces a slot that has survived a promotion. That slot may be behind its subscriber, and the slot for a
-  // table's initial copy may be missing.
+  // A repair of all tables also replaces a slot that has survived a promotion. The promoted standby's copy of the slot may be behind the
+  // subscription. And the separate slot of a table's unfinished initial copy may be missing.
   if (subscription?.isEnabled === true)
     return repairsAllTables(options) && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
@@ -230,8 +238,8 @@ async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, compari
   const conninfo =
     (await readSubscriptionConninfo(feed.global, candidate.name)) ??
     buildSubscriptionConninfo(file, region, facts.global);
-  // Check the deletion limit first: a repair that will be refused must not stop a feed that still runs.
-  if (findGap(candidate, facts)?.state !== 'lost')
+  // Check --max-deletions before the slot is dropped: a repair that would exceed the limit must not stop a feed that still runs.
+  if (checkForMissingRows(candidate, facts)?.state !== 'lost')
     createDeletionLimitCheck(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], io)) !== 0) return;
   const extras = await listExtraRows(feed, candidate, facts);

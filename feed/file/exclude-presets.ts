@@ -34,7 +34,7 @@ export const excludePresets = {
   manageiq,
   /** The tables that section 5.2 of the CloudForms reference architecture excludes in both of its regions. */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
-  /** The tables that the region with the slow network link excludes in section 5.3 of the reference architecture. */
+  /** The tables that section 5.3 of the CloudForms reference architecture excludes for a region behind a slow network link. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 

@@ -21,8 +21,8 @@ import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
 import { optional, parseFactsRow } from './table-facts.ts';
 
 /**
- * Session settings for a comparison. Equal values are converted to the same text on all servers, and no query uses parallel workers. A row
- * security policy that would hide rows causes an error.
+ * Session settings for a comparison. With UTC, a timestamp has the same text, and so the same checksum, on all servers. No query uses
+ * parallel workers. A row security policy causes an error instead of hiding rows.
  */
 export const comparisonSettingsSql =
   "set timezone = 'UTC'; set max_parallel_workers_per_gather = 0; set jit = off; set row_security = off";
@@ -102,7 +102,8 @@ export type TableComparison = {
    */
   readonly busyBlocks: number;
   /**
-   * The IDs of undecided rows: no reading found them equal, and no two readings found the same difference. A repair copies these rows too.
+   * The IDs of rows without a result. These rows were read repeatedly, but were never equal and never differed twice in the same way. A
+   * repair copies these rows too.
    */
   readonly open: readonly string[];
 };
@@ -129,7 +130,7 @@ export async function compareTable(feed: ComparedFeed, table: Table, filter = 't
 
 /**
  * Returns the IDs of rows that only the global database has. The subscription must be disabled or missing. The region is read after the
- * global database, so a row that the region lacks was either lost or deleted in the region.
+ * global database, so a newly inserted row cannot look extra. A returned row was either deleted in the region or lost there.
  */
 export async function findExtraRows(feed: ComparedFeed, table: Table, filter = 'true'): Promise<readonly string[]> {
   const inGlobal = formatIdCondition(feed.number);
@@ -185,7 +186,8 @@ async function replaceBatch(
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   await feed.global.query('begin');
   try {
-    // The feeds of all regions wait for the table lock. The timeouts free the lock if the region stops answering or this host fails.
+    // The table lock below blocks the apply workers of all regions. The timeouts free the lock if the region stops answering or this host
+    // fails.
     await feed.global.query(
       "set local session_replication_role = replica; set local lock_timeout = '30s'; set local idle_in_transaction_session_timeout = '30s'",
     );
@@ -234,8 +236,9 @@ type ComparedBlock = {
 };
 
 /**
- * Reads a block repeatedly, until each differing row has been equal once or has differed twice in the same way. Some rows, such as those
- * with a heartbeat timestamp, change during every reading. For those rows the comparison proves only that the global database has them.
+ * Compares one block (a range of IDs) in both databases. The block is read until each differing row has been equal once or has differed
+ * twice in the same way. Some rows, such as those with a heartbeat timestamp, change during every reading. For those rows the comparison
+ * proves only that the global database has them.
  */
 async function compareBlock(feed: ComparedFeed, table: Table, { block, conditions }: ComparedBlock) {
   const read = async (side: 'region' | 'global'): Promise<RowChecksums> =>

@@ -1,4 +1,4 @@
-// SQL fragments that read the facts for feed/rules/continuity.ts.
+// SQL fragments for the facts from which feed/rules/continuity.ts decides whether the global database has missed changes of a region.
 import * as z from 'zod';
 import { parseFeedRecord } from '../rules/continuity.ts';
 

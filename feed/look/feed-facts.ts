@@ -19,6 +19,7 @@ import { addRequireAuth } from '../../lib/postgres/client/libpq/libpq-guard.ts';
 
 export type FeedFacts = {
   readonly global: GlobalFacts;
+  /** The regions of the feed file that could be read. */
   readonly candidates: readonly InspectedRegion[];
   /** Why a region could not be read, by its number. */
   readonly readErrors: Readonly<Record<number, string>>;
@@ -32,8 +33,8 @@ export function buildRegionLogin({ passwords }: FeedFile, region: RegionSpec): L
   return { server: region, passwords, label: `region ${region.number}` };
 }
 
-/** Returns the subscription's connection string, and the verifier of its password. */
-export function buildSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): LoginSecrets {
+/** Returns the subscription's connection string, and the SCRAM verifier of the password with which the subscription logs in. */
+export function buildLoginSecrets(file: FeedFile, region: RegionSpec, global: GlobalFacts): LoginSecrets {
   const password = findServerPassword(file.passwords, region, file.spec.login.user) ?? '';
   return { conninfo: buildSubscriptionConninfo(file, region, global), verifier: createVerifier(password) };
 }
@@ -109,7 +110,7 @@ async function readRegion(
   }
 }
 
-type CandidateSources = {
+type RegionInspectionInputs = {
   readonly file: FeedFile;
   readonly region: RegionSpec;
   /** A session at the global database. */
@@ -118,7 +119,7 @@ type CandidateSources = {
   readonly replaced: readonly number[];
 };
 
-async function inspectFeedRegion(sources: CandidateSources, facts: RegionFacts): Promise<InspectedRegion> {
+async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionFacts): Promise<InspectedRegion> {
   const { file, region, global, replaced } = sources;
   const { spec, passwords } = file;
   const name = getSubscriptionName(region);
@@ -158,7 +159,10 @@ async function readOccupiedTables(
   };
 }
 
-/** Returns `region` with `tables` and `merge` limited to the tables that its publication lacks. The region must already have a feed. */
+/**
+ * Returns a copy of `region` that describes only the tables that its publication lacks. `merge` then lists those of the tables that already
+ * have rows in the global database. The region must already have a feed.
+ */
 export async function readTableAdditions(
   file: FeedFile,
   { global }: FeedFacts,
@@ -172,7 +176,7 @@ export async function readTableAdditions(
 }
 
 async function readInitialCopyFacts(
-  { file, region, session, global }: CandidateSources,
+  { file, region, session, global }: RegionInspectionInputs,
   { login }: RegionFacts,
   tables: InspectedRegion['tables'],
 ): Promise<InitialCopyFacts> {

@@ -28,8 +28,8 @@ const uniqueIndexesWithoutIdSql = `(select coalesce(json_object_agg(name, indexe
   where a.attrelid = c.oid and a.attname = 'id' and a.attnum = any (i.indkey)) group by c.relname) u)`;
 
 /**
- * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby is asynchronous, such as another site's. A failover to
- * that standby can lose rows.
+ * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby of the global database is asynchronous, for example a
+ * standby at a remote site. A failover to that standby can lose rows.
  */
 const standbyModeSql = `case when exists (select from pg_stat_replication where state = 'streaming' and sync_state = 'async'
   and application_name <> all ('{pg_receivewal, pg_basebackup, barman_receive_wal}')

@@ -9,9 +9,9 @@ import { formatPublicationSql, hasNumericId, selectReplicatedTables } from '../r
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
 
-// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created. Before
-// PostgreSQL 16 only a superuser can create a role with REPLICATION. With every version, only a superuser can keep the role's password
-// verifier out of the server's log. So `createLogin` is true only if cfha's role is a superuser.
+// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created.
+// `createLogin` (cfha can create the role $2) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can
+// create a role with REPLICATION. And only a superuser can turn off the statement logging that would log the role's password verifier.
 const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
@@ -19,11 +19,11 @@ const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'freeSenders', current_setting('max_wal_senders')::int - (select count(*) from pg_stat_get_wal_senders()),
  'may', (select json_build_object('publish', has_database_privilege(current_database(), 'CREATE'), 'createLogin', rolsuper) from pg_roles where rolname = current_user),
  'login', (select json_build_object('canLogin', rolcanlogin, 'canReplicate', rolreplication or rolsuper,
-  'isOurs', coalesce(shobj_description(oid, 'pg_authid') = $3, false)) from pg_roles where rolname = $2),
+  'isCreatedByCfha', coalesce(shobj_description(oid, 'pg_authid') = $3, false)) from pg_roles where rolname = $2),
  'tables', ${tablesSql},
- 'publication', (select json_build_object('isOurs', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'truncates', pubtruncate, 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
+ 'publication', (select json_build_object('isCreatedByCfha', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'truncates', pubtruncate, 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
   where t.pubname = p.pubname and t.schemaname = 'public')) from pg_publication p where pubname = $1),
- 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCarried', ${isSlotOnStandbysSql})), '[]')
+ 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCopiedToStandbys', ${isSlotOnStandbysSql})), '[]')
   from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
 
@@ -36,10 +36,14 @@ const regionFactsSchema = z.object({
   freeSlots: z.number(),
   freeSenders: z.number(),
   may: z.object({ publish: z.boolean(), createLogin: z.boolean() }),
-  login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isOurs: z.boolean() })),
+  login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isCreatedByCfha: z.boolean() })),
   tables: z.array(tableFactsSchema),
-  publication: optional(z.object({ tables: z.array(z.string()), isOurs: z.boolean(), truncates: z.boolean() })),
-  slots: z.array(z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCarried: z.boolean() })),
+  publication: optional(
+    z.object({ tables: z.array(z.string()), isCreatedByCfha: z.boolean(), truncates: z.boolean() }),
+  ),
+  slots: z.array(
+    z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCopiedToStandbys: z.boolean() }),
+  ),
 });
 
 export type RegionQueryOptions = {

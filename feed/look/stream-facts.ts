@@ -55,14 +55,14 @@ async function readSubscriber(session: Session, name: string, version: number): 
   };
 }
 
-// $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender.
-// A WAL sender without a logical slot counts as a standby of the region.
+// $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender. A WAL sender without a logical
+// slot is assumed to serve a standby of the region.
 const publisherFactsSql = (version: number): string => `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'walBytesPerSecond', ${version < 140000 ? 'null' : '(select wal_bytes / nullif(extract(epoch from now() - stats_reset), 0) from pg_stat_get_wal())'},
  'slot', (select json_build_object('isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'safeBytes', safe_wal_size,
-   'isCarried', ${isSlotOnStandbysSql}, 'backlogTransactions', age(catalog_xmin),
+   'isCopiedToStandbys', ${isSlotOnStandbysSql}, 'backlogTransactions', age(catalog_xmin),
    'writtenBytes', pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), 'backlogBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn), 0),
    'retainedBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn), 0),
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
@@ -88,7 +88,7 @@ const publisherFactsSchema = z.object({
     z.object({
       isActive: z.boolean(),
       walStatus: z.string(),
-      isCarried: z.boolean(),
+      isCopiedToStandbys: z.boolean(),
       backlogTransactions: optional(z.number()),
       safeBytes: optional(z.number()),
       writtenBytes: z.number(),
@@ -100,14 +100,14 @@ const publisherFactsSchema = z.object({
   standbys: z.array(z.object({ name: z.string(), address: z.string() })),
 });
 
-const standbyFactsSql = `select json_build_object('inRecovery', pg_is_in_recovery(), 'hasCarrier', current_setting('shared_preload_libraries') like '%pg_failover_slots%',
+const standbyFactsSql = `select json_build_object('inRecovery', pg_is_in_recovery(), 'hasFailoverSlotsExtension', current_setting('shared_preload_libraries') like '%pg_failover_slots%',
  'slot', (select json_build_object('isSynced', to_jsonb(s)->'synced', 'isTemporary', temporary,
    'invalidation', coalesce(to_jsonb(s)->>'invalidation_reason', case wal_status when 'lost' then 'wal_removed' end))
   from pg_get_replication_slots() s where slot_name = $1))::text as facts`;
 
 const standbyFactsSchema = z.object({
   inRecovery: z.boolean(),
-  hasCarrier: z.boolean(),
+  hasFailoverSlotsExtension: z.boolean(),
   slot: optional(
     z.object({ isSynced: optional(z.boolean()), isTemporary: z.boolean(), invalidation: optional(z.string()) }),
   ),

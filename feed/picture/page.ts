@@ -1,4 +1,5 @@
-// Formats the page of `cfha feed status --html`: each region's status, and a chart of its backlog with promotions marked.
+// Formats the page of `cfha feed status --html`: each region's status, and a chart of the WAL that the global database has not confirmed
+// (the backlog). The chart also marks promotions.
 import { formatSize } from '../../lib/host/size-text.ts';
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';

@@ -108,8 +108,9 @@ function classifyDifference(inRegion: boolean, inGlobal: boolean): Difference['k
 }
 
 /**
- * Returns the differences that both comparisons have found. One comparison is not enough. A row may be inserted and deleted between the two
- * readings of the region, and appear only in the global database.
+ * Returns the differences that both comparisons have found. One comparison can report a false difference, because it reads the region, the
+ * global database, and the region again. A row that exists only between the two readings of the region would appear only in the global
+ * database.
  */
 export function confirmDifferences(first: readonly Difference[], second: readonly Difference[]): readonly Difference[] {
   const known = new Set(first.map((one) => `${one.id} ${one.kind}`));

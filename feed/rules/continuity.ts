@@ -7,7 +7,10 @@ import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts
 /** The system identifier and the timeline of a primary. The timeline rises with each promotion. */
 export type SystemAndTimeline = { readonly system: string; readonly timeline: number };
 
-/** The region's system identifier and timeline when the slot was created. Timeline 0 means that a repair is replacing the slot. */
+/**
+ * What cfha stores in a subscription's SQL comment to detect missed changes. `system` and `timeline` are the region's values from the time
+ * when the slot was created. Timeline 0 means that a repair is replacing the slot.
+ */
 export type FeedRecord = SystemAndTimeline & {
   /**
    * The timeline of the global database when the record was created. Missing if that database has synchronous standbys, because its
@@ -20,8 +23,8 @@ export type FeedRecord = SystemAndTimeline & {
    */
   readonly isCompared: boolean;
   /**
-   * Identifies the last run of `skip` or `apply-ddl` that has marked the feed as incomplete. A repair that started before that run must not
-   * mark the feed as complete.
+   * Identifies the last run of `cfha feed skip` or `cfha feed apply-ddl` that has set `isCompared` to false. A repair that started before
+   * that run must not set `isCompared` to true.
    */
   readonly cause?: string | undefined;
 };
@@ -51,8 +54,8 @@ export function createFeedRecord(
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
   readonly region: SystemAndTimeline;
-  /** `isCarried`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
-  readonly slot: { readonly walStatus: string; readonly isCarried: boolean } | undefined;
+  /** `isCopiedToStandbys`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
+  readonly slot: { readonly walStatus: string; readonly isCopiedToStandbys: boolean } | undefined;
   readonly globalTimeline: number;
 };
 
@@ -60,10 +63,10 @@ export type ContinuityFacts = {
  * Why the global database may lack rows. `lost`: the feed needs a new slot and a comparison. `incomplete`: the slot is valid, and the rows
  * need a comparison.
  */
-export type FeedGap = { readonly state: 'lost' | 'incomplete'; readonly reason: string };
+export type MissingRowsCause = { readonly state: 'lost' | 'incomplete'; readonly reason: string };
 
 /** Returns why rows may be missing in the global database; undefined if no reason is known. */
-export function findFeedGap(facts: ContinuityFacts): FeedGap | undefined {
+export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause | undefined {
   const lost = findSlotLoss(facts);
   if (lost !== undefined) return { state: 'lost', reason: lost };
   const { record, globalTimeline } = facts;
@@ -83,7 +86,7 @@ function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undef
   if (record === undefined) return undefined;
   if (record.timeline === 0) return 'a repair has not finished replacing the slot';
   if (record.system !== region.system) return 'the system identifier of the region has changed';
-  if (!isPromotedSince(record, region) || slot.isCarried) return undefined;
+  if (!isPromotedSince(record, region) || slot.isCopiedToStandbys) return undefined;
   return `the slot is from timeline ${record.timeline}, and the region was promoted since then`;
 }
 
@@ -92,8 +95,8 @@ export const isPromotedSince = (record: FeedRecord | undefined, region: SystemAn
   record !== undefined && record.timeline !== region.timeline;
 
 /**
- * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. The restriction
- * exists because a repair deletes rows.
+ * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. A repair deletes
+ * the rows that the region lacks, so it starts automatically only if the region is evidently the same database as before.
  */
 export function findAutomaticRepairObstacle(
   { record, region }: ContinuityFacts,

@@ -22,13 +22,13 @@ export type Slot = {
   /** `lost`: the server has removed WAL that the subscriber needs. */
   readonly walStatus: string;
   /** True if the standbys have synchronised copies of the slot. */
-  readonly isCarried: boolean;
+  readonly isCopiedToStandbys: boolean;
 };
 
 /** The lowest and the highest ID of a table; undefined for an empty table. */
 export type IdRange = readonly [least: number, greatest: number] | undefined;
 
-/** `isOurs`: `cfha feed` has created the role or the publication, and is therefore allowed to drop it. */
+/** `isCreatedByCfha`: `cfha feed` has created the role or the publication, and is therefore allowed to drop it. */
 export type RegionFacts = SystemAndTimeline & {
   /** `server_version_num`, such as 150012. */
   readonly version: number;
@@ -38,13 +38,14 @@ export type RegionFacts = SystemAndTimeline & {
   readonly walLimitBytes: number | undefined;
   readonly freeSlots: number;
   readonly freeSenders: number;
-  /** The privileges of the role with which cfha logs in. */
+  /** Whether the role with which cfha logs in is allowed to create a publication, and to create the role `login`. */
   readonly may: { readonly publish: boolean; readonly createLogin: boolean };
   /** The role with which the global server logs in at the region; undefined if the role does not exist. */
-  readonly login: { readonly canLogin: boolean; readonly canReplicate: boolean; readonly isOurs: boolean } | undefined;
+  readonly login:
+    { readonly canLogin: boolean; readonly canReplicate: boolean; readonly isCreatedByCfha: boolean } | undefined;
   readonly tables: readonly Table[];
   readonly publication:
-    { readonly tables: readonly string[]; readonly isOurs: boolean; readonly truncates?: boolean } | undefined;
+    { readonly tables: readonly string[]; readonly isCreatedByCfha: boolean; readonly truncates?: boolean } | undefined;
   readonly slots: readonly Slot[];
   /** The ID ranges of the tables that have a column `id`. */
   readonly ids: Readonly<Record<string, IdRange>>;
@@ -76,7 +77,9 @@ export type GlobalFacts = {
   readonly version: number;
   readonly inRecovery: boolean;
   readonly isSuperuser: boolean;
+  /** `max_logical_replication_workers`. */
   readonly maxWorkers: number;
+  /** The maximum number of replication origins. Each subscription needs one. */
   readonly maxOrigins: number;
   /** Whether the global database has standbys, and whether commits wait for those standbys. */
   readonly standbys: 'none' | 'asynchronous' | 'synchronous';

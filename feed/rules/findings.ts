@@ -60,6 +60,7 @@ export type InspectedRegion = {
   readonly user: string;
   /** The role with which the global server logs in at the region. */
   readonly login: string;
+  /** True if the password file has a password for `login`, or if the global server has its own password file. */
   readonly hasPassword: boolean;
   readonly filters: Readonly<Record<string, string>>;
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
@@ -80,7 +81,7 @@ export type InspectedRegion = {
 
 type FeedProblem = readonly [code: FindingCode, problem: string, remedy: string];
 
-/** Returns a list with the given problem if `holds` is false; otherwise an empty list. */
+/** Returns a list with the given problem if the condition `holds` is false; otherwise an empty list. */
 const unless = (holds: boolean, ...problem: FeedProblem): readonly FeedProblem[] => (holds ? [] : [problem]);
 
 export function formatFinding({ level, code, where, problem, remedy }: Finding): string {
@@ -126,7 +127,7 @@ export function findRegionProblems(region: InspectedRegion, global: GlobalFacts)
 }
 
 /** Returns the problems of tables that are added to an existing feed. */
-export function findAdditionProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
+export function findAddedTableProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
   if (region.tables.length === 0) return [];
   const { errors, warnings } = collectTableProblems(region, global);
   return [
@@ -153,6 +154,7 @@ function collectTableProblems(region: InspectedRegion, global: GlobalFacts): Tab
   };
 }
 
+/** Returns a function that turns a problem into a `Finding` with this level, about the server `where`. */
 function createFindingConverter(level: Finding['level'], where: string) {
   return ([code, problem, remedy]: FeedProblem): Finding => ({ level, code, where, problem, remedy });
 }

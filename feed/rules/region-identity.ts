@@ -1,5 +1,5 @@
-// Checks that a server is the right source for a comparison. A repair deletes the rows that its source lacks. So a wrong address in the
-// feed file would delete the region's rows in the global database.
+// Checks that the server in the feed file really is the region's primary. `cfha feed repair` deletes from the global database the region's
+// rows that this server lacks. So with a wrong address, a repair would delete valid rows.
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
 import type { InspectedRegion } from './findings.ts';

@@ -1,10 +1,10 @@
 // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
 import { findUnsubscribedTable, type TableState } from './facts.ts';
 import {
-  findFeedGap,
+  findMissingRowsCause,
   isPromotedSince,
   type ContinuityFacts,
-  type FeedGap,
+  type MissingRowsCause,
   type FeedRecord,
   type SystemAndTimeline,
 } from './continuity.ts';
@@ -49,10 +49,10 @@ export type PublisherSlot = {
   readonly isActive: boolean;
   readonly walStatus: string;
   /** True if the primary is configured so that the slot is copied to the standbys. */
-  readonly isCarried: boolean;
+  readonly isCopiedToStandbys: boolean;
   /**
-   * The number of transactions in the backlog. The number is an upper bound, because PostgreSQL advances a slot's catalog_xmin only every
-   * 15 seconds.
+   * The number of transactions in the backlog. The number is the age of the slot's catalog_xmin. PostgreSQL advances that value only every
+   * 15 seconds, so the number is an upper bound.
    */
   readonly backlogTransactions: number | undefined;
   /** The region's current WAL write position, as a number of bytes. */
@@ -72,7 +72,7 @@ export type StandbyFacts = {
   /** Why the standby could not be read. */
   readonly readError?: string | undefined;
   /** True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17. */
-  readonly hasCarrier?: boolean | undefined;
+  readonly hasFailoverSlotsExtension?: boolean | undefined;
   /** The slot’s copy on the standby; undefined if it has none. */
   readonly slot?:
     | {
@@ -83,6 +83,10 @@ export type StandbyFacts = {
     | undefined;
 };
 
+/**
+ * `lost`: the feed needs a new slot. `incomplete`: the slot works, but rows may differ. `absent`: there is no subscription. `unknown`: the
+ * region cannot be read.
+ */
 export type FeedState =
   'streaming' | 'copying' | 'paused' | StopCause['state'] | 'lost' | 'incomplete' | 'absent' | 'unknown';
 
@@ -180,7 +184,7 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
       reason: publisher.readError,
       todo: 'check the region: run cfha status on one of its nodes',
     };
-  const gap = findGap(subscriber, publisher);
+  const gap = checkForMissingRows(subscriber, publisher);
   const repair = gap && {
     state: gap.state,
     reason: `${gap.reason}: rows may be missing in the global database`,
@@ -190,8 +194,9 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
   return judgeStoppedFeed(region, subscriber, publisher) ?? repair ?? judgeTableStates(subscriber, publisher);
 }
 
-const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGap | undefined =>
-  findLostCopySlot(subscriber, publisher) ?? findFeedGap(buildContinuityFacts(subscriber, publisher));
+/** Returns why the global database may lack rows of the region; undefined if no reason is known. */
+const checkForMissingRows = (subscriber: SubscriberFacts, publisher: PublisherFacts): MissingRowsCause | undefined =>
+  findLostCopySlot(subscriber, publisher) ?? findMissingRowsCause(buildContinuityFacts(subscriber, publisher));
 
 /**
  * Returns the state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` (copy finished) catches
@@ -200,7 +205,7 @@ const findGap = (subscriber: SubscriberFacts, publisher: PublisherFacts): FeedGa
 function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,
   publisher: PublisherFacts,
-): FeedGap | undefined {
+): MissingRowsCause | undefined {
   const table = Object.keys(tables).find((name) => tables[name] === 'f');
   const isLost = !publisher.hasCopySlot && errors > 0 && isPromotedSince(record, publisher);
   return isLost && table !== undefined
@@ -212,6 +217,7 @@ export function buildContinuityFacts({ record, timeline }: SubscriberFacts, regi
   return { record, region, slot: region.slot, globalTimeline: timeline };
 }
 
+/** Returns why the subscription applies no changes, with the remedy; undefined if it is running. */
 function judgeStoppedFeed(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
   if (!subscriber.isEnabled)
     return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
@@ -265,12 +271,14 @@ function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts):
  * Returns why the standby's copy of the slot may not be usable after a promotion; undefined if the copy is usable.
  * https://www.postgresql.org/docs/17/logical-replication-failover.html
  */
-function findStandbySlotProblem({ readError, slot, hasCarrier }: StandbyFacts): string | undefined {
+function findStandbySlotProblem({ readError, slot, hasFailoverSlotsExtension }: StandbyFacts): string | undefined {
   if (readError !== undefined) return `not known: ${readError}`;
   if (slot === undefined) return 'the standby has no copy of the slot';
   if (slot.invalidation !== undefined) return `the copy of the slot is invalid: ${slot.invalidation}`;
   if (slot.isSynced === undefined)
-    return hasCarrier === true ? undefined : 'the slot is left over from a former primary, and is not synchronised';
+    return hasFailoverSlotsExtension === true
+      ? undefined
+      : 'the slot is left over from a former primary, and is not synchronised';
   return slot.isSynced && !slot.isTemporary ? undefined : 'the copy of the slot is not complete yet';
 }
 

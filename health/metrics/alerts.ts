@@ -116,7 +116,7 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
     code: 'RESTORE_UNPROVEN',
     ...{ severity: 'warning', seconds: 15, when: formatFailedOrOverdueCondition('proof') },
     ...{
-      says: 'the last restore proof has failed or is too old',
+      says: 'the last trial restore (restore proof) has failed or is too old',
       drill: 'change a byte in the newest backup, then run cfha backup prove',
     },
   },
@@ -137,8 +137,8 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
 
 /**
  * For each problem of `cfha status`: how many seconds the problem must last before its alert fires, and how to cause it in a test. The
- * delay is longest for problems that also occur during planned work. If a failover resolves a problem, its alert waits longer than a
- * failover takes.
+ * delay is longest for problems that also occur during planned work. For a problem that an automatic failover resolves, the delay is longer
+ * than a failover takes.
  */
 const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: number, drill: string]>> = {
   CHANGE_UNDER_WAY: [300, 'set a fence delay of ten minutes, then cut the power of the primary'],

@@ -35,7 +35,7 @@ export const metrics = {
   },
   cfha_gate_open: {
     type: 'gauge',
-    help: '1 if the gate of this site admits clients; always 1 outside a pair of sites',
+    help: '1 if the packet filter (gate) of this site admits clients; always 1 outside a pair of sites',
     read: ({ gateOpen }) => createSample(gateOpen),
   },
   cfha_server_start_time_seconds: {
@@ -170,12 +170,12 @@ export const metrics = {
   },
   cfha_region_writable: {
     type: 'gauge',
-    help: 'Writable: 1 if clients can write; no series on a site whose other site is the primary',
+    help: '1 if clients can write; no series on a site whose other site is the primary',
     read: createSummaryReader(({ writable }) => writable),
   },
   cfha_failover_ready: {
     type: 'gauge',
-    help: 'Failover works: 1 if no known problem would make a failover fail or lose data',
+    help: '1 if no known problem would make a failover fail or lose data',
     read: createSummaryReader(({ isFailoverReady }) => isFailoverReady),
   },
   cfha_problem: {
@@ -193,12 +193,12 @@ export const metrics = {
   },
   cfha_loss_bytes: {
     type: 'gauge',
-    help: 'Lost on a failure now: bytes of WAL that a failover would lose; no series if the amount is unknown or unlimited',
+    help: 'Bytes of WAL that a failover would lose now; no series if the amount is unknown or unlimited',
     read: createSummaryReader(({ lossBytes }) => lossBytes),
   },
   cfha_action_needed: {
     type: 'gauge',
-    help: 'To do: 1 if cfha status recommends a command to run',
+    help: '1 if cfha status recommends a command to run',
     read: createSummaryReader(({ todo }) => todo !== null),
   },
   cfha_quorate: {
@@ -245,7 +245,7 @@ export const metrics = {
   },
   cfha_failover_last_timestamp_seconds: {
     type: 'gauge',
-    help: 'When the last failover in the records of this node began, in seconds since 1970',
+    help: 'When the last failover in the logs of this node began, in seconds since 1970',
     read: (checkResult) => createSample(Date.parse(findLastFailover(checkResult)?.at ?? '') / 1000 || undefined),
   },
   cfha_failover_last_phase_seconds: {
@@ -267,13 +267,13 @@ export const metrics = {
   },
   cfha_backup_success_timestamp_seconds: {
     type: 'gauge',
-    help: 'Time of the last successful backup, check or restore proof in the region',
+    help: 'Time of the last successful backup, checksum check or trial restore in the region',
     label: 'step',
     read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', (one) => [one.job, one.succeeded_at]),
   },
   cfha_backup_failed: {
     type: 'gauge',
-    help: '1 if the last backup, check or restore proof has failed',
+    help: '1 if the last backup, checksum check or trial restore has failed',
     label: 'step',
     read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
   },

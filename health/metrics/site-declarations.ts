@@ -29,17 +29,17 @@ export const siteMetrics = {
   },
   cfha_site_lease_held: {
     type: 'gauge',
-    help: '1 if the voters report that this site holds the lease; no series without witnesses',
+    help: '1 if this site holds the lease, which is the right to accept clients; no series without witnesses',
     read: createSiteReader(({ voters }) => voters?.holdsLease),
   },
   cfha_site_epoch: {
     type: 'gauge',
-    help: 'The last epoch in which this site was the primary',
+    help: 'The last epoch in which this site was the primary; the epoch rises each time the other site takes over',
     read: createSiteReader(({ epoch }) => epoch),
   },
   cfha_site_witness_epoch: {
     type: 'gauge',
-    help: 'The highest epoch that a witness reports to this site; 0 if no witness answers',
+    help: 'The highest epoch (see cfha_site_epoch) that a witness reports to this site; 0 if no witness answers',
     read: createSiteReader(({ voters }) => voters?.epoch),
   },
   cfha_site_witness_answers: {
@@ -51,7 +51,7 @@ export const siteMetrics = {
   },
   cfha_site_witnesses_needed: {
     type: 'gauge',
-    help: 'Number of witnesses whose votes a takeover needs',
+    help: 'Number of witnesses whose votes a site needs to become the primary',
     read: createSiteReader(({ voters }) => voters?.needed),
   },
 } as const satisfies Record<string, MetricDeclaration>;

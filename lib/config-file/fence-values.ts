@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { scalar, text, valueMap } from './values.ts';
 
 // The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. The options that
-// select the action or the machine are refused too, because Pacemaker and the key `hosts` set them.
+// select the action or the machine are refused too, because Pacemaker sets the action, and the file's key `hosts` names the machines.
 const optionName = z
   .string()
   .regex(

@@ -109,7 +109,7 @@ export function valueMap<K extends z.core.$ZodRecordKey, V extends z.ZodType>(ke
 }
 
 export const absolutePath = text(
-  'an absolute path of at most 80 characters, without blanks, quotes, . and ..',
+  'an absolute path of at most 80 characters, without blanks or quotes, in which no component is "." or ".."',
   /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[A-Za-z0-9_.+@-]+)+$/,
 );
 export const filePath = text('the path of a file', /^[^\0]+$/);

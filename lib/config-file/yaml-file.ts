@@ -25,8 +25,8 @@ type FilePosition = NonNullable<Problem['at']>;
 type KeyPath = readonly (string | number)[];
 
 /**
- * Returns the parsed value, and the function `placed`, which adds line and column to each problem and sorts the problems by position. If
- * the text is not valid YAML, returns only its syntax errors.
+ * Returns the parsed value and the function `placed`. The caller passes the problems that it finds in the value to `placed`, which adds
+ * their lines and columns and sorts them. If the text is not valid YAML, returns only its syntax errors.
  */
 export function parseYaml(
   text: string,

@@ -1,7 +1,7 @@
 // Cleans text that comes from outside: from servers, programs, files, hosts and requests. Control characters could change a terminal, and a
 // line feed could forge a log entry. https://www.unicode.org/reports/tr36/, https://cwe.mitre.org/data/definitions/117.html
-// Text is cleaned on input (output of programs, errors of sessions, logs of servers). The text is cleaned again on output (terminal, log,
-// exit reason, node attribute).
+// cfha cleans such text twice. The first time is when cfha reads a program's output, an SQL error or a server's log. The second time is
+// when cfha writes to a terminal, a log, an exit reason or a node attribute.
 
 /** Matches invisible characters: control characters (C0, DEL, C1), direction marks, unpaired surrogates and separators. */
 const invisibleCharacter = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;

@@ -36,8 +36,8 @@ export function listGroups(user: User): readonly number[] {
 }
 
 /**
- * Calls `start` with the effective uid of another user. If `start` connects to PostgreSQL's Unix socket, peer authentication sees that
- * user. No child process such as `su` is needed.
+ * Calls `start` while this process has the effective uid of another user. If `start` connects to PostgreSQL's Unix socket, peer
+ * authentication sees that user. No child process such as `su` is needed.
  */
 export function withEffectiveUser<T>(user: { uid: number; gid: number }, start: () => T): T {
   if (process.geteuid?.() !== 0 || user.uid === 0) return start();

@@ -1,5 +1,5 @@
 // The terminal of cfha: prints output, asks questions, and handles Ctrl-C. readline is imported statically, because import() cannot load
-// anything in the single executable.
+// anything once cfha is built as a Node.js single executable.
 import { hostname, userInfo } from 'node:os';
 import { createInterface } from 'node:readline/promises';
 import { cleanLines } from './foreign-text.ts';
@@ -25,27 +25,28 @@ export const standardOutput: Output = {
 };
 
 /**
- * Returns the terminal. After the first Ctrl-C, a command finishes its present step and stops, if the command has accessed the property
- * `stopping`. Any other command would never notice the request, so it ends immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends
- * every command immediately, except during `runUninterrupted`. A lost terminal (SIGHUP) sets `stopping` too.
+ * Returns the terminal. A command that can stop between its steps reads the property `stopping`; the getter records that fact. After the
+ * first Ctrl-C, such a command finishes its present step and stops. Any other command would never notice the request, so the first Ctrl-C
+ * ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during `runUninterrupted`. A lost
+ * terminal (SIGHUP) sets `stopping` too.
  */
 export function openTerminal() {
-  let asked = false;
+  let mustStop = false;
   let stopsBetweenSteps = false;
   let questions = 0;
-  let holding: string | undefined;
+  let busyNotice: string | undefined;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
-      if (holding === undefined && (asked || questions > 0 || !stopsBetweenSteps)) process.exit(130);
-      asked = true;
+      if (busyNotice === undefined && (mustStop || questions > 0 || !stopsBetweenSteps)) process.exit(130);
+      mustStop = true;
       process.stderr.write(
-        cleanLines(holding ?? '\nStopping after the current command. Press Ctrl-C again to stop now.\n'),
+        cleanLines(busyNotice ?? '\nStopping after the current command. Press Ctrl-C again to stop now.\n'),
       );
     });
   }
   process.on('SIGHUP', () => {
     if (questions > 0) process.exit(130);
-    asked = true;
+    mustStop = true;
   });
   // Write errors are ignored, so that a lost terminal does not crash the process.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -63,12 +64,12 @@ export function openTerminal() {
     caller: describeCaller(),
     get stopping(): () => boolean {
       stopsBetweenSteps = true;
-      return () => asked;
+      return () => mustStop;
     },
     /** Runs short work that a request to stop does not interrupt. If such a request arrives, `notice` is printed. */
     runUninterrupted: async <T>(notice: string, work: () => Promise<T>): Promise<T> => {
-      holding = `\n${notice}\n`;
-      return work().finally(() => (holding = undefined));
+      busyNotice = `\n${notice}\n`;
+      return work().finally(() => (busyNotice = undefined));
     },
     /** Asks a yes-no question; undefined without a terminal. */
     ask: atTerminal ? yes : undefined,

@@ -66,7 +66,8 @@ export function buildUnprivilegedSandbox({
 export function buildClusterReaderSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER CAP_KILL CAP_SYS_PTRACE',
-    // ProtectSystem is not `strict`, because the service writes to the agent's tmpdir. That path is in the CIB, so the unit cannot list it.
+    // ProtectSystem is not `strict`, because the service writes to the agent's tmpdir. That path is a resource parameter in the CIB, so the
+    // unit file cannot name it in ReadWritePaths.
     'ProtectSystem=full',
     `RuntimeDirectory=${runtimeDirectory}`,
     `StateDirectory=${runtimeDirectory}`,
@@ -113,8 +114,8 @@ export function buildWatcherSandbox(runtimeDirectory: string): string {
 export function buildJobSandbox(): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
-    // ProtectSystem is not `strict`, because the unit cannot list the directories to which pgBackRest and Barman write. Each tool has these
-    // directories in its own configuration.
+    // ProtectSystem is not `strict`, because the unit file cannot name the directories to which pgBackRest and Barman write. Each tool has
+    // these directories in its own configuration.
     'ProtectSystem=full',
     ...commonDirectives,
   ]);
@@ -129,11 +130,12 @@ const siteServiceCapabilities = [
   ...['CAP_KILL', 'CAP_SYS_PTRACE', 'CAP_NET_ADMIN', 'CAP_NET_RAW'],
 ];
 
-/** Returns the directives for a service that changes PostgreSQL and the host's firewall as root. */
+/** Returns the directives for a service that manages one site of a pair: as root, it controls PostgreSQL and changes the packet filter. */
 export function buildAdministrativeSandbox(): string {
   return joinLines([
     `CapabilityBoundingSet=${siteServiceCapabilities.join(' ')}`,
-    // ProtectSystem is not `full`, because `systemctl enable` writes to /etc if a service has a System V script too.
+    // ProtectSystem is not `full`, because that makes /etc read-only. The service runs `systemctl enable`, which itself writes to /etc for
+    // a unit that also has a System V script.
     'ProtectSystem=yes',
     'ProtectHome=read-only',
     ...commonDirectives,

@@ -28,7 +28,7 @@ export type Job = {
   readonly progress: (line: string) => void;
   /** Prints a result: the text, or with --json the object in one line. */
   readonly print: (text: string, object: object) => void;
-  /** Stores the job's result in a node attribute, for `cfha status`. `problem`: undefined after a success. */
+  /** Stores the job's result in a node attribute, for `cfha status`. `problem`: why the job failed; undefined after a success. */
   readonly publish: (job: JobName, problem: string | undefined) => void;
 };
 
@@ -117,6 +117,7 @@ async function readCluster({ resource }: JobSettings): Promise<Job['cluster']> {
   return node && { view, node };
 }
 
+/** Returns the input line for `publishScript` with a job's result. After a failure, the result still has the time of the last success. */
 function formatAttributeLine(name: JobName, problem: string | undefined, node: NodeView | undefined): string {
   const endedAt = Math.floor(timeOfDayMs() / 1000);
   const succeededAt = problem === undefined ? endedAt : (readJobResult(node?.attributes ?? {}, name)?.succeededAt ?? 0);

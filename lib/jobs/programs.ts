@@ -38,7 +38,7 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
   return { ...result, stderr: cleanOutputEnd(messages) };
 }
 
-/** The error message for each exit code of timeout(1). */
+/** The error message for each exit code of timeout(1), through which `runTiedToProcess` starts every program. */
 const failuresByExitCode: Readonly<Record<number, string>> = {
   124: `not finished after ${maxProgramHours} hours`,
   126: 'the user postgres cannot run this program',

@@ -31,6 +31,7 @@ export function listConnectionOptions(data: string): readonly string[] {
   return [`--host=${host}`, `--port=${port}`, '--no-password'];
 }
 
+/** Calls `work` with a session as the role postgres, and ends the session afterwards. The default database is postgres. */
 export async function withSession<T>(
   { data, ...request }: JobSessionOptions,
   work: (session: Session) => Promise<T>,

@@ -8,6 +8,7 @@ import { parseJson } from '../json.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
+/** The name of a pgBackRest stanza or of a Barman server. */
 const stanzaOrServerName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
 
 export const backupSchema = mapping({
@@ -19,7 +20,7 @@ export const backupSchema = mapping({
   ),
   full_days: key(
     integer(1, 9).default(7),
-    'days between two full backups; the others are incremental, with pgBackRest or with `postgres.version` 17 and later',
+    'days between two full backups; with pgBackRest, or with `postgres.version` 17 and later, the backups in between are incremental',
     '7',
   ),
   pgbackrest: key(
@@ -34,7 +35,7 @@ export const backupSchema = mapping({
   ),
   scratch: key(
     absolutePath.optional(),
-    'directory of the user postgres with room for one restored database',
+    'work directory for restored data; it must belong to the user postgres, and have room for one restored database',
     'the home directory of postgres',
   ),
 });
@@ -53,7 +54,7 @@ export const maintenanceSchema = mapping({
       [0, 200],
     ).default([]),
     'tables whose rows change all the time; they get stricter limits for bloat',
-    'none; with `application: manageiq` its queue, workers and metrics',
+    'none; with `application: manageiq`, ManageIQ’s tables for its queue, workers and metrics',
   ),
   max_lag_mb: key(
     integer(1, 1_000_000).default(128),

@@ -21,8 +21,8 @@ export function parseLastFailure(log: string, resource: string): string | undefi
 }
 
 /**
- * Matches a complete message of the agent. The pattern skips a truncated exit reason, because the agent logs the complete text in the line
- * before.
+ * Matches an error message of the agent, which starts with `[CODE]`. The pattern skips a truncated exit reason, which ends with
+ * `… cfha explain`. The agent logs the complete text in the line before.
  */
 const failurePattern =
   / (\S+_[a-z-]+)_\d+(?:\[\d+\] error output|:\d+:stderr) \[ (?:ERROR: |ocf-exit-reason:)(\[[A-Z_]+\] (?!.*… cfha explain \]).*) \]$/;

@@ -7,8 +7,8 @@ import { isSameNode, findValueForNode } from './node-name.ts';
 type Device = Pick<Primitive, 'attributes'>;
 
 /**
- * The result of querying the fence devices for the power status of each node. `atMs`: the time in ms since 1970. `longestMs`: the duration
- * of the slowest query.
+ * The result of a test of the fence devices, which queries the power status of each node and fences no node. `atMs`: the time in ms since
+ * 1970. `longestMs`: the duration of the slowest query.
  */
 export type FenceProof = {
   readonly atMs: number;
@@ -28,7 +28,7 @@ export function listNodePlugs({ attributes }: Device, node: string): readonly st
   return map === undefined && attributes['pcmk_host_check'] !== 'static-list' ? [node] : [];
 }
 
-/** Returns the first plug of a node; undefined if the device does not fence the node. */
+/** Returns the first name (plug) by which a fence device identifies the node; undefined if the device does not fence the node. */
 export function findFirstPlug(device: Device, node: string): string | undefined {
   return listNodePlugs(device, node)[0];
 }

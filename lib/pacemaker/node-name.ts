@@ -1,5 +1,6 @@
 // Compares node names. A node's name is its name in Pacemaker, which may differ from the host name (`uname -n`). Pacemaker ignores the case
-// of node names, and so does every comparison here. The agents pgsql and cfpgsql write node names in lower case.
+// of node names, and so does every comparison here. cfha's resource agent cfpgsql and its predecessor ocf:heartbeat:pgsql both write node
+// names in lower case.
 
 export function isSameNode(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();

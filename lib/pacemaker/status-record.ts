@@ -9,7 +9,7 @@ export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
 /** The file with the result of a periodic test, which queries the fence devices for the power status of each node. */
 export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
-/** This file exists while events, such as a failover, cannot be delivered to the receiver that `monitoringFile` names. */
+/** This file exists while notifications of events, such as a failover, cannot be delivered to the receiver that `monitoringFile` names. */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 
 /**
@@ -61,9 +61,11 @@ export type RegionRecord = {
   /** The scheduled switchover, if one is waiting. */
   readonly switchover: { readonly at: string; readonly to: string | null } | null;
   readonly nodes: readonly NodeRecord[];
+  /** The progress of each node that is being rewound or cloned to become a standby. */
   readonly rejoins: readonly { readonly node: string; readonly doneBytes: number; readonly totalBytes: number }[];
   /** How many PostgreSQL settings from the region file are overridden by another file on this node; null if the number is unknown. */
   readonly drift: number | null;
+  /** The result of the last periodic test of the fence devices; null if there is none. */
   readonly fenceProof: FenceProof | null;
   /** For each backup job: the time of its last success in seconds since 1970, and whether its last run has failed. */
   readonly backups?: readonly { readonly job: string; readonly succeeded_at: number; readonly failed: boolean }[];
@@ -79,7 +81,7 @@ export type EventRecord = {
   readonly phases: readonly { readonly phase: string; readonly took_ms: number }[];
 };
 
-/** The end of a timeline, in the form of Patroni's /history. */
+/** The end of a timeline, in the format of the endpoint /history in Patroni's REST API. */
 export type TimelineEnd = readonly [timeline: number, lsn: number, reason: string, time?: string];
 
 /** The latest events that this node has recorded, and the latest timeline switches. Both lists start with the oldest entry. */

@@ -1,6 +1,6 @@
-// Defines the file from which the health endpoint of a site reads the status of the pair. The endpoint is unprivileged, and only root has
-// the key to query the voters (docs/decisions/0025). The voters are the services, on both sites and on the witness hosts, that grant the
-// lease: the right to accept clients.
+// Defines the file from which the health endpoint of a site reads the status of the pair of sites. The status includes the lease: the
+// time-limited right to accept clients. Services on both sites and on the witness hosts (voters) grant the lease. Only root has the key to
+// query these services, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
 
@@ -23,9 +23,15 @@ export type SiteSummary = {
   /** The next step for an administrator; null if no action is needed. */
   readonly todo: string | null;
   readonly problems: readonly SiteProblem[];
-  /** The last epoch in which this site was the primary. The epoch is a number that rises each time the lease changes its holder. */
+  /**
+   * The last epoch in which this site was the primary. The epoch is a number that rises each time the right to accept clients (the lease)
+   * goes to the other site.
+   */
   readonly epoch: number;
-  /** The state of the lease and of the witnesses; null in a pair without witnesses. `epoch`: the highest epoch that a witness reports. */
+  /**
+   * The state of the lease and of the witnesses, the hosts that only vote on the lease; null in a pair without witnesses. `epoch`: the
+   * highest epoch that a witness reports.
+   */
   readonly voters: {
     readonly holdsLease: boolean;
     readonly epoch: number;

@@ -1,4 +1,4 @@
-// Measures the region's load by querying the primary. The governor (../rules/governor.ts) decides from these values whether a task is
+// Measures the region's load by querying the primary. From these values, ../rules/governor.ts decides whether a VACUUM or REINDEX is
 // allowed to run.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { queryServer } from '../../lib/jobs/server.ts';

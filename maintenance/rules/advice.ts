@@ -20,8 +20,8 @@ export type AgedObject = {
 export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
 
 /**
- * The ages above which advice is given. PostgreSQL refuses writes at an age of two billion transactions, and autovacuum usually freezes
- * rows at an age of 200 million.
+ * The ages above which an object is reported: in transactions for `database` and `slot`, otherwise in seconds. PostgreSQL refuses writes at
+ * an age of two billion transactions, and autovacuum usually freezes rows at an age of 200 million.
  */
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
 const blockedVacuumText = 'so VACUUM cannot remove newer dead rows';

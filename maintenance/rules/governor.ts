@@ -1,5 +1,5 @@
-// The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task starts and
-// while it runs.
+// The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task (one
+// VACUUM or REINDEX) starts and while it runs.
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { warningLimits } from '../../meta/status-problems.ts';
@@ -14,7 +14,7 @@ export type RegionLoad = {
   readonly archiveFiles: number;
   /** The bytes of WAL that can still be written before any slot is lost; undefined without a slot or a limit. */
   readonly safeBytes: number | undefined;
-  /** The durations of the last test commits, the newest last. */
+  /** The durations of the last commits that cfha has made to measure the commit latency, the newest last. */
   readonly commitsMs: readonly number[];
   /** True if another session waits for a lock that the task holds or has requested. Clients would queue behind that session. */
   readonly blocksSession: boolean;

@@ -12,7 +12,7 @@ import { scanWal } from './wal.ts';
 
 /**
  * Scans the WAL, pages and indexes of the local server for damage. Returns exit code 3 if data are damaged, otherwise 0. `isScheduled`:
- * true if the timer started the scan, which then runs only on a standby.
+ * true if a systemd timer started the scan, which then runs only on a standby.
  */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;

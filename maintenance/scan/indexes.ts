@@ -29,8 +29,8 @@ export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
       };
     const pid = readCount(extension, 'pid');
     await lowerPriority(job, pid);
-    // The cast to the exact argument type ensures that amcheck's function is called, and not an overload that another role has created. For
-    // an index that was dropped meanwhile, the query returns no row.
+    // The cast to regclass, the exact argument type of bt_index_check, ensures that amcheck's function is called, and not an overload that
+    // another role has created. For an index that was dropped meanwhile, the query returns no row.
     const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
     const found = { damage: [] as string[], skipped: [] as string[] };
     const cancel = () => void queryServer(data, 'select pg_cancel_backend($1)', [pid]).catch(() => undefined);

@@ -23,6 +23,7 @@ export type CheckOptions = {
 
 type CheckExitCode = 0 | 1 | 2 | 3;
 
+/** Runs `cfha check --list`: prints each check with its default thresholds and the privileges that it needs. */
 export function listServicesCommand({ out }: Pick<Output, 'out'>): 0 {
   const rows = Object.entries<Service>(services).map(([name, { says, warning = '', critical = '', rights }]) => {
     const limits =

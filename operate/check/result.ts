@@ -49,7 +49,7 @@ export function formatCheckResult({ name, state, says, figures }: CheckResult): 
   return `${name.toUpperCase()} ${state.toUpperCase()} - ${says.replaceAll(/[|\n]/g, ' ')}${data}\n`;
 }
 
-/** Returns a summary line with the worst state and all performance data, followed by one line for each service. */
+/** Returns a summary line with the worst state and all performance data, followed by one line for each check. */
 export function formatAllResults(results: readonly CheckResult[]): string {
   const state = findWorstState(results.map((result) => result.state));
   const bad = results.filter((result) => result.state !== 'ok').map(({ name }) => name);

@@ -31,10 +31,7 @@ export type Service = {
   /** The default thresholds; undefined if the measurement alone decides the state. */
   readonly warning?: string;
   readonly critical?: string;
-  /**
-   * The user who can run the check of this service. Members of `haclient` can read the state of the cluster, but only root can query
-   * PostgreSQL.
-   */
+  /** The user who can run this check. Members of `haclient` can read the state of the cluster, but only root can query PostgreSQL. */
   readonly rights: 'root' | 'root, or a member of the group haclient';
   readonly measure: (facts: ServiceFacts) => Measurement;
 };
@@ -63,7 +60,7 @@ export const services = {
       ),
   },
   warnings: {
-    says: 'cfha status has no warning about slots, feeds, the archive or settings, on this node',
+    says: 'cfha status has no warning about slots, logical replication, the archive or settings, on this node',
     rights: 'root',
     measure: ({ facts, status: { warnings } }) =>
       facts.local === undefined
@@ -186,8 +183,8 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
 
 /**
  * Returns the check state for standbys without a measured lag. The primary reports a lag for each standby that streams, so on the primary a
- * missing lag is critical. If the check runs on another node, a missing lag gives `unknown`, because the standby might merely have left a
- * query unanswered.
+ * missing lag is critical. If the check runs on another node, a missing lag gives `unknown`, because that node must query each standby for
+ * its LSN. A failed query does not prove that the standby has stopped streaming.
  */
 function judgeMissingLags(
   standbys: readonly NodeView[],

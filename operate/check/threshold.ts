@@ -1,6 +1,6 @@
 // Thresholds and performance data in the format of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
 
-/** A range of good values. If `inside` is true, the range contains the bad values instead. */
+/** A range of a Nagios threshold. A value outside the range raises the alert. If `inside` is true, a value inside the range raises it. */
 export type Threshold = {
   readonly from: number;
   readonly to: number;

@@ -64,26 +64,26 @@ export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
   hosts: HistoryHosts,
 ): Promise<RegionHistory> {
-  const answers = await Promise.all(hosts.names.map((node) => fetchNodeRecords(node, hosts, options)));
+  const answers = await Promise.all(hosts.names.map((node) => fetchNodeLogs(node, hosts, options)));
   const missing = answers.filter((answer) => 'problem' in answer);
   const found = answers.filter((answer) => 'records' in answer);
   if (found.length === 0) return { entries: [], missing, cib: undefined };
-  const entries = buildEntriesFromRecords(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
+  const entries = buildEntriesFromLogs(found, options).filter(({ atMs }) => atMs >= options.sinceMs);
   return { entries, missing, cib: findCibText(found) };
 }
 
-type NodeWithRecords = {
+type NodeWithLogs = {
   readonly node: string;
   readonly records: NodeRecords;
   /** How far the node's clock is ahead of this host's. */
   readonly offsetMs: number;
 };
 
-async function fetchNodeRecords(
+async function fetchNodeLogs(
   node: string,
   { run }: HistoryHosts,
   { sinceMs }: Pick<HistoryOptions, 'sinceMs'>,
-): Promise<NodeWithRecords | { readonly node: string; readonly problem: string }> {
+): Promise<NodeWithLogs | { readonly node: string; readonly problem: string }> {
   // The first command opens the ssh connection, so that the time to connect does not distort the clock offset that is measured next.
   const first = await run(node, { argv: ['id', '-u'], timeoutMs: commandTimeoutMs });
   if (first.code !== 0) return { node, problem: describeProgramExit(first) };
@@ -98,8 +98,8 @@ async function fetchNodeRecords(
   return { node, records, offsetMs };
 }
 
-function buildEntriesFromRecords(
-  nodes: readonly NodeWithRecords[],
+function buildEntriesFromLogs(
+  nodes: readonly NodeWithLogs[],
   { resource }: Pick<HistoryOptions, 'resource'>,
 ): readonly HistoryEntry[] {
   const resources = findResourceIds(nodes, resource);
@@ -113,13 +113,13 @@ function buildEntriesFromRecords(
 }
 
 /** Returns the resource IDs of PostgreSQL and of the virtual IP, from the first node that has a CIB file. */
-function findResourceIds(nodes: readonly NodeWithRecords[], wanted: string | undefined): RegionResources {
+function findResourceIds(nodes: readonly NodeWithLogs[], wanted: string | undefined): RegionResources {
   const cib = findCibText(nodes);
   if (cib === undefined) throw new OperationalError('no node has a Pacemaker configuration (cib.xml)');
   const { resource, vip } = buildRegionView(parseCib(cib), wanted);
   return { resource, vip: vip?.id };
 }
 
-function findCibText(nodes: readonly NodeWithRecords[]): string | undefined {
+function findCibText(nodes: readonly NodeWithLogs[]): string | undefined {
   return nodes.map(({ records }) => records.cib).find((text) => text !== '');
 }

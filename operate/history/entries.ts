@@ -68,7 +68,8 @@ type EventsAroundPromotion = {
 
 /**
  * Returns the primary before a promotion, and the events that were logged while that node was the primary. A node's logs lack the
- * promotions that happened while the node was offline. When the node returns, it logs which node is the primary.
+ * promotions that happened while the node was offline. So `from`, the node of the previous logged promotion, can be outdated. A later
+ * `found primary` event, which a node logs when it returns, then replaces `from`.
  */
 function findFormerPrimary(
   from: string | undefined,
@@ -114,21 +115,22 @@ function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: numb
 type PhaseWithOptionalTime = readonly [phase: PhaseName, atMs: number | undefined];
 
 /**
- * The cluster detects a frozen primary within this time. If the last commit precedes the detection by more than this time, the database was
- * idle, and the outage did not start at that commit.
+ * The longest time that the cluster needs to detect a frozen primary. If the last commit precedes the detection by more than this time, the
+ * database was merely idle. The outage then did not start at that commit.
  */
 const maxDetectionMs = 180_000;
 
 /**
- * Returns the first phases of the write outage. In a planned role change, the outage starts later than the administrator's request, because
- * clients can still write at first.
+ * Returns the first phases of the write outage. In a switchover, the outage starts later than the administrator's request, because clients
+ * can write until the old primary stops.
  */
 function findOutageStartPhases(
   { during }: EventsAroundPromotion,
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
   const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
-  // Without an administrator's request, `beganMs` can be as late as the end of the demotion. So the outage can start before `beganMs`.
+  // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished demotion.
+  // PostgreSQL stops before that event, so the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
     return [writtenMs >= Math.min(beganMs, stoppingMs) ? ['last write', writtenMs] : ['stopping', stoppingMs]];
   if (writtenMs >= beganMs) return [['last write', writtenMs]];
@@ -197,12 +199,12 @@ const roleLossKinds: readonly LoggedEvent['kind'][] = [
 ];
 
 /**
- * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. Such an event is false if
+ * Removes the events that report a running primary as lost. A standby that is cut off logs the primary as lost. Such an event is wrong if
  * the log later shows the same node as the primary, or shows later commits of that node.
  */
 function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
-  // If only Corosync's network is cut, the standby receives commits until the fencing. So only a much later commit proves that the primary
-  // survived.
+  // If only Corosync's network is cut, the standby still receives commits between the `lost` event and the fencing. So a commit proves that
+  // the primary survived only if it comes much later than that event.
   const aliveMs = Math.max(
     findLastEventMs(events, 'found primary'),
     findLastEventMs(events, 'last write') - 2 * maxMembershipDelayMs,
@@ -210,13 +212,16 @@ function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedE
   return events.filter(({ kind, atMs }) => kind !== 'lost' || atMs > aliveMs);
 }
 
-/** Events that are further apart than this belong to separate incidents. The primary has kept its role through the earlier incident. */
+/**
+ * Events about the primary that are further apart than this belong to separate incidents. Only the last incident counts as the cause of a
+ * role change.
+ */
 const maxIncidentGapMs = 3_600_000;
 
 /**
  * Returns the first event of the incident in which the primary lost its role. The event `resigned` (PostgreSQL has stopped) is returned
- * only if the incident has no other event. After a failure, `resigned` is logged before the failure itself, and would make the failover
- * look planned.
+ * only if the incident has no other event. When PostgreSQL fails, `resigned` is logged before the event `failed`. Taken as the cause,
+ * `resigned` would make the failover look like a planned demotion.
  */
 function findRoleLossEvent(events: readonly LoggedEvent[]): LoggedEvent | undefined {
   const ends = events.filter(({ kind }) => roleLossKinds.includes(kind) || kind === 'resigned');
@@ -273,8 +278,9 @@ function listMessages(events: readonly LoggedEvent[], node: string): readonly Me
 }
 
 /**
- * An UNLOCKED message that starts with this text proves that no WAL was lost. The agent also removes PGSQL.lock while there is no primary.
- * In that case no WAL was compared, and the message starts with another text.
+ * The agent logs UNLOCKED when it removes a former primary's PGSQL.lock. If that message starts with this text, the new primary has all WAL
+ * of that node. The agent also removes PGSQL.lock while there is no primary. In that case the agent has compared no WAL, and its UNLOCKED
+ * message starts with another text.
  */
 const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
 
@@ -364,6 +370,7 @@ function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
   return refusalCodes.includes(code) ? 'refusal' : undefined;
 }
 
+/** Returns the history entries for the agent's messages about rejoins and about refused starts or promotions, without repetitions. */
 function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
   const last = new Map<string, Message>();
   return events.flatMap((event) => {
@@ -379,5 +386,6 @@ function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEnt
   });
 }
 
+/** Returns true if, after this event, a repeated message of the agent on `node` gets a new history entry. */
 const endsMessageRepetition = (event: LoggedEvent, node: string): boolean =>
   event.kind === 'promoted' || (event.kind === 'streaming' && isSameNode(event.node, node));

@@ -71,7 +71,8 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
       atMs,
     }),
   ],
-  // Every node logs this change of a node attribute, so a promotion is found even if the promoted node is now powered off.
+  // Every node logs this change of a node attribute. So the other nodes' logs show a promotion even if the promoted node is now powered
+  // off.
   [
     /^Setting (\S+)-status\[(\S+)\](?: in \S+)?: HS:\w+ -> PRI\b/,
     ([name, node = ''], { atMs }, { resource }) => (name === resource ? { kind: 'promoted', node, atMs } : undefined),
@@ -120,14 +121,20 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
 /** Returns true if a line of a plan names the next primary. The plans of `cfha switchover`, `failover` and `standby` have such a line. */
 export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
 
-/** Returns an artificial log line with the time of the last commit before a promotion. cfha-status.service saves it with the real lines. */
+/**
+ * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks. cfha-status.service
+ * saves it with the real lines.
+ */
 export const createLastWriteLine = (atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
   text: 'last commit of the former primary',
 });
 
-/** Returns an artificial log line that names the primary. cfha-status.service saves it with the real lines. */
+/**
+ * Returns an artificial log line that names the primary, for a primary whose promotion is older than the logs. cfha-status.service saves it
+ * with the real lines.
+ */
 export const createPrimaryLine = (node: string, atMs: number): ClusterLogLine => ({
   atMs,
   program: 'cfha',
@@ -216,8 +223,8 @@ function isRepetition(event: LoggedEvent, earlier: readonly LoggedEvent[]): bool
 /** Equal events that are logged at most this far apart, for example by two nodes, count as one event. */
 const sameEventWindowMs = 1500;
 /**
- * Two log lines about a node's promotion count as one promotion if they are at most this far apart. The agent records a promotion before
- * Pacemaker logs the end of the operation.
+ * Two log lines about a node's promotion count as one promotion if they are at most this far apart. Each promotion is logged twice: when
+ * the agent sets the status attribute to PRI, and when Pacemaker's promote operation ends.
  */
 const samePromotionWindowMs = 20_000;
 

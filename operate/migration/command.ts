@@ -36,8 +36,8 @@ type MigrateOptions = {
   readonly plan: boolean;
   readonly yes: boolean;
   /**
-   * The directory in which `cfha adopt` has saved the former and the new configuration as CIB files. The migration applies their difference
-   * in the same CIB update that replaces the agent.
+   * The directory in which `cfha adopt`, which takes over a hand-built cluster, has saved the former and the new configuration as CIB
+   * files. The migration applies their difference in the same CIB update that replaces the agent.
    */
   readonly configuration: string | undefined;
 };
@@ -120,8 +120,8 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
 }
 
 /**
- * Prints each outdated promotion record that would make the new agent stop the primary, and the command that deletes the record. A
- * promotion record is a node attribute with the timeline of the node's last promotion.
+ * Prints each outdated promotion record and the command that deletes the record. A promotion record is a node attribute with the timeline
+ * of the node's last promotion. If a record contradicts the running primary, cfpgsql treats that primary as wrongly promoted and stops it.
  */
 async function printStalePromotions(resource: string, err: Output['err']): Promise<void> {
   const exec = createSpawnExec();

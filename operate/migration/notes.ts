@@ -1,4 +1,4 @@
-// The notes that `cfha migrate` prints before it replaces the pgsql agent by cfpgsql.
+// The notes that `cfha migrate` prints before it replaces ClusterLabs' pgsql agent by cfpgsql, the resource agent of cfha.
 import { formatBox } from '../../lib/host/text-box.ts';
 import type { ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parameterTypes } from '../../meta/parameter-types.ts';
@@ -25,7 +25,7 @@ function formatRestartOnPromoteNote(resource: string): string {
 /** Returns the note that commits wait longer for a lost standby than with the pgsql agent. See docs/decisions/0006-going-alone.md. */
 function describeWaitingCommits(resource: string): string {
   return formatBox('rep_mode=sync: commits wait longer for a lost standby', [
-    'When the only synchronous standby is lost, pgsql continues without it at the next monitor.',
+    'When the only synchronous standby is lost, the pgsql agent lets commits continue without it at the next monitor.',
     'cfpgsql continues only when the standby cannot be promoted: its node has confirmed that, was fenced, or was shut down. Until then commits wait, and cfha status names the cause.',
     'With go_alone=unproven, cfpgsql continues at once, as pgsql does. If the standby is promoted during a network partition, acknowledged commits are lost. Only a cluster without fencing needs this setting. The change restarts PostgreSQL:',
     `pcs resource update ${resource} go_alone=unproven`,

@@ -82,8 +82,8 @@ function nextStepBeforeAgentChange(
     return progress.done.at(-1)?.do === 'maintenance on'
       ? { do: 'wait', for: 'maintenance mode' }
       : { do: 'maintenance on' };
-  // Wait for the monitors to stop. The migration later deletes the primary's operation history. A monitor that still ran on a standby would
-  // then find no primary and start an election.
+  // Wait for the monitors to stop. A later step refreshes the resource, which deletes the primary's operation history from the CIB. A
+  // monitor that still ran on a standby would then find no primary in the CIB, and would start to elect a new one.
   const watched = Object.entries(running.probes).filter(([, probe]) => probe?.recurring === true);
   if (watched.length === 0) return { do: 'set agent', agent: wanted };
   return { do: 'wait', for: `the recurring monitors on ${watched.map(([node]) => node).join(', ')} to end` };
@@ -120,7 +120,8 @@ function describeMaintenanceObstacle(
   running: ResourceState,
   { resource, target }: Pick<MigrationProgress, 'resource' | 'target'>,
 ): string {
-  // If maintenance mode ended now, the cluster would find a changed agent and restart PostgreSQL.
+  // The agent was replaced, but has not probed every node. If maintenance mode ended now, Pacemaker would notice the changed agent and
+  // restart PostgreSQL.
   if (hasUnprobedNodes(running)) {
     const there = otherAgent(target) === 'pgsql' ? ' --back' : '';
     return `an earlier change was interrupted, and the cluster is in maintenance mode; finish that change first: cfha migrate ${resource}${there} --yes`;
@@ -194,6 +195,7 @@ function finishOutsideMaintenance(
   return end.do === 'finished' ? { ...end, endedEarly: true } : end;
 }
 
+/** Ends maintenance mode if the probes report the same roles as before, or if this is the rollback. Otherwise starts the rollback. */
 function decideAfterProbes(
   running: ResourceState,
   { before, rollback }: MigrationProgress,
@@ -208,8 +210,8 @@ function decideAfterProbes(
 }
 
 /**
- * Returns the step that probes the next node. The primary comes last: while Pacemaker has a record of a primary, no standby starts an
- * election.
+ * Returns the step that probes the next node. The primary comes last, because the refresh for a probe deletes the node's operation history.
+ * While that history still shows a primary, no standby starts to elect a new one.
  */
 function nextProbeStep(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
   const node = open.find((name) => running.probes[name]?.code !== 8) ?? open[0] ?? '';
@@ -229,9 +231,9 @@ function describeUnfinishedMigration(running: ResourceState, { resource }: Migra
 }
 
 /**
- * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. If an earlier `cfha
- * migrate` was killed, `before` might be incomplete. In that case the function only checks that one node is promoted and all others are
- * unpromoted.
+ * Describes the nodes whose role the new agent reports differently from the old agent; undefined if there are none. `before` has the old
+ * agent's results, and might be incomplete if an earlier `cfha migrate` was killed. In that case the function only checks that one node is
+ * promoted and all others are unpromoted.
  */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);

@@ -1,6 +1,6 @@
 // Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In an answer,
-// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So PostgreSQL's state can reveal further problems.
-// However, that state never removes a problem that the cluster has reported. Pure.
+// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So PostgreSQL's state can add a problem that Pacemaker
+// has not detected yet. However, PostgreSQL's state never removes a problem that Pacemaker's state shows. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
@@ -72,8 +72,8 @@ const createProblem = (code: string, node: string, [says, command]: readonly [st
 });
 
 /**
- * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. A refused connection
- * is not an outage: the refusal proves only that the endpoint is stopped.
+ * Returns the status fields for an outage: the cluster records a primary, but no endpoint reports a writable server. If the primary's
+ * endpoint refuses the connection, no outage is reported: `cfha serve` might be stopped while PostgreSQL runs.
  */
 function detectOutage(
   { primary }: StatusObject,

@@ -80,8 +80,8 @@ function buildStatusUrl(endpoint: string, defaultScheme: string): URL {
 /** The time limit for the answer of an endpoint. An endpoint answers within 0.7 s, even if PostgreSQL hangs. */
 const answerTimeoutMs = 950;
 /**
- * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner. The longest
- * intercontinental round trip takes about 0.35 s.
+ * The time limit for connecting. The limit is below `answerTimeoutMs`, so that a powered-off host is detected sooner. The limit still
+ * suffices for a distant host: the longest intercontinental round trip takes about 0.35 s.
  */
 const connectMs = 500;
 

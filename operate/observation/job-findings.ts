@@ -1,5 +1,5 @@
-// Turns the results of backups, trial restores (restore proofs) and corruption scans into problems and warnings for the status of a region.
-// Pure.
+// Turns the results of backups, trial restores and corruption scans into problems and warnings for the status of a region. Messages call a
+// trial restore (`cfha backup prove`) a restore proof. Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import {
@@ -47,6 +47,7 @@ const backupJobs = [
 const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
+/** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
     const result = findNewestJobResult(nodes, job);

@@ -25,8 +25,8 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
 }
 
 /**
- * Returns the command that updates this node's published problem codes; undefined if they are current. Also returns undefined during a
- * failover, because a write to the CIB would delay the failover.
+ * Returns the command that publishes the codes of the problems that only this node can detect; undefined if the attribute has them already.
+ * Also returns undefined during a failover, because a write to the CIB would delay the failover.
  */
 export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);

@@ -25,8 +25,9 @@ export type OwnServer = {
 /** The maximum number of warnings. A limit is needed because the server can report any number of slots and standbys. */
 const maxWarnings = 20;
 
-// The query ignores the agent's own files, which override settings on purpose. Only a superuser can run this query. The query runs last,
-// because a failed statement cancels the remaining statements.
+// Selects the settings from cfha.conf, which bootstrap writes, that a later configuration file overrides. The query ignores the agent's own
+// files, which override settings on purpose. Only a superuser can run this query. The query is the last one of its session, so that its
+// failure cancels no other query.
 const driftSql = `with lines as materialized (select lower(name) as name, setting, sourcefile, seqno from pg_file_settings)
  select coalesce(string_agg(distinct name, ' '), '') as names from lines ours join lines later using (name)
  where ours.sourcefile like '%/cfha.conf' and later.seqno > ours.seqno and later.setting <> ours.setting
@@ -36,7 +37,8 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
   // Without `monitor_user`, the session does not override default_transaction_read_only, so that the query reports the server's value. With
-  // `monitor_user`, the session turns that setting off, because that role might be read-only on purpose.
+  // `monitor_user`, the session turns that setting off. That role might be read-only on purpose, and would make a writable primary look
+  // read-only.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);
   const state = parseFirstRow(answers[1], readHealthState);

@@ -66,7 +66,7 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
 /**
  * How long to wait for the other nodes after the first report, in ms. The key is the exit code of that report. The wait is needed because
  * only the primary reports the warnings about its archive and its slots. After a healthy report (code 0), all nodes should answer, so the
- * wait is the full `answerTimeoutMs`.
+ * wait is the full `answerTimeoutMs`. After code 4 (not writable), no other report can be worse, so there is no wait.
  */
 const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 

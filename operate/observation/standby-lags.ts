@@ -39,6 +39,10 @@ function readOwnLag(local: LocalReplication | undefined, node: string): readonly
     : [];
 }
 
+/**
+ * Returns the lag of each standby as the difference between the primary's end of WAL and the standby's. A standby that does not answer is
+ * left out.
+ */
 async function measureLagsByLsn(
   view: View,
   standbys: readonly NodeView[],

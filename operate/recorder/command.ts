@@ -1,6 +1,6 @@
 // The recorder: `cfha status --record`, which runs as cfha-status.service. The recorder writes the region's status into a file for the HTTP
-// endpoint, saves the history, tests the fence devices and sends events. Each task has a loop of its own, so a slow task delays no other
-// task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
+// endpoint, saves the history, tests the fence devices and notifies a monitoring system. Each task has a loop of its own, so a slow task
+// delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -36,8 +36,8 @@ import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } fro
 import { judgeRegion } from '../status/region-status.ts';
 
 /**
- * The interval between two runs of a task. A shorter interval would gain little: most values in the status come from the agent's monitor,
- * which runs every three seconds.
+ * The interval between two runs of each of the recorder's tasks. A shorter interval would gain little: most values in the status come from
+ * the agent's monitor, which runs every three seconds.
  */
 const intervalMs = 5000;
 /**
@@ -46,8 +46,9 @@ const intervalMs = 5000;
  */
 const outageIntervalMs = 1000;
 /** The time limit for publishing this node's problem codes in its node attribute. The next run repeats a failed write. */
-const reportTimeoutMs = 2000;
+const publishTimeoutMs = 2000;
 const hourMs = 3_600_000;
+/** The number of history entries in the status file, from which the HTTP endpoint answers /events. */
 const maxRecordedEvents = 50;
 
 /** The result of one poll of the region by the recorder. */
@@ -85,7 +86,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     writeStatusRecord(recorderState, at);
     outbox.collect(buildEventFacts(recorderState), readCorosyncConf()?.name ?? '');
     const argv = 'report' in recorderState.present ? recorderState.present.report : undefined;
-    if (argv !== undefined) await exec({ argv, timeoutMs: reportTimeoutMs });
+    if (argv !== undefined) await exec({ argv, timeoutMs: publishTimeoutMs });
   };
   const stopped = new AbortController();
   const repeat = (task: () => Promise<void>, selectPause = () => intervalMs) =>
@@ -103,7 +104,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     waitForStopSignal().then(() => stopped.abort()),
   ]);
   if ('node' in recorderState.present)
-    await exec({ argv: publishProblemCodesArgv(recorderState.present.node), timeoutMs: reportTimeoutMs });
+    await exec({ argv: publishProblemCodesArgv(recorderState.present.node), timeoutMs: publishTimeoutMs });
   return 0;
 }
 
@@ -182,15 +183,15 @@ function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Prom
 }
 
 /**
- * Returns the task that tests fencing. The test waits while a node is absent or clients cannot write, because a real fencing might need the
- * device.
+ * Returns the task that tests the fence devices with power state queries. The test waits while a node is absent or clients cannot write.
+ * Pacemaker might then need the fence device, and some devices allow only one session.
  */
 function createFenceTestTask(recorderState: RecorderState, exec: Exec, log: Output['err']): () => Promise<void> {
   const findStableObservation = ({ present }: RecorderState): Observation | undefined =>
     'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
       ? present
       : undefined;
-  const prove = createFenceDeviceTester({
+  const testIfDue = createFenceDeviceTester({
     exec,
     log,
     mayQuery: () => findStableObservation(recorderState) !== undefined,
@@ -198,7 +199,7 @@ function createFenceTestTask(recorderState: RecorderState, exec: Exec, log: Outp
   return async () => {
     const observation = findStableObservation(recorderState);
     if (observation !== undefined)
-      await prove(
+      await testIfDue(
         listPowerQueries(
           observation.cib,
           observation.view.nodes.map(({ name }) => name),

@@ -110,8 +110,8 @@ export function findEvents(
 }
 
 /**
- * True if this node is responsible for sending the history entry, and no later log line will change the entry. A fencing is held back for a
- * minute, because it might turn out to be a phase of a failover.
+ * True if this node is responsible for sending the history entry, and no later log line will change the entry. A fencing is sent only after
+ * a minute. If a promotion follows, the fencing becomes a part of the failover entry and gets no event of its own.
  */
 function isReadyToSendHere({ kind, node, cause, phases, atMs }: HistoryEntry, facts: EventFacts): boolean {
   const last = phases.at(-1);
@@ -142,6 +142,9 @@ function selectAdvice({ kind, code = '' }: HistoryEntry): string | null {
 
 type TrackingResult = { readonly problem?: TrackedProblem; readonly event?: RegionEvent };
 
+/**
+ * Returns the `problem` event if the problem has lasted `debounceMs` and this node must send the event. Also returns the state to track.
+ */
 function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = '' }: EventFacts): TrackingResult {
   const problem = { ...found, goneMs: undefined };
   const isOwn = nodeLocalProblemCodes.includes(problem.code) || isSameNode(node, reporter);
@@ -149,6 +152,7 @@ function trackPresentProblem(found: TrackedProblem, { node, nowMs, reporter = ''
   return { problem: { ...problem, isSent: true }, event: createProblemEvent('problem', problem, problem.sinceMs) };
 }
 
+/** Returns the `solved` event if a reported problem has been absent for `debounceMs`. Until then, returns the state to track. */
 function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServerSilent }: EventFacts): TrackingResult {
   if (!problem.isSent) return {};
   // While the cluster or PostgreSQL does not answer, a problem might exist without being detected. So the problem does not count as solved.

@@ -1,5 +1,6 @@
 // The daily test of fencing: this node queries the power state of every node through the real fence agents. The test switches nothing on or
-// off. Pacemaker's own monitor of a device is not enough: it runs on one node only, and does not test the plug names.
+// off. Pacemaker's own monitor of a device is not enough. That monitor runs on one node only, and does not test the plug names, by which
+// the device identifies the nodes. The result of the test is a `FenceProof`.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
@@ -20,7 +21,7 @@ const retryDelaysMs = [20_000, 600_000, 3_600_000];
 const powerQueryTimeoutSeconds = 60;
 
 /** Returns the result of this node's last fence device test since the boot; undefined if there is none. */
-export function readFenceProof(): FenceProof | undefined {
+export function readFenceTestResult(): FenceProof | undefined {
   return readJsonFile(fenceProofFile) as FenceProof | undefined;
 }
 
@@ -46,7 +47,7 @@ export function listPowerQueries({ resources }: Cib, nodes: readonly string[]): 
     );
 }
 
-/** `mayQuery` is false while a real fencing might need the devices. */
+/** `mayQuery` returns false while Pacemaker might need the devices to fence a node. The test is then abandoned. */
 type FenceTestContext = { readonly exec: Exec; readonly log: (line: string) => void; readonly mayQuery: () => boolean };
 
 /**
@@ -68,7 +69,7 @@ export function createFenceDeviceTester(context: FenceTestContext): (queries: re
 
 /**
  * Runs the power state queries until one fails. The queries run one after the other, because some devices allow only one session. Returns
- * undefined if a real fencing might need the devices.
+ * undefined, and sends no further query, as soon as `mayQuery` returns false.
  */
 export async function testFenceDevices(
   queries: readonly PowerQuery[],
@@ -83,7 +84,8 @@ export async function testFenceDevices(
     if (power === 'on') continue;
     const { device, node, plug } = query;
     const says = `the fence device ${device.id} does not report ${node} (${plug}) as on`;
-    // The HTTP endpoint exposes the test result to the network. So the fence agent's output goes only to the journal.
+    // The HTTP endpoint exposes the test result to the network. So the fence agent's output, which might reveal details of the device, goes
+    // only to the journal.
     log(`cfha status: ${says}: ${problem}\n`);
     return { atMs: timeOfDayMs(), longestMs, failures: [{ node, says }] };
   }

@@ -1,4 +1,4 @@
-// Builds the region's status record, which the health endpoint reads. Pure.
+// Builds the region's status record: the JSON that cfha-status.service writes into a file, and that `cfha serve` reads. Pure.
 import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { NodeRecord, RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';

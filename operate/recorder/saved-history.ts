@@ -53,7 +53,10 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   return { entries: findHistoryEntries(events), save: () => writeJsonIfChanged(savedLinesFile, [...lines, ...added]) };
 }
 
-/** Returns a log line with the time of the last replayed commit. A promoted server reports that time until it is restarted. */
+/**
+ * Returns a log line with the time of the last replayed commit. After its promotion, a server reports that time until it is restarted. So
+ * the line shows the last commit of the former primary.
+ */
 function findLastWrite({ state }: HistorySource): readonly ClusterLogLine[] {
   const time = state?.inRecovery === false ? state.wal.replayedAt : undefined;
   return time === undefined ? [] : [createLastWriteLine(Date.parse(time))];

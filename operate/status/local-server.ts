@@ -38,7 +38,8 @@ export type LocalReplication = ReplicationRole & {
   readonly certificateExpiry?: Date | undefined;
 };
 
-// The query works with PostgreSQL 12 and later. The CASE expression covers cascading replication: pg_current_wal_lsn() fails on a standby.
+// The query works with PostgreSQL 12 and later. The CASE expression is needed because pg_current_wal_lsn() fails on a standby, and a
+// cascading standby also has rows in pg_stat_replication.
 export const localReplicationSql = `select pg_is_in_recovery() as standby,
  coalesce((select json_agg(json_build_array(application_name, state,
    pg_wal_lsn_diff(case when pg_is_in_recovery() then pg_last_wal_receive_lsn() else pg_current_wal_lsn() end, flush_lsn),

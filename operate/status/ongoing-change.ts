@@ -5,7 +5,10 @@ import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 
-/** The steps of a failover in their order. `return`: a fenced node starts again. */
+/**
+ * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary. `return`: a fenced node
+ * starts again.
+ */
 export type ChangePhase = 'detection' | 'fencing' | 'demotion' | 'election' | 'promotion' | 'return';
 
 /** `node`: the node that is being fenced, demoted or promoted, or that does not answer. */
@@ -74,8 +77,8 @@ function describeDemotion({ name }: NodeView): OngoingChange {
 }
 
 /**
- * Returns a change if the primary has just failed or stopped answering, or awaits its first monitor after the promotion. Pacemaker detects
- * a failure through a monitor or through Corosync.
+ * Returns a change if the primary has just failed or stopped answering, or awaits its first monitor after the promotion. A primary that
+ * does not answer counts as a starting failover, because Pacemaker will soon detect the failure through a monitor or through Corosync.
  */
 function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): OngoingChange | undefined {
   const primary = findPrimaryNode(view);

@@ -1,4 +1,4 @@
-// Predicts how Pacemaker reacts to the state of the servers when a pause ends.
+// Predicts how Pacemaker reacts to the state of the servers when a pause (maintenance mode with an end time) ends.
 import { findNode, isStreaming, getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { CommandPlan } from '../region-command.ts';
 
@@ -21,8 +21,8 @@ export function predictReactionToResume(
   servers: ServerStates,
 ): PacemakerReaction | Extract<CommandPlan, { refused: string }> {
   const expected = getNodeName(findPrimaryNode(view));
-  const rogues = Object.keys(servers).filter((name) => servers[name]?.role === 'primary' && name !== expected);
-  if (rogues.length > 0) return refuseResumeWithRoguePrimaries(rogues, expected, servers);
+  const promotedByHand = Object.keys(servers).filter((name) => servers[name]?.role === 'primary' && name !== expected);
+  if (promotedByHand.length > 0) return refuseResumeAfterManualPromotion(promotedByHand, expected, servers);
   if (expected === '')
     return {
       lines: [
@@ -71,16 +71,16 @@ function describeServer(state: ServerState | undefined): string {
     : 'the server there runs as a standby now';
 }
 
-function refuseResumeWithRoguePrimaries(
-  rogues: readonly string[],
+function refuseResumeAfterManualPromotion(
+  promotedByHand: readonly string[],
   expected: string,
   servers: ServerStates,
 ): Extract<CommandPlan, { refused: string }> {
-  const [rogue = ''] = rogues;
+  const [firstPromoted = ''] = promotedByHand;
   const both = servers[expected]?.role === 'primary' ? `, and so does the server on ${expected}` : '';
   return {
-    refused: `the server on ${rogues.join(', ')} runs as a primary${both}, but Pacemaker has promoted ${expected === '' ? 'no node' : expected}: Pacemaker would stop the server on ${rogue}`,
-    todo: `save what was written on ${rogue}, then stop its server there (pg_ctl stop -m fast) and run cfha resume again. The pause also ends automatically; to extend it: cfha pause`,
+    refused: `the server on ${promotedByHand.join(', ')} runs as a primary${both}, but Pacemaker has promoted ${expected === '' ? 'no node' : expected}: Pacemaker would stop the server on ${firstPromoted}`,
+    todo: `save what was written on ${firstPromoted}, then stop its server there (pg_ctl stop -m fast) and run cfha resume again. The pause also ends automatically; to extend it: cfha pause`,
   };
 }
 

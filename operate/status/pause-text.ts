@@ -10,8 +10,8 @@ export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintena
 type ResourceMigrationState = Pick<View, 'resource' | 'unprobedAgent'>;
 
 /**
- * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, that command
- * finishes the migration.
+ * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, the result is `cfha
+ * migrate` again. Merely ending maintenance mode would make Pacemaker restart PostgreSQL with the changed agent.
  */
 export function formatEndMaintenanceCommand({ resource, unprobedAgent }: ResourceMigrationState): string {
   if (unprobedAgent === undefined) return 'pcs property set maintenance-mode=false';

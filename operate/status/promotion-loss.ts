@@ -40,7 +40,10 @@ function parseTimeline(text: string | undefined): string | undefined {
   return parseTimelineId(text)?.timeline;
 }
 
-/** True if the node has every acknowledged commit, according to its node attribute. */
+/**
+ * True if the node's data-status attribute permits a promotion. That holds for the last primary, a synchronous standby, and a node without
+ * the attribute. With rep_mode=async it also holds for a streaming standby, which might lack the latest commits.
+ */
 export function isRecordedEligible(view: View, node: NodeView | undefined): boolean {
   return isEligibleDataStatus(getAttribute(view, node, 'dataStatus'), { parameters: readAgentParameters(view) });
 }
@@ -56,7 +59,7 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function describeWalOnlyOnOtherNode(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // Nothing counts as lost if the node attributes show that `node` has every acknowledged commit and that `other` is out of date.
+  // No WAL of `other` counts as lost if the data-status attributes permit the promotion of `node` and mark `other` as out of date.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));

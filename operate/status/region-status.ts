@@ -49,7 +49,10 @@ export type FactsOutsideCib = {
 };
 
 export type RegionStatus = {
-  /** The exit code without regard to warnings. A scheduled switchover needs 0 here, and a warning must not cancel that switchover. */
+  /**
+   * The exit code without regard to warnings. A scheduled switchover runs only if this code is 0. Warnings are left out so that they do not
+   * cancel that switchover.
+   */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
   /** One line for each logical slot, if this node is the primary. */
@@ -75,6 +78,7 @@ export type RegionStatus = {
   readonly todo: string;
 };
 
+/** Builds the report of `cfha status` from the CIB (`view`) and from the facts that were read elsewhere. */
 export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const write = judgeRegionWritability(view, facts);
   const change = findOngoingChange(view, facts);
@@ -87,7 +91,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {
     ...{ code, change, problems, warnings, notWritable: write.code },
-    feeds: listFeeds(facts),
+    feeds: describeLogicalSlots(facts),
     backups: describeBackups(view),
     pause: describePause(view, facts.now),
     scheduled: describeScheduledSwitchover(view, facts.now),
@@ -101,7 +105,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
 }
 
 /** Returns the name and the backlog of each logical replication slot. */
-function listFeeds({ state }: FactsOutsideCib): readonly string[] {
+function describeLogicalSlots({ state }: FactsOutsideCib): readonly string[] {
   return (state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
     backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,
   );
@@ -241,7 +245,7 @@ function findFailoverProblems(
       says: `no: the fence device ${id} does not answer`,
       todo: `find the cause in pacemaker.log and repair it; then pcs stonith cleanup ${id}`,
     })),
-    ...findFenceProofProblems(facts),
+    ...findFenceTestProblems(facts),
     ...findFencingProblem(facts.fencing),
     ...(verifiesCertificates(view) ? findCertificateExpiryWarning(facts) : []).map((one) => ({
       ...one,
@@ -311,7 +315,7 @@ function formatUnusedSlotNames(local: LocalReplication | undefined): string {
   return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
 }
 
-function findFenceProofProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
+function findFenceTestProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
   const todo = 'correct the fence device (journalctl -t cfha-status), then on each node: systemctl restart cfha-status';
   return (fenceProof?.failures ?? []).map(({ node, says }) => ({
     code: 'FENCE_PROOF_FAILED',
@@ -332,8 +336,8 @@ function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Probl
 const certificateWarningMs = 30 * 86_400_000;
 
 /**
- * True if standbys verify the primary's TLS certificate. An expired certificate closes no open connection, but standbys that verify the
- * certificate cannot reconnect.
+ * True if standbys verify the primary's TLS certificate. Such standbys cannot reconnect after the certificate has expired, although open
+ * connections stay. So an expiring certificate then counts as a failover problem, not only as a warning.
  */
 const verifiesCertificates = ({ parameters }: View): boolean =>
   /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');

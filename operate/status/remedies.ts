@@ -97,7 +97,7 @@ function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
 
 /**
  * Returns why the agent refused to start a former primary; undefined if it did not. The agent also records its reason in the node attribute
- * `evidence`. That attribute is the fallback, because Pacemaker might have cut the code off the exit reason.
+ * `evidence`. That attribute is read if the exit reason lacks one of `lockedStartCodes`, because Pacemaker truncates long exit reasons.
  */
 function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
@@ -137,7 +137,9 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
     : '; Pacemaker tries again at its next check (failure-timeout has expired)';
 }
 
-/** The codes with which the agent refuses a promotion. After such a refusal, nothing on the node needs repair. */
+/**
+ * The codes with which the agent refuses a promotion. Pacemaker counts such a refusal as a failure, but nothing on the node needs repair.
+ */
 const refusedPromotionCodes: readonly (string | undefined)[] = [
   'OUT_OF_DATE',
   'BEHIND_TIMELINE',
@@ -212,17 +214,19 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (out.length < standbys.length)
     return `wait: an election may take several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
   const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
-  return `no standby is promoted automatically, because their records may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
+  return `no standby is promoted automatically, because their data may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
 }
 
 /**
- * Returns why this region must have no primary; undefined if Pacemaker may promote a node. In a pair of sites, only the region that holds
- * Pacemaker's ticket may have a primary.
+ * Returns why this region must have no primary; undefined if Pacemaker may promote a node. Two regions can be the two sites of a pair, in
+ * which one replicates from the other. Only the region that holds Pacemaker's ticket may then have a primary.
  */
 export function findSitePromotionBan({ siteRole }: View): FailoverObjection | undefined {
   if (siteRole === undefined || siteRole === 'leading') return undefined;
   const state =
-    siteRole === 'following' ? 'follows the other site of its pair' : 'waits for the ticket of its pair of sites';
+    siteRole === 'following'
+      ? 'follows the other site of its pair'
+      : 'waits for the ticket that makes it the primary site';
   return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
 }
 

@@ -74,7 +74,7 @@ function describeCommitWait(view: View, primary: NodeView, { local, now }: Local
   const lost = listLostSynchronousStandbys(view);
   return lost.length === 0
     ? undefined
-    : `commits wait for ${lost.join(', ')}, which has left the cluster, until the primary records that. To measure the wait: cfha status on ${primary.name}`;
+    : `commits wait for ${lost.join(', ')}, which has left the cluster, until the primary records that standby as lost. To measure the wait: cfha status on ${primary.name}`;
 }
 
 function describeMeasuredWait({ waiting: here }: Extract<LocalReplication, { role: 'primary' }>): string | undefined {

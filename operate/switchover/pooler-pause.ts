@@ -1,6 +1,7 @@
 // Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. A pooler that
-// stays paused is an outage. So a systemd unit, the guard, starts before the pause. The guard waits for a file lock that this process
-// holds, and then resumes the poolers. So the poolers are resumed even if this process is killed.
+// stays paused is an outage. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the pause. That unit waits for a
+// file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this process ends, so the poolers are
+// resumed even if this process is killed.
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -18,7 +19,7 @@ import { createMonitorContext } from '../local-query.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
-/** After this time the guard resumes the poolers, even if cfha still holds the lock. */
+/** After this time `guardUnit` resumes the poolers, even if cfha still holds the lock. */
 const maxPauseSeconds = 100;
 
 /**
@@ -82,6 +83,7 @@ function throwOnPoolerProblems(problems: readonly string[], says: string): void 
     );
 }
 
+/** Takes the file lock, and starts the systemd unit that resumes the poolers when the lock is released. Returns the lock. */
 async function startResumeGuard(exec: Exec): Promise<{ readonly release: () => void }> {
   const lock = await takeFileLock(lockFile, 'cfha switchover');
   if ('holder' in lock)

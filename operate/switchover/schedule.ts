@@ -96,8 +96,8 @@ const deleteScheduleStep: CommandStep = {
 };
 
 /**
- * Deletes the record of the scheduled switchover. The systemd timer still fires, but starts no switchover without the record. `now`:
- * milliseconds since 1970.
+ * Returns the command that deletes the scheduled switchover from the CIB. The systemd timer still fires, but its service starts only a
+ * switchover that the CIB lists. `now`: milliseconds since 1970.
  */
 export function cancelScheduledSwitchover(now: number): RegionCommand {
   return {
@@ -129,8 +129,8 @@ export function findPendingSwitchover({ schedule: found }: Pick<View, 'schedule'
 }
 
 /**
- * Returns the pending switchover if it is scheduled for this time and this node. Another node might have a left-over timer for the same
- * time.
+ * Returns the pending switchover if it is scheduled for this time and this node. The node is compared too, because a replaced schedule
+ * might have left a timer for the same time on another node.
  */
 export function findDueSchedule(
   view: Pick<View, 'schedule'>,
@@ -174,7 +174,7 @@ systemctl restart ${unitName}.timer`;
   return ['sh', '-euc', script, unitName, service, timer];
 }
 
-/** Removes the timer of the switchover and its service. The running service continues to its end. */
+/** Removes the timer of the switchover and its service. The service runs this command itself, and is not stopped by it. */
 export const removeTimerArgv: Argv = [
   'sh',
   '-euc',

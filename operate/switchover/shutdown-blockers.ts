@@ -12,10 +12,13 @@ export const shutdownBlockersSql = `select pg_is_in_recovery() as in_recovery,
    where state <> 'backup' and (clock_timestamp() - reply_time > interval '30 s'
      or (clock_timestamp() - reply_time > interval '2 s' and write_lsn is distinct from sent_lsn))), '[]')::text as silent`;
 
-/** The number of WAL files that an archiver usually copies within the time limit of a shutdown. */
+/** The number of WAL files that an archiver usually copies in the 10 s that it gets during a shutdown. */
 const maxFilesArchivedAtShutdown = 10;
 
-/** Returns the names of the cluster's nodes and of the external standbys, in lower case. A shutdown waits for these receivers. */
+/**
+ * Returns the names of the cluster's nodes and of the external standbys, in lower case. External standbys are those in the parameter
+ * external_standby_node_list.
+ */
 export function listKnownReceivers({ nodes, parameters }: Pick<View, 'nodes' | 'parameters'>): readonly string[] {
   const outside = (parameters['external_standby_node_list'] ?? '').split(/\s+/).filter(Boolean);
   return [...nodes.map(({ name }) => name), ...outside].map((name) => name.toLowerCase());

@@ -61,6 +61,7 @@ export function createSwitchoverCommand(
           );
     },
     next: (view, progress) => nextSwitchoverStep(view, progress, { to, until }),
+    // The poolers stay paused until another primary has the virtual IP, or until a cancelled switchover leaves the old primary reachable.
     pausesPoolers: (view, { before, done }) => {
       const primary = findPrimaryNode(view)?.name;
       const isReachable = primary !== undefined && (view.vip === undefined || view.vip.on === primary);
@@ -138,8 +139,8 @@ function listSwitchoverRefusals(
 ): (CommandPlan | undefined)[] {
   const maintenance = findMaintenanceObjection(view);
   const name = getNodeName(target);
-  // A constraint that only prefers a node also prevents the switchover. Such a constraint could make Pacemaker promote the former primary
-  // again when the switchover's own constraints are removed.
+  // The switchover is also refused for a constraint that only prefers a node. Such a constraint could make Pacemaker promote the former
+  // primary again when the switchover's own constraints are removed.
   const others = view.bans.filter(({ id }) => id !== constraintId && id !== targetConstraintId);
   const obstacle = target && readPromotionObstacle(view, target);
   return [
@@ -267,6 +268,7 @@ function mustCancel(view: View, { before, stopping, sinceMs }: CommandProgress, 
   return failed || node?.online !== true || stopping || sinceMs >= limitSeconds.promotion * 1000;
 }
 
+/** Returns the next step after the target was not promoted: waits until any node is the primary, then fails the command. */
 function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, target }: SwitchedNodes): CommandStep {
   const primary = findPrimaryNode(view)?.name;
   if (primary === old)
@@ -285,6 +287,11 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
 /** `cfha switchover` prints these words after a lossless switchover, and the drills of `cfha verify` expect them. */
 export const losslessMessage = 'no data is lost';
 
+/**
+ * Ends a successful switchover, and reports whether data loss is ruled out. The old primary has published its last LSN in the attribute
+ * `handover`. The new primary has published its LSN at the promotion in the attribute `baseline`. Both have 16 hexadecimal digits, so they
+ * compare as strings.
+ */
 function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandStep {
   const ended = getAttribute(view, findNode(view, old), 'handover');
   const position = getAttribute(view, findNode(view, target), 'baseline');

@@ -1,5 +1,6 @@
-// cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. Unlike Pacemaker, the watcher waits neither for the
-// next monitor nor for priority-fencing-delay. See docs/tuning.md.
+// cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
+// kills a frozen one, and fences a primary whose node is powered off. Unlike Pacemaker, the watcher waits neither for the next monitor nor
+// for priority-fencing-delay. See docs/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';

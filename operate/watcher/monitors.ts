@@ -21,12 +21,15 @@ export type MonitorCheck = (pid: number) => Promise<HealthyMonitorExit | undefin
  */
 const forcedAgentRunIntervalMs = 60_000;
 /**
- * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. During a failover, the
- * watcher's extra check would only delay each monitor.
+ * If the watcher's check gives no result in time, the watcher leaves all monitors to the agent for this time. The check gives a result only
+ * for a healthy server, so during a failover it would merely delay each monitor.
  */
 const agentOnlyPeriodMs = 10_000;
 
-/** Answers each request of a launcher, until the signal is aborted. Throws if the pipes cannot be created. */
+/**
+ * Answers the launcher script's requests for a monitor result over two named pipes, until the signal is aborted. Throws if the pipes cannot
+ * be created.
+ */
 export async function answerMonitors(
   channel: MonitorChannel,
   checkMonitor: MonitorCheck,

@@ -14,8 +14,8 @@ import type { WatcherContext } from './region.ts';
 import { findDelayedFenceTarget, parseLinkChange } from './rules.ts';
 
 /**
- * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, the node is booting already and is not
- * fenced again.
+ * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not fence it again,
+ * because the node is booting already.
  */
 const toleranceSeconds = 10;
 /**
@@ -29,7 +29,8 @@ const retryMs = 600_000;
  * failure: it only makes the watcher query the node's power state.
  */
 export async function watchPeer(context: WatcherContext): Promise<void> {
-  // Without --merge, journalctl filters by boot ID. In a container, the boot ID differs inside the unit's sandbox.
+  // Without --merge, journalctl shows only lines with the current boot ID. In a container, the watcher's systemd sandbox has another boot
+  // ID than Corosync, so no line would appear.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
   let last: ReturnType<typeof parseLinkChange>;
   let dueMs = 0;
@@ -73,8 +74,8 @@ async function fenceIfPoweredOff(context: WatcherContext, isStillLost: () => boo
 }
 
 /**
- * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. A later answer would not speed up the failover.
- * Also, some devices permit only one session, and Pacemaker's fencing needs that session after the token timeout.
+ * Returns the time limit of a power query: Corosync's token timeout, and at least 3 s. After the token timeout Pacemaker starts its own
+ * fencing, so a later answer would not speed up the failover. Also, some devices permit only one session, which Pacemaker then needs.
  */
 function readQueryTimeoutSeconds(): number {
   const { token = 0 } = parseCorosyncConf(readText('/etc/corosync/corosync.conf') ?? '');

@@ -78,7 +78,7 @@ function readPostmasterPid({ identity, user }: Pick<WatchedServer, 'identity' | 
 
 /**
  * Reports a dead postmaster to Pacemaker. Every clean shutdown removes postmaster.pid, so a clean stop or restart is never reported. The
- * report waits while an action of the agent runs, because that action detects the failure itself.
+ * report is postponed while an action of the agent runs, because that action might report the failure itself.
  */
 async function reportDeadPostmaster(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;
@@ -98,8 +98,8 @@ async function reportDeadPostmaster(server: WatchedServer, context: WatcherConte
 }
 
 /**
- * Kills a frozen primary. Only SIGKILL ends a stopped process. The kill also lets the hanging monitor return. Otherwise Pacemaker would
- * wait a minute for that monitor.
+ * Kills a frozen primary. Only SIGKILL ends a stopped process. The kill also ends the agent's monitor, whose query hangs on the frozen
+ * server. Otherwise Pacemaker would wait a minute for that monitor.
  */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;

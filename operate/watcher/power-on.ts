@@ -1,5 +1,5 @@
-// Switches a fenced machine on again, for `fencing.power_on: watcher`. With that setting, a reboot by fencing only switches the machine
-// off, so the promotion does not wait for the power-on. See docs/decisions/0029.
+// Switches a fenced machine on again, for `fencing.power_on: watcher`. With that setting, Pacemaker's fence action `reboot` only switches
+// the machine off, so the promotion does not wait for the power-on. See docs/decisions/0029.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';

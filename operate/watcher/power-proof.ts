@@ -7,8 +7,8 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
 
 /**
- * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if
- * Pacemaker would leave a fenced node off.
+ * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if the
+ * cluster's fencing action is not `reboot`. The watcher always requests a reboot, which would override that setting.
  */
 export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;

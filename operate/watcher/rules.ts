@@ -26,7 +26,8 @@ export function findReasonNotToAct({ view, node }: LocalView): string | undefine
 
 /**
  * Returns why the watcher must not report the death of this node's postmaster; undefined if the watcher must report it. Pacemaker 2.1
- * counts one report as two failures. The double count would cause a failover where migration-threshold permits a restart in place.
+ * counts one `crm_resource --fail` as two failures. The double count could cause a failover where migration-threshold permits a restart in
+ * place. So the watcher reports only the failure that reaches migration-threshold anyway.
  */
 export function findReasonNotToReport(local: LocalView): string | undefined {
   const failures = findNode(local.view, local.node)?.failures ?? 0;

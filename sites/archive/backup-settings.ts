@@ -1,4 +1,4 @@
-// Reads the settings for `cfha backup`. A node of a region has them in jobs.json, but a site of a pair has only global.yaml.
+// Reads the settings for `cfha backup`. A node of a Pacemaker cluster has them in jobs.json, but a site of a pair has only global.yaml.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

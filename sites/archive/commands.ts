@@ -83,8 +83,9 @@ async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' 
 }
 
 /**
- * Runs `cfha sites prune` on a site that has just become a standby, so that its archive is ready for the next promotion. The command runs
- * in its own systemd unit, because the caller holds the site's lock and must not hang on a file server.
+ * Runs `cfha sites prune` on a site that has just become a standby, which moves the WAL of abandoned timelines out of its archive. That WAL
+ * could block archiving after the next promotion. The command runs in its own systemd unit. The caller holds the site's lock, and so must
+ * not hang if the archive's file server does not answer.
  */
 export async function prepareArchiveOfStandby({ spec, exec, log }: Site): Promise<void> {
   if (spec.archive === undefined) return;

@@ -1,5 +1,5 @@
-// Reads a site's own WAL archive, its mirror of the other site's archive, and the state of its PostgreSQL. The caller must switch to the
-// service user before it reads an archive.
+// Reads a site's own WAL archive, its mirror (read-only copy) of the other site's archive, and the state of its PostgreSQL. The caller must
+// switch to the service user before it reads an archive.
 import { join } from 'node:path';
 import { exists } from '../../lib/host/files/disk.ts';
 import { readBoolean } from '../../lib/postgres/client/row.ts';
@@ -43,7 +43,7 @@ export type SiteServer = ServerWalState & { readonly isStreaming: boolean };
 const siteServerSql = `select *, exists (select from pg_stat_wal_receiver where status = 'streaming' and latest_end_lsn is not null) as streaming
  from (${serverWalStateSql}) state`;
 
-/** Returns undefined if PostgreSQL does not run or is starting. */
+/** Returns the WAL state of this site's PostgreSQL; undefined if PostgreSQL does not run or is starting. */
 export async function querySiteServer(site: Pick<Site, 'spec' | 'user'>): Promise<SiteServer | undefined> {
   const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   if (target === undefined) return undefined;

@@ -1,5 +1,6 @@
 // Moves the files of an abandoned timeline, or of another database cluster, into a subdirectory of the site's archive. Nothing is deleted.
-// The site's next promotion may reuse the number of such a timeline. Archiving would then always fail, because the file names are taken.
+// The site's next promotion may reuse the number of such a timeline. Without the move, archiving would then always fail, because the file
+// names are taken.
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeDirectory, renameFile, syncDirectory } from '../../lib/host/files/disk.ts';

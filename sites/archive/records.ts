@@ -16,7 +16,8 @@ export const hasHadOwnArchive = (): boolean => exists(ownArchiveMarkFile);
 export const recordOwnArchive = (): void => createRecord(ownArchiveMarkFile);
 
 /**
- * Whether the mirror of the other site's archive has ever had a backup. From then on, the site prunes only while the mirror is readable.
+ * Whether the mirror of the other site's archive has ever had a backup. From then on, the site prunes only while the mirror is readable,
+ * because such a backup may need this site's old WAL.
  */
 export const hasHadMirroredBackups = (): boolean => exists(mirroredBackupsMarkFile);
 

@@ -1,5 +1,5 @@
 // Builds the report of `cfha sites archive`: the contents of the site's own archive and of the mirror, and the necessary repairs. The
-// mirror is this site's read-only copy of the other site's archive. Pure.
+// mirror is this site's read-only copy of the other site's archive. The functions have no side effects.
 import { isInTimelineHistory } from '../../backup/rules/target.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
@@ -100,7 +100,10 @@ function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveF
   return listRemedies({ gaps: [], foreign: status.foreign, daysUntilFull, server });
 }
 
-/** Returns the repairs that the mirror needs. The first site is allowed to have no mirror, as in the reference architecture. */
+/**
+ * Returns the repairs that the mirror needs. The first site is allowed to have no mirror of the other site's archive, as in the Red Hat
+ * setup that cfha replaces.
+ */
 function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
   if ('problem' in mirror)
     return site === 'first' ? [] : [`mount the mirror at ${mirror.directory}: this site cannot read the first site’s WAL`]; // prettier-ignore

@@ -1,4 +1,5 @@
-// Decides which files a site removes from its own archive: the rules of `cfha wal prune`, with three additions for a pair. Pure.
+// Decides which files a site removes from its own archive: the rules of `cfha wal prune`, with three additions for a pair, which the
+// comments below explain.
 import { dayMs, planExpiry } from '../../backup/rules/retention.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
@@ -17,7 +18,8 @@ export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): P
   const { listing, catalog, history, mirrored } = found;
   // The age counts from the newest file, so that no file expires only because the clock has jumped ahead.
   const nowMs = Math.min(found.nowMs, listing.files.reduce((newest, { at }) => Math.max(newest, at), 0)); // prettier-ignore
-  // The mirror of a lost site never changes. The backups there must expire here, or they would retain WAL for ever.
+  // A lost site no longer removes its old backups, so they stay in the mirror. This site must treat them as expired, or it would retain
+  // their WAL for ever.
   const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));
   const { expired } = planExpiry({ backups: all, unreadable: [] }, history, nowMs - days * dayMs);
   const backups = all.filter((backup) => catalog.backups.includes(backup) || !expired.includes(backup.id));

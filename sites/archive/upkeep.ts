@@ -29,8 +29,8 @@ export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
 
 /** Moves abandoned WAL into a subdirectory, creates cfha-archive.json in a new archive, and removes the files that nothing needs. */
 export function maintainArchive(site: SiteArchive, server: SiteServer): void {
-  // Only a streaming standby certainly has the current primary's timeline history. A primary may itself be the server that a failover has
-  // abandoned.
+  // Only a streaming standby certainly has the current primary's timeline history. A server that runs as a primary may have been replaced
+  // in a failover, and then has an outdated history.
   if (server.isStreaming) setFormerWalAside(site, server);
   const { mark } = accessArchives(site, () => initArchive(site.archive.write, site.data));
   // If both sites share the directory, only the primary prunes it, because a standby cannot determine which WAL the primary needs.

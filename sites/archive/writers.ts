@@ -8,6 +8,7 @@ const buildWriterPath = (directory: string, site: SiteName): string => join(dire
 
 export const hasArchivedInto = (directory: string, site: SiteName): boolean => exists(buildWriterPath(directory, site));
 
+/** Creates the empty file which shows that `site` archives into this directory. */
 export function recordWriter(directory: string, site: SiteName): void {
   if (!hasArchivedInto(directory, site)) replaceTextFile(nodeFileSystem, buildWriterPath(directory, site), '');
 }

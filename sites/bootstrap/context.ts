@@ -1,5 +1,6 @@
-// Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`, the input treats the
-// two sites as two nodes of a region. The input also lists the files that each site and witness needs.
+// Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`, which builds a
+// Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the files that each site and witness
+// needs.
 import { escapePassfileField, withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
@@ -22,7 +23,7 @@ export type Installation = {
   readonly inputs: readonly WantedFile[];
   /** The files that the installation command writes. */
   readonly units: readonly HostFile[];
-  /** The file that is written after the installation command has succeeded. */
+  /** A file with a hash of cfha and `inputs`, which is written after the installation command has succeeded. */
   readonly record: WantedFile;
 };
 
@@ -55,7 +56,7 @@ export function buildPairContext(
     record: buildInstallationRecord([region.executable, ...inputs]),
   });
   const siteFiles = [
-    ...(hasWitnesses ? [buildRootFile(voterSecretPath, `${secret}\n`, 'the voters’ secret')] : []),
+    ...(hasWitnesses ? [buildRootFile(voterSecretPath, `${secret}\n`, 'the secret that signs the votes')] : []),
     buildServiceFile(region.layout),
     { ...buildRootFile(configFile, text, 'the description of the pair'), mode: '0644' },
   ];

@@ -17,7 +17,7 @@ export type MemberFacts = {
   readonly votesFor: readonly string[];
   /** Undefined if the site is not installed, or its status cannot be read. */
   readonly status: SiteStatus | undefined;
-  /** The last epoch in which this site streamed as a standby; undefined if the site has never saved a state. */
+  /** The last epoch (turn of a primary) in which this site streamed as a standby; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
   /** Whether the data have standby.signal, and no rewind of them was interrupted. */
   readonly startsAsStandby: boolean;

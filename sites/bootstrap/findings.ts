@@ -1,4 +1,5 @@
-// The preflight of a pair: adds the findings that only a pair can have, and filters out those that apply only to a region.
+// The checks of `cfha sites bootstrap` before it changes anything. A finding is one problem that a check reports. This file adds the
+// findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a region).
 import { isDeepStrictEqual } from 'node:util';
 import { agentPath } from '../../bootstrap/inventory/paths.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -77,6 +78,7 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
   ];
 }
 
+/** Whether failed checks alone promote the second site. A changed password could then cause a failover, because the checks would fail. */
 const canFailOverWithoutWitnesses = ({ witnesses, failover }: PairSpec): boolean =>
   witnesses === undefined && failover.automatic !== false;
 
@@ -89,7 +91,7 @@ function listMissingDataFindings(context: PairContext, facts: PairFacts, host: s
   if (!lacksData(member) || !isPairBuilt(facts)) return [];
   const { first } = context.config;
   const hasRun = member.followedEpoch !== undefined || member.units[serviceUnit]?.enabled === true;
-  // Bootstrap can start the first site as the source, but not the second.
+  // The source of the base backup must run. Bootstrap can start a stopped first site, but the second site must be the primary already.
   const hasSource = host === first.host ? listPrimaries(facts).length > 0 : !lacksData(getMember(facts, first.host));
   return hasSource && !hasRun ? [] : [{ code: 'SITE_DATA_MISSING', host, data: context.layout.data }];
 }

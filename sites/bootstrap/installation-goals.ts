@@ -1,4 +1,4 @@
-// The goals of `cfha sites bootstrap` that install the files and start the services of the sites and the witnesses.
+// The goals (desired states) of `cfha sites bootstrap` that install the files and start the services of the sites and the witnesses.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -103,7 +103,7 @@ export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFac
   return [
     buildInstalledGoal(context, {
       id: 'pair/witnesses',
-      title: 'each witness has its file, and runs its voter',
+      title: 'each witness has its file, and runs its voting service',
       listHosts: () => witnesses.hosts,
       install: (on, { inputs }) =>
         inputs.map(({ content }) => ({
@@ -116,17 +116,20 @@ export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFac
   ];
 }
 
-/** The primary is installed last, because its gate opens only while other voters renew its lease. */
+/**
+ * Returns the goal that cfha's services run on both sites. The primary is installed last, because it then accepts clients only while the
+ * other site or the witnesses vote for it.
+ */
 export function buildSitesInstalledGoal(context: PairContext): Goal<PairFacts> {
   const { first, second } = context.config;
   return buildInstalledGoal(context, {
     id: 'pair/sites',
-    title: 'each site has global.yaml, its gate and its watch',
+    title: 'each site has global.yaml, its packet filter and its failover service',
     listHosts: (facts) =>
       listPrimaries(facts).includes(second.host) ? [first.host, second.host] : [second.host, first.host],
     install: (on, { inputs }) => [
       ...inputs.map((file) => writeFileCommand(on, file)),
-      { on, summary: 'install the gate and the services', run: [executablePath, 'sites', 'install'] },
+      { on, summary: 'install the packet filter and the services', run: [executablePath, 'sites', 'install'] },
     ],
   });
 }

@@ -1,4 +1,5 @@
-// The goals that start the primary, and make the other site stream from it. No goal promotes, stops or rewinds a server.
+// The goals (desired states) of `cfha sites bootstrap` that start the primary, and make the other site stream from it. No goal promotes,
+// stops or rewinds a server.
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -16,7 +17,10 @@ import { serviceUnit } from './paths.ts';
  */
 const roleWaitSeconds = 180;
 
-/** The command takes the site's lock, so that it starts no server that `cfha sites rejoin` or a job is working on. */
+/**
+ * Returns a systemctl command for PostgreSQL's unit. The command takes the site's lock, so that it starts no server that
+ * `cfha sites rejoin` or a job is working on.
+ */
 const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Command => ({
   on,
   summary: `${verb} ${serviceUnit}`,
@@ -24,8 +28,8 @@ const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Com
 });
 
 /**
- * Bootstrap starts a primary only on the first site, and only while the second site has no data. Otherwise the second site could have the
- * later commits.
+ * Returns the goal that one site is the primary. Bootstrap starts a primary only on the first site, and only while the second site has no
+ * data. Otherwise the second site could have the later commits.
  */
 export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }: PairContext): Goal<PairFacts> {
   const isAlone = (facts: PairFacts) => lacksData(getMember(facts, second.host));
@@ -36,9 +40,10 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
     lacks: (facts) => {
       const [primary] = listPrimaries(facts);
       if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
-      // The goal waits for the primary's first epoch. A standby that is cloned afterwards saves that epoch, and can take over at once.
+      // The goal waits until the witnesses have granted the primary its first epoch (turn as the primary). A standby may take over only
+      // after it has streamed in that epoch, which a later clone does at once.
       const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
-      return awaitsEpoch ? [`${primary}: the witnesses have granted no epoch; is port ${witnesses.port} open?`] : [];
+      return awaitsEpoch ? [`${primary}: the witnesses have not voted yet; is port ${witnesses.port} open?`] : [];
     },
     commands: (facts) =>
       isAlone(facts) && getMember(facts, first.host).server.state === 'stopped'
@@ -49,7 +54,7 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
 
 // `cfha sites rejoin` takes a base backup if the site has no data. The same command would rewind existing data, so this script first checks
 // again that there are none.
-const cloneProgram = `make_directory "\${1%/*}" "$2" 0755
+const cloneScript = `make_directory "\${1%/*}" "$2" 0755
 if as_user "$2" test -e "$1/PG_VERSION"; then echo "$1 has data now" >&2; exit 1; fi
 exec "$3" sites rejoin --yes`;
 
@@ -68,12 +73,15 @@ export function buildStandbyClonedGoal(context: PairContext): Goal<PairFacts> {
       listEmpty(facts).map((on) => ({
         on,
         summary: 'take a base backup of the other site, verify it, and stream',
-        run: rootScriptArgv(cloneProgram, ['rejoin', data, serviceUser, executablePath]),
+        run: rootScriptArgv(cloneScript, ['rejoin', data, serviceUser, executablePath]),
       })),
   };
 }
 
-/** A former primary stays stopped: its rewind can discard commits, so an administrator decides. */
+/**
+ * Returns the goal that starts a stopped standby. A former primary stays stopped: its rewind can discard commits, so an administrator
+ * decides.
+ */
 export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   const listStopped = (facts: PairFacts) =>
     listNodeNames(context)
@@ -95,10 +103,11 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
+/** Returns the goal that PostgreSQL's unit is disabled at boot on the first site, and enabled on the second. */
 export function buildBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
   const listChanges = (facts: PairFacts) => {
     const isEnabled = (name: string) => getMember(facts, name).units[serviceUnit]?.enabled === true;
-    // A stopped second site is not enabled, because the watch may have stopped and disabled it as a former primary.
+    // A stopped second site is not enabled, because `cfha sites watch` may have stopped and disabled it as a former primary.
     const mustEnable = !isEnabled(second.host) && getMember(facts, second.host).server.state !== 'stopped';
     return [
       ...(isEnabled(first.host) ? [[first.host, 'disable'] as const] : []),
@@ -131,17 +140,20 @@ function listHealthProblems(facts: PairFacts, name: string): string[] {
 export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
   return {
     id: 'pair/healthy',
-    title: 'the pair is healthy: only the primary’s gate is open, the standby streams, every witness answers',
+    title: 'the pair is healthy: only the primary accepts clients, the standby streams, every witness answers',
     withinSeconds: roleWaitSeconds,
     lacks: (facts) => listMissingOnNodes(listNodeNames(context), facts, (_, name) => listHealthProblems(facts, name)),
     commands: () => [],
   };
 }
 
-/** The id of the goal that no setting waits for a restart. Only an administrator restarts a server of a pair. */
+/** The id of the goal "no setting waits for a restart". Only an administrator restarts a server of a pair. */
 export const settingsInForceGoalId = 'postgres/in-force';
 
-/** Bootstrap restarts no server of a pair, because the second site would mistake a slow restart for a failure. */
+/**
+ * Returns the goal that only reports settings that wait for a restart. Bootstrap restarts no server of a pair, because the second site
+ * would mistake a slow restart for a failure.
+ */
 export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> {
   return {
     id: settingsInForceGoalId,

@@ -1,4 +1,5 @@
-// cfha sites bootstrap: read the sites file, survey the hosts, run the preflight, then print the plan or reach the goals.
+// cfha sites bootstrap: reads the sites file, inspects the hosts, and checks the preconditions (the preflight). Then the command prints its
+// plan, or changes the hosts until every goal (desired state) is reached.
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
 import { findUnreachedGoals, reportUnfinished, type ExitCode } from '../../bootstrap/apply/run-result.ts';
@@ -32,7 +33,7 @@ import { parseSitesFile, type SitesFile } from './sites-file.ts';
 
 type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly world: SideEffects<PairFacts> };
 
-/** Builds a pair of sites, corrects its drift, or continues an interrupted run. Returns the exit code. */
+/** Builds a pair of sites, corrects its differences from the sites file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapPair(request: BootstrapRequest): Promise<ExitCode> {
   const file = parseSitesFile(request.file.text, request.file.folder);
   if ('problems' in file) return reportProblems(request, file.problems);

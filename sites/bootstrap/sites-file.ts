@@ -1,4 +1,5 @@
-// Parses a sites file, and derives from it the two descriptions that a run needs: a region of two servers, and global.yaml.
+// Parses a sites file, and derives from it the two descriptions that a run needs: global.yaml, and a region of two servers. The region is
+// the input for the code that is shared with `cfha bootstrap`.
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
@@ -18,7 +19,7 @@ import { findUnsupportedKeys, sitesFileSchema, type SitesFileKeys } from './sche
 
 /** A pair, described as a region of two nodes so that the goals of `cfha bootstrap` can be reused. `keys`: the parsed sites file. */
 export type PairRegionSpec = RegionSpec & { readonly keys: SitesFileKeys };
-/** `secret`: the voters' secret; undefined without witnesses. */
+/** A parsed sites file with its secrets. `secret`: the content of `witnesses.secret.file`; undefined without witnesses. */
 export type SitesFile = RegionFile<PairRegionSpec> & { readonly secret: string | undefined };
 
 type Problems = { readonly problems: readonly Problem[] };
@@ -32,7 +33,7 @@ export function parseSitesFile(text: string, folder: string, here: SecretInput =
   const invalid = listSchemaProblems(result, parsed.value);
   const isOtherKey = ({ path }: Problem) => !unsupported.some((one) => one.path === path);
   if (unsupported.length > 0) return { problems: parsed.placed([...unsupported, ...invalid.filter(isOtherKey)]) };
-  const { secret, problems } = checkPairKeys(result.data, folder);
+  const { secret, problems } = readSecretAndFindConflicts(result.data, folder);
   const placed = (all: readonly Problem[]) => parsed.placed(all.map(convertToSiteKey));
   const asRegion = { value: addNodes(parsed.value), placed };
   const read = completeRegionFile(asRegion, result, { folder, here, problems: [...invalid, ...problems] });
@@ -46,12 +47,19 @@ function addNodes(file: unknown): unknown {
   return { ...top, nodes };
 }
 
+/** Replaces `nodes[0]` and `nodes[1]` in a problem with `first` and `second`, the keys that the sites file has. */
 function convertToSiteKey({ path, given, expected }: Problem): Problem {
   const convert = (text: string) => text.replaceAll('nodes[0]', 'first').replaceAll('nodes[1]', 'second');
   return { path: convert(path), given: convert(given), expected: convert(expected) };
 }
 
-function checkPairKeys(spec: PairRegionSpec | undefined, folder: string): Problems & { secret?: string | undefined } {
+/**
+ * Reads `witnesses.secret.file`. Returns that secret, and the problems: an unusable secret file, or YAML keys that contradict each other.
+ */
+function readSecretAndFindConflicts(
+  spec: PairRegionSpec | undefined,
+  folder: string,
+): Problems & { secret?: string | undefined } {
   if (spec === undefined) return { problems: [] };
   const read = readVoterSecret(spec.keys, folder);
   const conflicts = [...findKeyConflicts(spec.keys), ...findMountConflicts(spec.keys)];
@@ -91,7 +99,8 @@ export const formatConfigHeader = ({ pair }: SitesFileKeys): string =>
   `# Written by cfha sites bootstrap for the pair ${pair}: change the sites file, not this one.\n`;
 
 /**
- * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the drills of `cfha sites verify` use it.
+ * Returns the content of global.yaml for both sites. The key `fencing` is left out, because only the power-cut tests of `cfha sites verify`
+ * use it.
  */
 export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): string {
   const { first, second, postgres, failover, archive, gate, failback, witnesses, ssh, site_login: login } = spec.keys;

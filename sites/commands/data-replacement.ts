@@ -31,6 +31,10 @@ export async function isStreaming(site: Site): Promise<boolean> {
   return server === 'standby' && says?.walReceiver === true;
 }
 
+/**
+ * Runs the job `standby-initialize`: replaces the second site's data with a base backup of the first site, and starts the standby. Returns
+ * the exit code.
+ */
 export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
   const decision = decideStandbyInitialize(await lookAtSite(site), site.spec.database.passfile);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
@@ -61,22 +65,26 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
 }
 
 /**
- * Saves the epoch of the primary from which this standby streams, so that the standby is eligible for promotion at once. Otherwise the
- * epoch would be saved only at the watch's next check.
+ * Saves the epoch (the number of the primary's turn) in which this standby streams, because a standby is promoted automatically only with
+ * that record. Otherwise `cfha sites watch` would save the epoch only at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }
 
+/**
+ * Runs the job `standby-release`, the first half of a failback. The second site, which has been the primary since a failover, blocks
+ * clients, stops PostgreSQL, and sends its data to the first site. Returns the exit code.
+ */
 export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   const decision = decideStandbyRelease(facts);
-  // Free space and the ssh connection to the first site are tested before the gate closes, so that a failed test causes no outage.
+  // Free space and the ssh connection to the first site are tested before clients are blocked, so that a failed test causes no outage.
   if (decision.exit === 0) await requireBackupSpace(site);
   if (!(await logAndTakeSteps(decision, site))) return decision.exit;
-  // The first site gets all data, so the WAL that the retention slot holds is not needed. Without the slot, the shutdown checkpoint removes
-  // that WAL, which makes the backup smaller.
+  // The first site gets all data, so the WAL that cfha's replication slot retains for pg_rewind is not needed. Without the slot, the
+  // shutdown checkpoint removes that WAL, which makes the backup smaller.
   await dropRetentionSlot(site);
   site.log(['INFO', 'Shutting down and disabling database']);
   await takeStep({ do: 'start at boot', enabled: false }, site);
@@ -91,13 +99,18 @@ export async function runStandbyRelease(site: Site): Promise<0 | 1> {
   return 0;
 }
 
+/**
+ * Runs the job `primary-initialize`, the second half of a failback. The first site replaces its data with those that `standby-release` has
+ * sent, and starts as the primary. Returns the exit code.
+ */
 export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   const facts = await lookAtSite(site);
   const backup = readBackupDescription(site.spec);
   const decision = decidePrimaryInitialize(facts, backup === undefined ? getBackupPath(site.spec) : undefined);
   if (!(await logAndTakeSteps(decision, site)) || backup === undefined) return decision.exit;
   await unpackBackup(site, backup);
-  // PostgreSQL stops before the site gets its new epoch. Otherwise the watch would open the gate, and clients would reach the old data.
+  // PostgreSQL stops before the voters make this site the primary. Otherwise `cfha sites watch` could open the port, and clients would
+  // reach the old data.
   if (facts.server !== 'stopped') {
     site.log(['INFO', 'Stopping database']);
     await takeStep({ do: 'stop server' }, site);
@@ -105,7 +118,7 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   if (!(await acquireNextEpoch(site, facts))) {
     site.log([
       'ERROR',
-      'The next epoch was not granted to this site, and its database is stopped: cfha sites status shows which witnesses answer. Then run the job again',
+      'The next epoch (turn as the primary) was not granted to this site, and its database is stopped: cfha sites status shows which witnesses answer. Then run the job again',
     ]);
     return 1;
   }
@@ -122,12 +135,15 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
   if (facts.needsConfirmation === true)
     site.log([
       'WARNING',
-      `The gate stays closed until the other site is a standby. To open it now, run cfha sites confirm-off ${facts.hosts.second}`,
+      `PostgreSQL's port stays closed to clients until the other site is a standby. To open it now, run cfha sites confirm-off ${facts.hosts.second}`,
     ]);
   return 0;
 }
 
-/** Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without witnesses. */
+/**
+ * Tries for up to 30 s to acquire the next epoch (turn as the primary). Returns whether the epoch was granted; always true in a pair
+ * without witnesses.
+ */
 async function acquireNextEpoch(site: Site, facts: Facts): Promise<boolean> {
   if (facts.reports === undefined) return true;
   return waitUntil(() => takeSteps(planEpochAcquisition(calculateNextEpoch(facts)), site), 30);

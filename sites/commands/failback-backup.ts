@@ -1,4 +1,5 @@
-// The backup for a failback: the second site packs its data into a tar file and sends it to the first site, which unpacks it.
+// The backup for a failback, which returns the primary's role to the first site. The second site packs its data into a tar file and sends
+// it to the first site, which unpacks it.
 import { closeSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';

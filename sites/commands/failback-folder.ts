@@ -29,7 +29,9 @@ export type FailbackBackup = z.infer<typeof backupDescriptionSchema>;
 export const parseBackupDescription = (text: string): FailbackBackup | undefined =>
   backupDescriptionSchema.safeParse(parseJson(text)).data;
 
-/** Returns the path of the backup for a failback. The reference architecture uses the same file name. */
+/**
+ * Returns the path of the backup for a failback. Red Hat's script `pgsql-standby-release`, which cfha replaces, uses the same file name.
+ */
 export const getBackupPath = ({ failback }: Pick<PairSpec, 'failback'>): string => `${failback.folder}/pgbackup.tar.gz`;
 
 type FailbackSpec = Pick<PairSpec, 'failback'>;
@@ -84,7 +86,10 @@ export function prepareBackupFolder(spec: FailbackSpec, bytes: number): void {
   }
 }
 
-/** Creates the file for an incoming backup, and opens it for writing. Removes a partial file of an interrupted transfer. */
+/**
+ * Creates the file for an incoming backup, and opens it for writing. Removes a partial file of an interrupted transfer. Writes one byte to
+ * test the disk; the backup overwrites that byte.
+ */
 function createPartFile(spec: FailbackSpec): number {
   const part = `${getBackupPath(spec)}.part`;
   rmSync(part, { force: true });

@@ -59,7 +59,10 @@ function findNameProblem({ kind, name, target }: TarMember, links: Set<string>):
   return isOut ? 'is a link to a path outside the target directory' : undefined;
 }
 
-/** A `..` is accepted only at the start of the target: any earlier name could be another link, and so have another parent. */
+/**
+ * Whether a symbolic link could lead outside the unpacked directory. A `..` is accepted only at the start of the link's target. In `a/..`,
+ * `a` could itself be a link, and `..` would then lead to an unknown directory.
+ */
 function mayLinkEscape(path: string, target: string): boolean {
   return [target.replace(/^(\.\.\/)+/, ''), posix.join(posix.dirname(path), target)].some(mayEscapeTargetDirectory);
 }

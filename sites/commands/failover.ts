@@ -16,7 +16,10 @@ import {
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { acquireEpochAndPromote, runOnOtherSite } from './switchover.ts';
 
-/** How long the command tries to acquire an epoch, in seconds. A lease of the other site lasts at most 30 s. */
+/**
+ * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease (its right to
+ * accept clients) expires, which takes at most 30 s.
+ */
 const epochWaitSeconds = 45;
 
 type FailoverCommandOptions = {
@@ -25,9 +28,7 @@ type FailoverCommandOptions = {
   /** True when the administrator interrupts the command. */ readonly stopping: () => boolean;
 };
 
-/**
- * Promotes this standby. Returns the exit code. 0: this site is the primary; 1: the voters granted no epoch; 2: refused; 130: interrupted.
- */
+/** Promotes this standby. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2: refused; 130: interrupted. */
 export async function failOverToSite(
   site: Site,
   { stopping, ...consent }: FailoverCommandOptions,
@@ -55,7 +56,7 @@ export async function failOverToSite(
     ? logErrorAndReturnCode(site, 'Interrupted: no site was promoted', 130)
     : logErrorAndReturnCode(
         site,
-        `The next epoch was not granted to this site within ${epochWaitSeconds} s: cfha sites status shows which witnesses answer. Then run the same command again`,
+        `The next epoch (turn as the primary) was not granted to this site within ${epochWaitSeconds} s: cfha sites status shows which witnesses answer. Then run the same command again`,
         1,
       );
 }
@@ -95,7 +96,7 @@ async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   return { isPostgresPortOpen, isSshPortOpen, reportsStopped: isReportedStopped(answer?.stdout) };
 }
 
-/** Whether the output of `cfha sites status --json` shows a stopped PostgreSQL and a closed gate. */
+/** Whether the output of `cfha sites status --json` shows a stopped PostgreSQL and a port that is closed to clients. */
 function isReportedStopped(status: string | undefined): boolean {
   const { here } = (parseJson(status) ?? {}) as Partial<PairStatus>;
   return here?.server === 'stopped' && here.gate === 'closed';

@@ -1,4 +1,5 @@
-// `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job.
+// `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job. Each link has
+// the name of the Red Hat `pgsql-*` script that the job replaces.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -9,9 +10,9 @@ import { runProgram } from '../site/programs.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
-import { createReferenceLogs } from '../log.ts';
+import { createCheckJobLogs } from '../log.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
-import { checkPassfilePrivacy } from '../config/passfile.ts';
+import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findReferenceProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
@@ -102,7 +103,7 @@ async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
   for (const { path, text } of changed) replaceFile(path, text, { ...rootOwner, mode: 0o644 });
-  if (host !== 'witness') createReferenceLogs();
+  if (host !== 'witness') createCheckJobLogs();
   if (host !== 'witness' && !isRegionNode) {
     linkJobScripts(cfha);
     await prepareArchiving(options);
@@ -123,7 +124,7 @@ const siteSecretOnWitnessText = `This witness has the secret of the sites, with 
 the address of this witness. Put the output into witnesses.secret.file here, then run cfha sites install again.`;
 
 const cronOnFirstSiteText =
-  '--cron is for the second site. This site still gets the watch: nothing else opens its gate.';
+  '--cron is for the second site. This site still runs cfha sites watch: nothing else opens its port to clients.';
 
 /**
  * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, the job check-start decides whether PostgreSQL starts
@@ -163,7 +164,7 @@ export async function findSiteProblems({
   const problems: string[] = [];
   if (ca !== undefined && readCaCertificate(ca, user) === undefined)
     problems.push(`${ca} has no certificate that ${user.name} can read (database.ca)`);
-  const privacy = checkPassfilePrivacy(passfile, user);
+  const privacy = readPassfilePrivacy(passfile, user);
   if (privacy === 'missing') problems.push(`${passfile} is missing (database.passfile)`);
   else if (privacy !== 'private') problems.push(`${passfile} must belong to ${user.name}, with mode 0600`);
   return [...problems, ...listMissingPrograms(spec)];
@@ -198,7 +199,7 @@ export function prepareVoterRecord(leaseMs: number, out: InstallOptions['out']):
 function linkJobScripts(cfha: string): void {
   for (const name of Object.keys(jobsByScriptName)) {
     const path = `/usr/sbin/${name}`;
-    if (existsSync(path) && !lstatSync(path).isSymbolicLink()) continue; // the reference architecture's own script: cfha does not replace it
+    if (existsSync(path) && !lstatSync(path).isSymbolicLink()) continue; // Red Hat's original script: cfha does not overwrite it
     if (exists(path) && readlinkSync(path) === cfha) continue;
     rmSync(path, { force: true });
     symlinkSync(cfha, path);
@@ -209,7 +210,8 @@ export async function enableAndStartUnits(files: readonly HostFile[], exec: Exec
   const units = files.flatMap(({ enable: name }) => name ?? []);
   await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
   await runProgram({ exec }, ['systemctl', 'enable', '--quiet', ...units], 60);
-  // The gate's unit is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
+  // The unit of the gate (the packet filter) is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart
+  // PostgreSQL too.
   for (const name of units.filter((unit) => unit.includes('gate')))
     await runProgram({ exec }, ['systemctl', 'start', name], 60);
   for (const name of units.filter((unit) => /keeper|watch|timer/.test(unit)))

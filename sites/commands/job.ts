@@ -87,7 +87,7 @@ async function decideAndTakeSteps(decide: (facts: Facts) => Decision, site: Site
   const facts = await lookAtSite(site);
   const { exit, steps, log: says } = decide(facts);
   says.forEach(site.log);
-  // The gate must exist before PostgreSQL starts.
+  // The gate (the packet filter) must exist before PostgreSQL starts, or clients could reach a server that must not accept them.
   if (facts.gate === 'absent') await takeSteps([{ do: 'make gate' }], site);
   await takeSteps(steps, site);
   return exit;

@@ -38,14 +38,14 @@ import { writeStandbyFiles } from './standby-files.ts';
 
 const dayMs = 86_400_000;
 /**
- * How long a rewind waits for the new primary's first checkpoint, in ms. The checkpoint may take most of checkpoint_timeout, which is 5
- * minutes by default.
+ * How long a rewind waits for the new primary's first checkpoint, in ms. Until that checkpoint, pg_rewind may not see the new timeline. The
+ * checkpoint may take most of checkpoint_timeout, which is 5 minutes by default.
  */
 const checkpointWaitMs = 600_000;
 
 /** Whether pg_rewind was interrupted on this site. The data are then inconsistent, and only a base backup repairs them. */
 function isRewindInterrupted(site: Site): boolean {
-  // Earlier versions of cfha kept the marker file for a running rewind next to the data directory, so that location is checked too. The
+  // Earlier versions of cfha kept the file that shows a running rewind next to the data directory, so that location is checked too. The
   // service user could forge that file, but a forged file only causes a base backup.
   return exists(rewindMarkFile) || asServiceUser(site.user, () => exists(getLegacyRewindMarkPath(site)));
 }

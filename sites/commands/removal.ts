@@ -1,4 +1,5 @@
-// `cfha sites remove`: removes the units, links and gate that `cfha sites install` has created. The data and the saved epochs stay.
+// `cfha sites remove`: removes the units and links that `cfha sites install` has created, and the gate (the packet filter on PostgreSQL's
+// port). The data and the files in /var/lib/cfha stay.
 import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
@@ -9,7 +10,7 @@ import { gateRecordFile } from '../gate/record.ts';
 import { retentionSlotName } from '../wal-retention/policy.ts';
 import { listPossibleHostFiles, gateUnitName, watchUnitName, type HostFile } from '../rules/host-files.ts';
 
-/** The arguments of `removeInstallation`. `dropSlot` drops the retention slot, and is called after the watch has stopped. */
+/** The arguments of `removeInstallation`. `dropSlot` drops cfha's replication slot, and is called after `cfha sites watch` has stopped. */
 export type RemovalOptions = {
   readonly service: string;
   readonly cfha: string;
@@ -23,8 +24,8 @@ export async function removeInstallation(
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // The watch stops first, because it would recreate a removed gate. Then the gate must be removed at once: without lease renewals the gate
-  // would close and cut off the clients.
+  // `cfha sites watch` stops first, because it would recreate a removed gate. Then the gate must be removed at once: the gate's opening has
+  // a timeout, and without that service the gate would cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,
@@ -38,7 +39,7 @@ export async function removeInstallation(
     .filter((path) => isLinkTo(path, cfha));
   links.forEach(removeFile);
   gateRemovals.push(await exec({ argv: removeGateArgv, timeoutMs: 20_000 }));
-  const gate = gateRemovals.some(({ code }) => code === 0) ? ['the gate: all clients reach the port again'] : [];
+  const gate = gateRemovals.some(({ code }) => code === 0) ? ['the packet filter: all clients reach the port'] : [];
   return {
     gone: [...gate, ...byCron, ...gone, ...links],
     left: [...describeRemainingGate(gateRemovals.at(-1)), ...(await dropSlotOrDescribeFailure(dropSlot))],
@@ -53,17 +54,17 @@ async function stopWatch(exec: Exec): Promise<void> {
   // systemctl exits with 5 if the unit does not exist.
   if (code !== 0 && code !== 5)
     throw new OperationalError(
-      `cfha-global-watch does not stop (${failure ?? stderr.trim()}): the gate and the units remain. Run the command again`,
+      `cfha-global-watch does not stop (${failure ?? stderr.trim()}): the packet filter and the units remain. Run the command again`,
     );
 }
 
-/** If the gate still exists, returns a message with the command that removes it by hand; otherwise an empty list. */
+/** If the packet filter still exists, returns a message with the command that removes it by hand; otherwise an empty list. */
 function describeRemainingGate(last: Result | undefined): readonly string[] {
   const isGone = last !== undefined && (last.code === 0 || last.stderr.includes('No such file'));
   return isGone
     ? []
     : [
-        `the gate, which stays closed without the watch. Remove the gate: ${removeGateArgv.join(' ')} (${last?.failure ?? last?.stderr.trim() ?? ''})`,
+        `the gate (packet filter), which blocks clients now that cfha-global-watch is gone. Remove the gate: ${removeGateArgv.join(' ')} (${last?.failure ?? last?.stderr.trim() ?? ''})`,
       ];
 }
 

@@ -35,9 +35,9 @@ export function replaceStandbySettings(text: string, settings: Readonly<Record<s
 }
 
 /**
- * Returns the restore_command that reads this site's archive and the mirror of the other site's archive; undefined if the pair has no
- * archive. During a promotion PostgreSQL requests several files that do not exist, and `test` avoids starting cfha for each of them. Every
- * failure becomes exit code 1, because PostgreSQL would stop the standby if cfha were missing or killed.
+ * Returns the restore_command that reads this site's archive and its read-only copy (mirror) of the other site's archive; undefined if the
+ * pair has no archive. During a promotion PostgreSQL requests several files that do not exist, and `test` avoids starting cfha for each of
+ * them. Every failure becomes exit code 1, because PostgreSQL stops a standby whose restore_command is not found or is killed.
  */
 export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, cfha: string): string | undefined {
   if (archive === undefined) return undefined;

@@ -37,7 +37,7 @@ const formatOptionalLsn = (lsn: bigint | undefined): string | undefined =>
 async function readWatchState({ exec }: Site): Promise<PairStatus['watch']> {
   if (exists(cronFile)) return 'cron';
   const answer = await exec({ argv: ['systemctl', 'is-active', watchUnitName], timeoutMs: 3000 });
-  // A watch that fails at each start is `activating` most of the time.
+  // systemd reports a service that fails at each start as `activating` most of the time.
   return isUnitActive(answer) && answer.stdout.trim() !== 'activating' ? 'runs' : 'stopped';
 }
 

@@ -1,5 +1,6 @@
-// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby
-// is promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
+// `cfha sites switchover`, which runs on the standby. The primary closes its gate (the packet filter on PostgreSQL's port), stops
+// PostgreSQL, and releases its lease (the right to accept clients). The standby is promoted after it has received all WAL up to the
+// shutdown checkpoint. The former primary then becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -57,10 +58,10 @@ export async function runOnOtherSiteOrThrow(site: Site, command: readonly string
 }
 
 /**
- * `hand-over` prints this line before the primary closes its gate. If the output of a failed `hand-over` lacks this line, the primary has
- * changed nothing.
+ * `cfha sites hand-over`, the primary's part of a switchover, prints this line before it closes the port to clients. If the output of a
+ * failed `hand-over` lacks this line, the primary has changed nothing.
  */
-const gateClosingMarker = 'closing';
+const gateClosingLine = 'closing';
 
 const findLastLine = (text: string): string => text.trim().split('\n').pop() ?? '';
 
@@ -89,7 +90,7 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
   }
   site.log(['INFO', `All WAL has arrived, up to the shutdown checkpoint at ${formatLsn(checkpoint)}`]);
   if (!(await waitUntil(() => acquireEpochAndPromote(site), 30))) {
-    await restartOtherPrimary(site, 'The next epoch was not granted to this site');
+    await restartOtherPrimary(site, 'The next epoch (turn as the primary) was not granted to this site');
     return 1;
   }
   site.log(['INFO', `${site.spec[site.site].host} is the primary`]);
@@ -97,8 +98,8 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
 }
 
 /**
- * Runs `hand-over` on the primary, and returns the command's output. After a failure, returns an exit code: 2 if nothing was changed, 1 if
- * the primary may have stopped and `take-back` was run.
+ * Runs `cfha sites hand-over` on the primary, which stops there, and returns the command's output. After a failure, returns an exit code.
+ * 2: nothing was changed. 1: the primary may have stopped, and this function has tried to start it again.
  */
 async function requestHandover(site: Site): Promise<string | 1 | 2> {
   const result = await runOnOtherSite(site, ['hand-over'], 1000);
@@ -107,7 +108,7 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
   if (isPrimaryUnchanged(result)) {
     site.log([
       'ERROR',
-      `${getOtherSiteSpec(site).host} has not closed its gate or stopped its database: nothing was changed`,
+      `${getOtherSiteSpec(site).host} has not closed its port or stopped its database: nothing was changed`,
     ]);
     return 2;
   }
@@ -116,11 +117,11 @@ async function requestHandover(site: Site): Promise<string | 1 | 2> {
 }
 
 /**
- * Whether the primary is certainly unchanged: `hand-over` failed before closing the gate, or ssh did not connect. Returns false after a
- * broken connection, because the primary's state is then unknown.
+ * Whether the primary is certainly unchanged: `hand-over` failed before closing the port to clients, or ssh did not connect. Returns false
+ * after a broken connection, because the primary's state is then unknown.
  */
 function isPrimaryUnchanged({ code, stdout, stderr }: Result): boolean {
-  if (code === undefined || stdout.includes(gateClosingMarker)) return false;
+  if (code === undefined || stdout.includes(gateClosingLine)) return false;
   return code !== 255 || /^ssh: |Permission denied|Host key verification failed/m.test(stderr);
 }
 
@@ -165,8 +166,8 @@ async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boole
 }
 
 /**
- * Acquires the next epoch and promotes this site. Returns false if the epoch was not granted, or if `permits` returns false for the current
- * facts. Throws `OperationalError` if the gate must stay closed after the promotion.
+ * Acquires the next epoch (turn as the primary) from the voters, and promotes this site. Returns false if the epoch was not granted, or if
+ * `permits` returns false for the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
  */
 export async function acquireEpochAndPromote(
   site: Site,
@@ -174,24 +175,24 @@ export async function acquireEpochAndPromote(
 ): Promise<boolean> {
   const acquired = await acquireNextEpoch(site, permits);
   if (acquired === undefined) return false;
-  if (!isRegion(site.spec[site.site])) await promoteAndOpenServer(site, acquired);
+  if (!isRegion(site.spec[site.site])) await promoteAndOpenGate(site, acquired);
   else if (await promoteOwnNode(site)) await takeStep({ do: 'renew lease', epoch: acquired.epoch }, site);
   return true;
 }
 
 type AcquiredEpoch = { epoch: number; server: Facts['server'] };
 
-async function promoteAndOpenServer(site: Site, { epoch, server }: AcquiredEpoch): Promise<void> {
+async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch): Promise<void> {
   if (server === 'standby') await takeStep({ do: 'promote' }, site);
   const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
-  // If this command is interrupted between the promotion and the next step, the watch opens the gate instead.
+  // If this command is interrupted between the promotion and the next step, `cfha sites watch` opens the port to clients instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);
 }
 
 /**
- * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
- * safely try again after a failure.
+ * Acquires the next epoch (turn as the primary) for this site; returns undefined if that fails. This function does not promote PostgreSQL,
+ * so the caller can safely try again after a failure.
  */
 async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean): Promise<AcquiredEpoch | undefined> {
   // prettier-ignore
@@ -209,8 +210,8 @@ async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean):
 }
 
 /**
- * Runs on the primary during a switchover: closes the gate, stops PostgreSQL, releases the lease, and prints the shutdown checkpoint's LSN.
- * PostgreSQL sends all its WAL to the standby before it exits.
+ * Runs on the primary during a switchover. Closes the port to clients, stops PostgreSQL, releases the lease, and prints the shutdown
+ * checkpoint's LSN. PostgreSQL sends all its WAL to the standby before it exits.
  */
 export async function handOverPrimary(site: Site, out: (text: string) => void): Promise<0 | 1> {
   const facts = await lookAtSite(site);
@@ -219,10 +220,10 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     return 1;
   }
   const target = buildLocalConnectionTarget(site, readLivePidFile(site));
-  // A checkpoint before the gate closes shortens the shutdown checkpoint, so clients wait less.
+  // A checkpoint before the port closes shortens the shutdown checkpoint, so clients wait less.
   if (target !== undefined)
     await query({ ...target, timeoutMs: 300_000 }, (rows) => (rows.length === 0 ? 'checkpoint' : undefined));
-  out(`${gateClosingMarker}\n`);
+  out(`${gateClosingLine}\n`);
   await takeSteps([{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }], site);
   const { programs, data } = site.spec.postgres;
   const control = await execAs(
@@ -236,7 +237,10 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
   return 0;
 }
 
-/** Runs on the former primary after a failed switchover: starts PostgreSQL again. The watch then opens the gate. */
+/**
+ * Runs on the former primary after a failed switchover: starts PostgreSQL again. The service `cfha sites watch` then opens PostgreSQL's
+ * port to clients.
+ */
 export async function resumeAsPrimary(site: Site): Promise<0> {
   await takeStep({ do: 'start server' }, site);
   return 0;

@@ -1,4 +1,5 @@
-// `cfha sites import`: converts the configuration of the reference architecture's scripts, and prints the result as a global.yaml.
+// `cfha sites import`: converts the configuration of Red Hat's `pgsql-*` failover scripts, which cfha replaces, and prints the result as a
+// global.yaml.
 import { lookup } from 'node:dns/promises';
 import { formatImportedConfig, parseSysconfig, referenceLibraryFile } from './import-sysconfig.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';

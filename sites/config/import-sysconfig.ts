@@ -1,4 +1,4 @@
-// Translates /etc/sysconfig/pgsql-replication, the configuration of the reference architecture's scripts, into a global.yaml.
+// Translates /etc/sysconfig/pgsql-replication, the configuration of Red Hat's `pgsql-*` failover scripts, into a global.yaml.
 import { stringify } from 'yaml';
 
 /** The variables in /etc/sysconfig/pgsql-replication that cfha understands. */
@@ -20,13 +20,12 @@ export type Sysconfig = {
 };
 
 export const sysconfigFile = '/etc/sysconfig/pgsql-replication';
-/** The shell library of the reference architecture's scripts. The library sets variables, and reads `sysconfigFile`. */
+/** The shell library that each of Red Hat's `pgsql-*` scripts loads. The library sets variables, and reads `sysconfigFile`. */
 export const referenceLibraryFile = '/usr/libexec/pgsql-replication.sh';
 
 /**
- * Returns the values that the reference architecture's scripts get from the sysconfig file `text` and from their `library`. $NAME is
- * expanded to the value that an earlier line has assigned. No shell runs, so a line of `text` that only a shell can evaluate is returned as
- * a problem.
+ * Returns the values that Red Hat's `pgsql-*` scripts get from the sysconfig file `text` and from their `library`. $NAME is expanded to the
+ * value that an earlier line has assigned. No shell runs, so a line of `text` that only a shell can evaluate is returned as a problem.
  */
 export function parseSysconfig(text: string, library = ''): Sysconfig {
   const [before = '', after = ''] = library.split(/^.*(?:\.|source)\s+"?\/etc\/sysconfig\/pgsql-replication\b.*$/m);
@@ -84,7 +83,10 @@ export type HostValues = {
   readonly data: string;
   readonly service: string;
   readonly home: string;
-  /** Whether the host loads iptables rules at boot. In the reference architecture those rules block the second site's port. */
+  /**
+   * Whether the host loads iptables rules at boot. With Red Hat's `pgsql-*` scripts, those rules block PostgreSQL's port on the second
+   * site.
+   */
   readonly hasIptablesRules?: boolean;
 };
 
@@ -103,7 +105,7 @@ export function formatImportedConfig({ values }: Sysconfig, found: HostValues): 
       user: values.PGSQL_SQL_USER ?? '?',
       replication_user: 'replicator',
       passfile: `${found.home}/.pgpass`,
-      password_auth: 'md5', // the default of the reference architecture's PostgreSQL 9.2
+      password_auth: 'md5', // Red Hat's scripts were written for PostgreSQL 9.2, which has no SCRAM
     },
     postgres: { programs: found.programs, data: found.data, service: found.service },
     failover: { failures: Number(values.MAX_PRIMARY_FAILCOUNT ?? 2), interval: 60 },

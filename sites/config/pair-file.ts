@@ -19,6 +19,7 @@ export function parsePairSpec(text: string): { spec: PairSpec } | { problems: re
 /** The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the distribution's default. */
 type RelatedKeys = Omit<PairSpec, 'database' | 'postgres' | 'ssh'> & { postgres: { data?: string | undefined } };
 
+/** Returns a problem for each key of the YAML file whose value contradicts another key, such as one address for both sites. */
 export function findKeyConflicts({
   first,
   second,
@@ -90,7 +91,9 @@ function findRepeatedNodeValues(spec: PairSpec): readonly Problem[] {
     }));
 }
 
-/** Reads the voters' secret from `witnesses.secret.file`. A relative path starts at `folder`. */
+/**
+ * Reads the secret that signs the messages between sites and witnesses, from `witnesses.secret.file`. A relative path starts at `folder`.
+ */
 export function readVoterSecret(
   { witnesses }: Pick<PairSpec, 'witnesses'>,
   folder: string,

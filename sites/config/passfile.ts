@@ -4,7 +4,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { exists, isPrivateFile } from '../../lib/host/files/disk.ts';
 import type { Facts } from '../rules/facts.ts';
 
-export function checkPassfilePrivacy(file: string, user: User): Facts['passfile'] {
+export function readPassfilePrivacy(file: string, user: User): Facts['passfile'] {
   return asServiceUser(user, () => {
     if (!exists(file)) return 'missing';
     return isPrivateFile(file, user.uid) ? 'private' : 'open to others';

@@ -1,5 +1,5 @@
-// Finds cron jobs and boot scripts that still run the reference architecture's scripts. Those scripts promote a site without a vote of the
-// witnesses.
+// Finds cron jobs and boot scripts that still run Red Hat's `pgsql-*` failover scripts, which cfha replaces. Those scripts promote a site
+// without a vote of the witnesses.
 import { listDirectory, realPath } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { jobsByScriptName } from '../paths.ts';
@@ -18,7 +18,7 @@ const scriptCallPattern = new RegExp(`^[^#]*?(/[\\w./-]*/)?(${Object.keys(jobsBy
 /** A line of a cron file or of rc.local that runs the script `name`. `line` counts from 1. */
 export type ScriptCall = Readonly<{ file: string; line: number; name: string }>;
 
-/** Returns the name and the path of the reference architecture's script that a command line runs; undefined if it runs none. */
+/** Returns the name and the path of the Red Hat script that a command line runs; undefined if it runs none. */
 export function parseScriptCall(line: string): { name: string; path: string } | undefined {
   const [, folder = '/usr/sbin/', name] = scriptCallPattern.exec(line) ?? [];
   return name === undefined ? undefined : { name, path: folder + name };
@@ -36,7 +36,7 @@ export function readCronAndBootFiles(root = ''): readonly Readonly<{ file: strin
   });
 }
 
-/** Returns the lines in cron files and rc.local that call a script of the reference architecture, unless that script is a link to `cfha`. */
+/** Returns the lines in cron files and rc.local that call one of Red Hat's `pgsql-*` scripts, unless that script is a link to `cfha`. */
 export function findReferenceScriptCalls(cfha: string, root = ''): readonly ScriptCall[] {
   return readCronAndBootFiles(root).flatMap(({ file, lines }) =>
     lines.flatMap((text, n) => {

@@ -132,14 +132,14 @@ const failbackSection = mapping({
 });
 
 const witnessesSection = mapping({
-  port: key(integer(1024, 65535).default(5480), 'port of the voters, also on the sites', '5480'),
+  port: key(integer(1024, 65535).default(5480), 'port on which the witnesses and the sites vote', '5480'),
   secret: key(
     mapping({ file: key(filePath, 'file with mode 0600; a relative path starts at the folder of global.yaml') }),
     'the secret of both sites; on a witness, the output of `cfha sites witness-secret ADDRESS`',
   ),
   lying: key(
     z.union([z.literal(0), z.literal(1)], { error: '0 or 1' }).optional(),
-    'how many witnesses can give false answers without both gates being open at the same time: 0 or 1',
+    'how many witnesses can give false answers without both sites accepting clients at the same time: 0 or 1',
     '1 with five witnesses or more, else 0',
   ),
   hosts: key(
@@ -177,8 +177,8 @@ export const pairSchema = mapping({
     'the return of the primary’s role to the first site',
     sectionDefaultsText,
   ),
-  fencing: key(fencingSection.optional(), 'the fence device for the drills of `cfha sites verify`', 'no power drills'),
-  witnesses: key(witnessesSection.optional(), 'the hosts that vote on the lease', 'no witnesses'),
+  fencing: key(fencingSection.optional(), 'the fence device for power cuts by `cfha sites verify`', 'no power drills'),
+  witnesses: key(witnessesSection.optional(), 'the hosts that vote on which site may accept clients', 'no witnesses'),
 });
 
 /** The content of a valid global.yaml, with the defaults of missing keys. */

@@ -10,7 +10,7 @@ export const isRegion = ({ nodes }: SiteSpec): boolean => nodes !== undefined;
 
 export const hasRegion = (spec: BothSites): boolean => siteNames.some((site) => isRegion(spec[site]));
 
-/** Returns the hosts that run PostgreSQL, a gate and a voter for this site. */
+/** Returns the hosts that run PostgreSQL for this site: the single server, or all nodes of the region. */
 export const listSiteHosts = ({ host, address, nodes }: SiteSpec): readonly SiteHost[] => nodes ?? [{ host, address }];
 
 export const listHostNames = (site: SiteSpec): readonly string[] => listSiteHosts(site).map(({ host }) => host);

@@ -32,8 +32,8 @@ export type PairHost = {
 };
 
 /**
- * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads the voters' secret only if
- * `readsSecret` is true, because the service user, who archives WAL, is not allowed to read the secret.
+ * Reads global.yaml, and finds which site this host is: first by the host's addresses, then by its name. Reads `witnesses.secret.file` only
+ * if `readsSecret` is true, because the service user, who archives WAL, is not allowed to read the secret.
  */
 export function readHostConfig(
   file: string,
@@ -70,7 +70,10 @@ export function listPeerNodes(site: Pick<Site, 'spec' | 'site'>): readonly SiteH
   return site.spec[site.site].nodes?.filter((node) => node !== own) ?? [];
 }
 
-/** Returns the address at which this host's voter listens; undefined if the host does not belong to the pair. */
+/**
+ * Returns the address at which this host's voter (the service that votes on failovers) listens; undefined if the host does not belong to
+ * the pair.
+ */
 export function findOwnVoterAddress({ spec, site }: PairHost): string | undefined {
   return site === undefined ? spec.witnesses?.hosts.find(isOwnAddress) : findOwnHost({ spec, site }).address;
 }

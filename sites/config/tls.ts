@@ -21,7 +21,8 @@ export function readCaCertificate(file: string, user: User): string | undefined 
 
 /**
  * Returns the TLS options for the health check of the other site. In a pair without witnesses, the check accepts any certificate. Without
- * witnesses, failed checks are enough to promote the second site, so rejecting an expired certificate would cause two primaries.
+ * witnesses, failed checks are enough to promote the second site. Rejecting an expired certificate would thus cause a promotion while the
+ * first site is still the primary.
  */
 export function selectHealthCheckTls(
   { database: { ca }, witnesses }: PairSpec,

@@ -43,8 +43,8 @@ async function changeAndVerifyGate(
 }
 
 /**
- * Writes the gate's state to a file for `cfha serve`. Callers must record `open` only after opening the gate, and `closed` before closing
- * it, so that the file never shows a closed gate as open.
+ * Writes whether the port is open to clients to a file for the health endpoint, `cfha serve`. Callers must record `open` only after opening
+ * the gate, and `closed` before closing it, so that the file never shows a closed gate as open.
  */
 function writeGateRecord(gate: GateRecord): void {
   makeDirectory(dirname(gateRecordFile), { uid: 0, gid: 0, mode: 0o755 });
@@ -52,15 +52,15 @@ function writeGateRecord(gate: GateRecord): void {
 }
 const recordClosedGate = (): void => writeGateRecord({ open: false, untilMs: null });
 
-/** Creates the gate in closed state. An existing gate is replaced in the same nftables transaction. */
+/** Creates the gate's nftables rules, with the port closed to clients. An existing gate is replaced in the same nftables transaction. */
 export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
   await changeAndVerifyGate(site, buildGateRuleset(buildGateRules(site)), 'closed');
   recordClosedGate();
 }
 
 /**
- * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. The first renewal of the lease
- * sets the limit. The caller must ensure that nothing can promote the other site until then.
+ * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. The limit is set when this
+ * site first renews its lease (its right to accept clients). The caller must ensure that nothing can promote the other site until then.
  */
 export async function createOpenGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
   const rules = buildGateRules(site);
@@ -74,8 +74,8 @@ export async function closeGate(site: Pick<Site, 'exec' | 'spec'>): Promise<void
 }
 
 /**
- * Opens the gate. With `until`, the gate closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if that time is less than
- * 50 ms away, or if nft failed or was too slow.
+ * Opens PostgreSQL's port to clients. With `until`, the port closes by itself at `until.untilMs` (monotonic clock, ms). Returns false if
+ * that time is less than 50 ms away, or if nft failed or was too slow.
  */
 export async function openGate(
   { exec, spec }: Pick<Site, 'exec' | 'spec'>,

@@ -1,5 +1,5 @@
 // Opens PostgreSQL's port in the host's own firewall (`gate.firewall` in global.yaml). If that firewall blocks the port, clients cannot
-// connect even while the gate is open.
+// connect even while cfha's own packet filter, the gate, admits them.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
 import type { LogLine } from '../rules/facts.ts';
@@ -21,5 +21,5 @@ export async function openFirewallPort(
     if (code !== 0)
       return ['WARNING', `${firewall} could not open port ${port}, so clients cannot reach PostgreSQL: ${because}`];
   }
-  return ['INFO', `Port ${port} is now open in ${firewall}: only the gate controls the access of clients`];
+  return ['INFO', `Port ${port} is now open in ${firewall}: only cfha’s packet filter controls the access of clients`];
 }

@@ -1,4 +1,5 @@
-// Limits how many connections a voter accepts, in total and from each address, and how long a connection lasts.
+// Limits how many connections a voter accepts, in total and from each address, and how long a connection lasts. A voter is the TCP service
+// that votes on which site may accept clients.
 import type { Server, Socket } from 'node:net';
 
 export type ConnectionLimits = {

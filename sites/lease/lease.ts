@@ -1,4 +1,5 @@
-// Acquires, renews and releases this site's lease. Each site and each witness runs a voter, and a request goes to all voters in
+// Acquires, renews and releases this site's lease: the time-limited right to accept clients. Each acquisition starts a new epoch, a
+// numbered turn as the primary. Each site and each witness runs a voter, which grants or refuses the lease. A request goes to all voters in
 // parallel.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -94,7 +95,8 @@ async function askVoters(
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const others = listHostAddresses(getOtherSiteSpec(site));
-  // The votes of this region's other nodes do not count. Those voters only record the epoch, for a failover within the region.
+  // The votes of this region's other nodes do not count. Those voters only record the epoch, so that their nodes can continue it after a
+  // failover within the region.
   const peers = operation.operation === 'renew' ? listPeerNodes(site).map(({ address }) => address) : [];
   const hosts = [findOwnHost(site).address, ...others, ...witnesses.hosts, ...peers];
   const group = (answers: readonly (VoterAnswer | undefined)[]) =>
@@ -116,7 +118,7 @@ function convertAnswersToVotes({ own, other, witnesses }: VoterAnswers): Votes {
   return { own: isGranted(own), other: isGranted(other), witnesses: witnesses.map(isGranted) };
 }
 
-/** Renews the lease. Returns the time until which the gate is allowed to be open (monotonic clock, ms); undefined if the voters refuse. */
+/** Renews the lease. Returns the time until which this site may accept clients (monotonic clock, ms); undefined if the voters refuse. */
 export async function renewLease(site: Site, epoch: number): Promise<number | undefined> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'renew', epoch }, isRenewalGranted);
@@ -125,8 +127,8 @@ export async function renewLease(site: Site, epoch: number): Promise<number | un
 }
 
 /**
- * Requests a new epoch for this site. Returns whether enough voters have granted the epoch. If too few voters have granted the epoch,
- * cancels their grants.
+ * Requests a new epoch (a turn as the primary) for this site. Returns whether enough voters have granted the epoch. If too few voters have
+ * granted the epoch, cancels their grants.
  */
 export async function acquireLease(site: Site, epoch: number): Promise<boolean> {
   const attempt = randomBytes(8).toString('hex');
@@ -148,7 +150,10 @@ export async function probeFromWitnesses(site: Site): Promise<PortProbeCount | u
     : { reached: tried.filter(({ granted }) => granted).length, tried: tried.length };
 }
 
-/** Releases the lease of a site whose gate is closed, so that the other site can acquire the next epoch at once. */
+/**
+ * Releases the lease of a site that has closed its port to clients. The other site can then become the primary without waiting for the
+ * lease to expire.
+ */
 export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });

@@ -1,4 +1,5 @@
-// Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch.
+// Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch. The lease is the time-limited
+// right to accept clients. An epoch is one site's numbered turn as the primary. Each site and each witness runs a voter.
 // A renewal needs the vote of the other site's voter, or the votes of a majority of the witnesses.
 // A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1`, a new epoch needs one
 // more witness.
@@ -25,7 +26,8 @@ export function isRenewalGranted({ other, witnesses }: Votes): boolean {
 
 /**
  * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants a request only if
- * all its voters do, because any node of a region may acquire an epoch. The other fields come from the voter with the latest epoch.
+ * all its voters do. The reason: any node of a region may take over with only its own voter and the witnesses. The other fields come from
+ * the voter with the latest epoch.
  */
 export function combineSiteAnswers(answers: readonly (VoterAnswer | undefined)[]): VoterAnswer | undefined {
   const [latest] = answers.filter((answer) => answer !== undefined).toSorted((a, b) => b.epoch - a.epoch);
@@ -48,7 +50,7 @@ export function getDefaultLyingWitnessLimit(total: number): LyingWitnessLimit {
   return total >= 5 ? 1 : 0;
 }
 
-/** Whether enough witnesses answer for a site to acquire a new epoch. */
+/** Whether enough witnesses answer for a site to acquire a new epoch, and so to take over. */
 export function hasEnoughWitnessAnswers({ witnesses, lying }: VoterReports): boolean {
   return witnesses.filter(Boolean).length >= countWitnessesNeeded(witnesses.length, lying);
 }
@@ -57,8 +59,8 @@ export function hasEnoughWitnessAnswers({ witnesses, lying }: VoterReports): boo
 const maxEpochGap = 1000;
 
 /**
- * Returns the highest epoch that certainly exists. An epoch certainly exists if this site was primary or streaming standby in it. The same
- * is true if a majority of the witnesses reports that epoch or a later one.
+ * Returns the highest epoch that counts as real, for the test of implausible reports. An epoch counts as real if this site was primary or
+ * streaming standby in it. The same is true if a majority of the witnesses reports that epoch or a later one.
  */
 function findConfirmedEpoch(
   { witnesses }: Pick<VoterReports, 'witnesses'>,
@@ -100,7 +102,7 @@ function getOtherSiteLeaseMs({ holder, waitMs }: VoterReport, site: SiteName): n
   return holder === site ? 0 : waitMs;
 }
 
-/** Whether this site holds the epoch according to its own voter and enough witnesses. */
+/** Whether this site holds the epoch (the turn as the primary) according to its own voter and enough witnesses. */
 export function isEpochGranted({ own, witnesses, lying }: VoterReports, site: SiteName, epoch: number): boolean {
   const isGranted = (report: VoterReport | undefined): boolean => report?.holder === site && report.epoch === epoch;
   return isAcquisitionGranted({ own: isGranted(own), other: false, witnesses: witnesses.map(isGranted) }, lying);
@@ -150,7 +152,10 @@ export function isLeaseRunning(reports: VoterReports, holder: SiteName, reporter
   return isRenewalGranted({ own: false, other: runs(other), witnesses: reports.witnesses.map(runs) });
 }
 
-/** Returns the epoch and the holder on which a majority of the witnesses agrees; undefined if there is no such majority. */
+/**
+ * Returns the last epoch and its primary site (`holder`), as a majority of the witnesses reports them; undefined if there is no such
+ * majority.
+ */
 export function findAgreedEpoch({
   witnesses,
 }: VoterReports): { epoch: number; holder: SiteName | undefined } | undefined {
@@ -196,7 +201,10 @@ export function calculateRequestLifetimeMs(leaseMs: number): number {
   return calculateRequestTimeoutMs(leaseMs) * 2.4;
 }
 
-/** Returns for how many ms the holder keeps its gate open after a renewal: three quarters of the lease, as a margin for clock drift. */
+/**
+ * Returns for how many ms the primary keeps its port open to clients after a renewal. That is three quarters of the lease, as a margin for
+ * clock drift.
+ */
 export function calculateHolderLeaseMs(leaseMs: number): number {
   return leaseMs * 0.75;
 }

@@ -1,4 +1,5 @@
-// The voter's network service, which runs on each site and each witness. The voter writes a granted lease to its disk before it answers.
+// The voter's network service, which runs on each site and each witness. The voter grants one site at a time the lease: the right to accept
+// clients. The voter writes a granted lease to its disk before it answers.
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { monotonicMs } from '../../lib/host/clock.ts';
@@ -51,7 +52,10 @@ type VoterServiceState = VoterOptions & {
 /** The nonce that the voter has sent for one request, and the time of sending (monotonic clock, ms). */
 type Challenge = { readonly nonce: string; readonly sentMs: number };
 
-/** Reads the voter's record from its file. Returns undefined if the file is missing; throws `OperationalError` if it is damaged. */
+/**
+ * Reads the voter's record, its last granted lease, from its file. Returns undefined if the file is missing; throws `OperationalError` if
+ * it is damaged.
+ */
 export function readVoterRecord(file: string): VoterRecord | undefined {
   const text = readText(file);
   if (text === undefined) return undefined;

@@ -1,5 +1,6 @@
 // Decides which lease requests one voter grants. The lease is the right to accept clients, and only one site holds the lease at a time.
-// These functions are pure. majority.ts decides how many voters must agree. docs/sites.md, "Split brain", explains why this is safe.
+// Each acquisition of the lease starts a new epoch, a numbered turn as the primary. These functions are pure. majority.ts decides how many
+// voters must agree. docs/sites.md, "Split brain", explains why this is safe.
 import type { SiteName } from '../config/site-name.ts';
 
 /** The voter's record on its disk: the last epoch that it has granted, and to which site. */
@@ -59,7 +60,7 @@ export type VoterReports = {
   readonly lying: LyingWitnessLimit;
 };
 
-/** How many witnesses can give false answers without causing both gates to be open at the same time. */
+/** How many witnesses can give false answers without causing both sites to accept clients at the same time. */
 export type LyingWitnessLimit = 0 | 1;
 
 /**
@@ -114,7 +115,7 @@ function applyRequest(voter: Voter, request: LeaseRequest, nowMs: number): Voter
 
 /**
  * Restores the record and the lease from before the last grant; undefined if that is no longer possible. The earlier lease may still run,
- * because one node of a region can request an epoch while another node has an open gate.
+ * because one node of a region can request an epoch while another node still accepts clients.
  */
 function cancelGrant({ previous, previousUntilMs = 0 }: Voter, nowMs: number): Voter | undefined {
   return previous && { record: previous, previous: undefined, leasedUntilMs: Math.max(nowMs, previousUntilMs) };
@@ -144,7 +145,7 @@ function isSameAttempt({ record }: Voter, { site, epoch, attempt }: LeaseRequest
 function grantLease(voter: Voter, { operation, site, epoch, attempt, leaseMs }: LeaseRequest, nowMs: number): Voter {
   const { record, previous } = voter;
   const isRenewal = operation === 'renew';
-  // A new grant never shortens the current lease, because the holder may keep its gate open for as long as the earlier grant allows.
+  // A new grant never shortens the current lease, because the holder may accept clients for as long as the earlier grant allows.
   const leasedUntilMs = Math.max(nowMs + leaseMs, record.holder === site ? voter.leasedUntilMs : 0);
   if (record.epoch === epoch && record.holder === site) {
     const longest = Math.max(record.leaseMs, leaseMs);

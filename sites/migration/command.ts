@@ -1,4 +1,4 @@
-// `cfha sites migrate`: replaces the reference architecture's scripts with cfha on both sites. `--release` undoes that. The command runs on
+// `cfha sites migrate`: replaces Red Hat's `pgsql-*` failover scripts with cfha on both sites. `--release` undoes that. The command runs on
 // the second site, because the scripts already have an ssh login from there to the first site.
 import { resolve } from 'node:path';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -21,7 +21,8 @@ type MigrationTerminal = Terminal & { readonly root: boolean };
 type MigrationOptions = ConfigOption & Readonly<Record<'release' | 'plan' | 'yes' | 'json', boolean>>;
 
 /**
- * The lock that allows only one migration at a time. The site's own lock is not used, because the watch needs that lock to renew the lease.
+ * The lock that allows only one migration at a time. The site's own lock is not used, because `cfha sites watch` needs that lock to keep
+ * the primary's port open.
  */
 const migrationLockFile = `${lockFile}-migration`;
 
@@ -65,7 +66,7 @@ async function runAtMigratingSite(
       if (hasRegion(site.spec))
         return printRefusal(
           terminal,
-          'a site is a region, which the reference’s scripts cannot run: use cfha sites install',
+          'a site is a region, which Red Hat’s pgsql-* scripts cannot run: use cfha sites install',
         );
       const lock = await takeFileLock(migrationLockFile, 'cfha sites migrate');
       if ('holder' in lock) return printRefusal(terminal, `${lock.holder} is running: wait until it has ended`);

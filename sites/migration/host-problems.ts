@@ -1,4 +1,4 @@
-// Checks before a migration that global.yaml matches the settings with which the reference architecture's scripts run on this site.
+// Checks before a migration that global.yaml matches the settings with which Red Hat's `pgsql-*` scripts run on this site.
 import type { Sysconfig } from '../config/import-sysconfig.ts';
 import { parseScriptCall } from '../config/reference-calls.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -7,7 +7,7 @@ import { archiveScriptFile, referencePruneFile } from './reference-files.ts';
 /** The settings with which the scripts run on a site. */
 export type ReferenceSettings = Readonly<{
   values: Sysconfig['values'];
-  /** MAX_AGE of the daily job: for how many days the archive keeps WAL. */
+  /** MAX_AGE in the scripts' daily cron job: for how many days the archive keeps WAL. */
   maxAge: string | undefined;
   archiveCommand: string;
   /** The output of `iptables -S INPUT`. */

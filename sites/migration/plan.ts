@@ -1,6 +1,6 @@
-// Decides the steps of `cfha sites migrate` and of its `--release`. The order of the steps ensures that the reference architecture's
-// scripts and cfha never both control the second site. The order also ensures that neither can promote the second site while the first site
-// is being changed.
+// Decides the steps of `cfha sites migrate`, which replaces Red Hat's `pgsql-*` failover scripts with cfha, and of `--release`, which
+// undoes that. The order of the steps ensures that those scripts and cfha never both control the second site. The order also ensures that
+// neither can promote the second site while the first site is being changed.
 import * as z from 'zod';
 import { siteNames, type SiteName } from '../config/site-name.ts';
 
@@ -16,8 +16,8 @@ export const surveySchema = z.object({
   toRetire: lines,
   toRestore: lines,
   /**
-   * `absent`: the watch does not run here. `started`: the watch runs, but the primary has no lease yet, or the standby has not saved the
-   * primary's epoch.
+   * The state of `cfha sites watch` here. `absent`: the service does not run. `started`: the service runs, but the primary has no lease
+   * (right to accept clients) yet, or the standby cannot take over yet.
    */
   cfha: z.enum(['absent', 'started', 'ready']),
   /** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. */
@@ -37,8 +37,15 @@ export type MigrationProblem = Readonly<{ site: SiteName; problem: string }>;
 export type MigrationPlan = Readonly<{ steps: readonly MigrationStep[]; problems: readonly MigrationProblem[] }>;
 
 const installChanges = {
-  first: ['create the gate, open', 'install the units and links of cfha', 'wait until the watch controls the gate'],
-  second: ['install the units and links of cfha, with a closed gate', 'wait until the watch follows the first site'],
+  first: [
+    'create the gate (packet filter), open to clients',
+    'install the units and links of cfha',
+    'wait until cfha sites watch controls the gate',
+  ],
+  second: [
+    'install the units and links of cfha, with the port closed to clients',
+    'wait until cfha sites watch follows the first site',
+  ],
 } as const;
 const bootChanges = { first: 'disable PostgreSQL at boot', second: 'enable PostgreSQL at boot' } as const;
 const removeChanges = ['remove the units, the links, the gate, the firewall rule and the replication slot of cfha'];
@@ -58,8 +65,7 @@ export function planMigration(surveys: Surveys): MigrationPlan {
   return { steps, problems: [...findConfigProblems(surveys), ...findRoleProblems(surveys), ...ofSites] };
 }
 
-const noScriptsText =
-  'neither site has the scripts of the reference, so nothing can be migrated: run cfha sites install';
+const noScriptsText = 'neither site has Red Hat’s pgsql-* scripts, so nothing can be migrated: run cfha sites install';
 
 function planInstall(site: SiteName, { cfha, toRetire, hasWrongBootState }: Survey): MigrationStep {
   const changes = [...(hasWrongBootState ? [bootChanges[site]] : []), ...installChanges[site]];
@@ -75,8 +81,8 @@ export function planRelease(surveys: Surveys): MigrationPlan {
   const removals = siteNames
     .toReversed()
     .map((site): MigrationStep => ({ site, step: 'remove', changes: removeChanges }));
-  // The roles are checked only if cfha runs on a site, because otherwise `--release` removes no protection. An administrator can thus undo
-  // a migration that a failover has interrupted.
+  // Which site is the primary is checked only if cfha runs on a site. Otherwise `--release` removes no protection against two primaries. An
+  // administrator can thus undo a migration that a failover has interrupted.
   const isProtected = siteNames.some((site) => surveys[site].cfha !== 'absent');
   return {
     steps: [...removals, ...restores],

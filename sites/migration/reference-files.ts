@@ -1,5 +1,6 @@
-// Finds the files of the reference architecture's scripts on this host, sets them aside, and puts them back. No record is needed: the
-// names of the saved files and the marks of the disabled lines show what was done. `root` is a prefix for all paths.
+// Finds the files of Red Hat's `pgsql-*` failover scripts on this host, sets them aside, and puts them back. The names in this file call
+// those scripts "reference", after Red Hat's reference architecture. No state file is needed: the names of the saved files and the marks of
+// the disabled lines show what was done. `root` is a prefix for all paths.
 import { basename } from 'node:path';
 import { exists, realPath, renameFile, replaceWithSymlink, rewriteFile } from '../../lib/host/files/disk.ts';
 import { referenceLibraryFile } from '../config/import-sysconfig.ts';
@@ -52,8 +53,8 @@ export function findReferenceProblems(cfha: string, root = ''): readonly string[
 }
 
 /**
- * Returns why `cfha sites install` must not finish a migration on the second site. The first site's gate may still be open without a lease,
- * so this site must not yet get a watch that could promote it.
+ * Returns why `cfha sites install` must not finish a migration on the second site. The first site may still accept clients without a time
+ * limit, so `cfha sites watch`, which could promote this site, must not run yet.
  */
 export function findUnfinishedMigration(root = ''): readonly string[] {
   return listSavedFiles(root).some((path) => path.startsWith(`${root}/usr/sbin/`) && !exists(path))
@@ -98,7 +99,7 @@ export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges 
 
 /**
  * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. The other
- * links come later: through them, an unknown caller could make cfha promote this site before the first site has its gate.
+ * links come later. Through them, an unknown caller could make cfha promote this site before cfha can block the clients of the first site.
  */
 export function disableReferenceScripts(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);

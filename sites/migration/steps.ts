@@ -28,7 +28,8 @@ export const stepsByName: Readonly<Record<StepName, (site: MigratingSite) => Pro
 };
 
 /**
- * The time limit of each wait, in seconds. A new voter grants nothing for up to 30 s, and a standby's watch may check only once a minute.
+ * The time limit of each wait, in seconds. A new voter grants no vote for up to 30 s, and on a standby `cfha sites watch` may check only
+ * once a minute.
  */
 const waitSeconds = 100;
 
@@ -37,7 +38,7 @@ function expectNoConflict(cfha: string): void {
   if (conflict !== undefined) throw new OperationalError(conflict);
 }
 
-/** Sets the scripts aside, and waits for those that run already: such a script can still promote this site. */
+/** Sets Red Hat's `pgsql-*` scripts aside, and waits for those that run already: such a script can still promote this site. */
 async function retireScripts(site: MigratingSite): Promise<void> {
   expectNoConflict(site.cfha);
   disableReferenceScripts(site.cfha);
@@ -50,7 +51,10 @@ async function retireScripts(site: MigratingSite): Promise<void> {
     throw new OperationalError('PostgreSQL no longer streams: a script may have promoted it. Check both sites');
 }
 
-/** Keeps the first site's port open during the installation: the gate's unit leaves an existing gate as it is. */
+/**
+ * Keeps the first site's port open during the installation, by creating the gate (the packet filter) open in advance. The gate's unit would
+ * create a closed gate, but leaves an existing one as it is.
+ */
 async function keepPortOpen(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
   if (facts.gate === 'absent' && (await readCfhaState(site, facts)) === 'absent') await createOpenGate(site);
@@ -71,10 +75,13 @@ async function installCfha(site: MigratingSite): Promise<void> {
     throw new OperationalError(`cfha sites install: ${printed.at(-1)?.trim() ?? ''}`);
   if (await waitUntil(async () => (await readCfhaState(site, await lookAtSite(site))) === 'ready', waitSeconds)) return;
   const missing = site.site === 'first' ? 'has not obtained the lease' : 'has not found the epoch of the first site';
-  throw new OperationalError(`the watch ${missing} in ${waitSeconds} s: see /var/log/cfha-global.log`);
+  throw new OperationalError(`cfha sites watch ${missing} in ${waitSeconds} s: see /var/log/cfha-global.log`);
 }
 
-/** Stops the second site's watch. Throws if the watch has promoted this site since the plan was made: both sites then need their gates. */
+/**
+ * Stops `cfha sites watch` on the second site. Throws if that service has promoted this site since the plan was made. cfha must then stay
+ * on both sites, because its packet filters keep clients from the former primary.
+ */
 async function stopWatchOfStandby(site: Site): Promise<void> {
   if ((await readCfhaState(site, await lookAtSite(site))) === 'absent' || isInstalledWithCron()) return;
   await runProgram(site, ['systemctl', 'stop', watchUnitName], 100);
@@ -93,8 +100,8 @@ async function removeCfha(site: MigratingSite): Promise<void> {
 }
 
 /**
- * Undoes `openFirewallPort` while the gate still protects the port. The scripts treat an open port on the second site as a sign that this
- * site is the primary. With firewalld the first site's port stays open, because that rule may have existed before cfha.
+ * Undoes `openFirewallPort` while cfha's packet filter still protects the port. Red Hat's scripts treat an open port on the second site as
+ * a sign that this site is the primary. With firewalld the first site's port stays open, because that rule may have existed before cfha.
  */
 async function closeFirewallPort(site: Site): Promise<void> {
   const { spec, exec } = site;

@@ -61,15 +61,16 @@ export const isInstalledWithCron = (): boolean => exists('/etc/cron.d/cfha-globa
 export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['cfha']> {
   const watch = await readOutput(site, ['systemctl', 'is-active', watchUnitName]);
   if (!watch.startsWith('activ') && !isInstalledWithCron()) return 'absent';
-  return isReady(facts) ? 'ready' : 'started';
+  return isControlledByWatch(facts) ? 'ready' : 'started';
 }
 
 /**
- * Whether the watch controls this site. A primary needs an open gate, which with witnesses must expire with the lease. With witnesses, a
- * standby must have saved the primary's epoch.
+ * Whether `cfha sites watch` controls this site. A primary's port must be open to clients, and with witnesses only until the lease expires.
+ * With witnesses, a standby must have saved the primary's epoch (the number of its turn), without which it cannot take over.
  */
-function isReady({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
-  // With `failover.automatic: false`, a closed gate opens only after the second site's installation, so waiting here would be useless.
+function isControlledByWatch({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
+  // With `failover.automatic: false`, a closed port opens to clients only after the second site's installation, so waiting here would be
+  // useless.
   if (needsConfirmation === true) return true;
   if (reports === undefined) return server !== 'primary' || gate === 'open';
   if (server !== 'primary') return state.followed > 0 && state.followed === reports.other?.epoch;

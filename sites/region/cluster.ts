@@ -88,7 +88,7 @@ export async function stopRegion(site: RegionSite): Promise<void> {
     );
   if (!(await waitUntil(isStopped, stopTimeoutSeconds)))
     throw new OperationalError(`the region has not stopped within ${stopTimeoutSeconds} s: run cfha status`);
-  // The ticket is revoked last, because the watch on a node with a running standby would grant a missing ticket again.
+  // The Pacemaker ticket is revoked last, because `cfha sites watch` on a node with a running standby would grant a missing ticket again.
   await runClusterProgram(site, revokeTicketArgv);
 }
 

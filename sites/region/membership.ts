@@ -1,4 +1,4 @@
-// Makes a region a site of the pair, for `cfha sites install`, and releases it again, for `cfha sites remove`.
+// Makes a region (a Pacemaker cluster) a site of the pair, for `cfha sites install`, and releases it again, for `cfha sites remove`.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { deleteTicketConstraintArgv, grantTicketArgv, requireTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
@@ -27,7 +27,7 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
   const differences: readonly (readonly [differs: boolean, text: string])[] = [
     [
       nodes.length !== view.nodes.length || nodes.some(({ host }) => findNode(view, host) === undefined),
-      `${site}.nodes differs from the nodes of the cluster, so a node would have no gate: list ${names}`,
+      `${site}.nodes differs from the nodes of the cluster, so cfha would not control the clients’ access to every node: list ${names}`,
     ],
     [
       view.siteRole !== 'following' && (masterIp !== address || vip !== address),
@@ -60,7 +60,7 @@ export async function removeTicketRequirement(site: RegionSite): Promise<readonl
   const { siteRole } = await readRegionView(site).catch((error: unknown) => {
     if (!(error instanceof OperationalError)) throw error;
     throw new OperationalError(
-      `the cluster does not answer (${error.message}), and without the watch its ticket constraint could forbid every promotion: run pcs cluster start, then this command again`,
+      `the cluster does not answer (${error.message}), and without cfha sites watch its ticket constraint could forbid every promotion: run pcs cluster start, then this command again`,
     );
   });
   if (siteRole === 'leading') await runClusterProgram(site, deleteTicketConstraintArgv);

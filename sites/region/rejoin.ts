@@ -1,5 +1,5 @@
-// `cfha sites rejoin` on a region: makes every node a standby of the other site. The agent compares each node's WAL with the other site's,
-// and rewinds or clones the node, as it does within a region.
+// `cfha sites rejoin` on a region: makes every node a standby of the other site. cfha's resource agent compares each node's WAL with the
+// other site's, and rewinds or clones the node, as it does within a region.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';

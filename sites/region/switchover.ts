@@ -14,8 +14,8 @@ const promotionTimeoutSeconds = 600;
 
 /**
  * Runs `work`, and meanwhile sets a node attribute that forbids this region's other nodes to take over from the other site. Those nodes
- * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. On this node, the site's lock
- * has the same effect.
+ * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. This node cannot take over
+ * either, because the command holds the lock that `cfha sites watch` needs.
  */
 export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
   const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
@@ -39,7 +39,7 @@ export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
   const hasPrimary = () => readRegionView(site).then((view) => isPrimary(view, findPrimaryNode(view)));
   if (!(await waitUntil(hasPrimary, promotionTimeoutSeconds)))
     throw new OperationalError(
-      `this region has the next epoch, but Pacemaker has promoted no node within ${promotionTimeoutSeconds} s: run cfha status`,
+      `this region has won the vote to become the primary site, but Pacemaker has promoted no node within ${promotionTimeoutSeconds} s: run cfha status`,
     );
   const view = await readRegionView(site);
   return isPrimary(view, findNode(view, host));

@@ -1,4 +1,6 @@
 // Classifies a site's facts as one named state, a `Situation`. situations.ts decides the steps for each situation.
+// The gate is the packet filter that opens or closes PostgreSQL's port to clients. An epoch is one site's numbered turn as the primary. The
+// voters, a service on each site and each witness, grant the epochs.
 import type { SiteName } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
@@ -46,8 +48,9 @@ function findServerSituation(facts: Facts): Situation {
 }
 
 /**
- * Whether this site's gate stays closed until an administrator confirms that the other site is off. A primary with a closed gate also
- * waits, unless the other site answers as its standby. An administrator may have declared this primary off, and promoted the other site.
+ * Whether this site must block clients until an administrator confirms that the other site is off. A primary that blocks clients, as after
+ * a reboot, also waits, unless the other site answers as its standby. During the reboot, an administrator may have declared this primary
+ * off, and promoted the other site.
  */
 export function isWaitingForConfirmation({ needsConfirmation, server, gate, other, systemId }: Facts): boolean {
   if (needsConfirmation !== true) return false;
@@ -69,7 +72,10 @@ function findPrimarySituation(facts: Facts): Situation {
 const findSituationWithoutWitnesses = (facts: Facts): Situation =>
   isWaitingForConfirmation(facts) ? 'waiting for confirmation' : 'primary without witnesses';
 
-/** Whether no voter has recorded an epoch, apart from an epoch that this site has requested itself. */
+/**
+ * Whether the pair is new. In a new pair no voter has recorded an epoch (a site's turn as the primary). An epoch that this site has
+ * requested itself does not count.
+ */
 function isFirstEpochFree({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
   return [own, other, ...witnesses].every(
     (report) =>
@@ -81,8 +87,8 @@ function findStandbySituation(facts: Facts): Situation {
   const { site, other, state, limit, reports } = facts;
   if (reports !== undefined && isRequestedEpochGranted(facts, reports)) return 'promotion interrupted';
   if (other.answers) return other.inRecovery ? 'two standbys' : 'standby';
-  // Only the second site is promoted automatically after failed checks, as in the reference architecture. Only an administrator promotes
-  // the first site.
+  // Only the second site is promoted automatically after failed checks, as with Red Hat's `pgsql-*` scripts, which cfha replaces. Only an
+  // administrator promotes the first site.
   if (site === 'first' || state.failures + 1 < limit) return 'failed check';
   if (reports === undefined) return 'limit without witnesses';
   return findSituationAtFailureLimit(facts, reports);
@@ -94,11 +100,12 @@ function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports):
 }
 
 /**
- * If the other site's lease expires within this time (ms), this site waits and is then promoted. If the lease lasts longer, this site
- * decides again at its next check.
+ * If the other site's lease (its right to accept clients) expires within this time (ms), this site waits and is then promoted. If the lease
+ * lasts longer, this site decides again at its next check.
  */
 const maxLeaseWaitMs = 1500;
 
+/** Returns the situation of a standby whose checks of the primary have failed `failover.failures` times, in a pair with witnesses. */
 function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situation {
   const agreed = findAgreedEpoch(reports);
   const waitMs = calculateEpochWaitMs(reports, facts.site);
@@ -106,7 +113,10 @@ function findSituationAtFailureLimit(facts: Facts, reports: VoterReports): Situa
   return isSiteEligible(facts, agreed) ? 'promotion' : 'not eligible';
 }
 
-/** Whether the site is eligible for promotion: the site has streamed from the primary of the last epoch, and so has that primary's data. */
+/**
+ * Whether the site is eligible for promotion: the site has streamed from the last primary, and so has that primary's data. `epoch` and
+ * `holder` identify that primary, as the witnesses report it.
+ */
 export function isSiteEligible(
   { site, state }: Facts,
   { epoch, holder }: { epoch: number; holder: SiteName | undefined },

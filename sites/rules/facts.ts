@@ -20,7 +20,10 @@ export type OtherServer =
 
 /** The state that a site saves on its disk. */
 export type SiteState = {
-  /** The last epoch in which this site was the primary. On the primary, this is the current epoch. */
+  /**
+   * The last epoch in which this site was the primary. On the primary, this is the current epoch. An epoch is one site's turn as the
+   * primary, and each turn has a higher number.
+   */
   readonly epoch: number;
   /** The last epoch that this site has requested, whether it was granted or not. */
   readonly requested: number;
@@ -30,13 +33,17 @@ export type SiteState = {
   readonly failures: number;
 };
 
+/** The state of the gate: the packet filter that opens or closes PostgreSQL's port to clients. `absent`: the filter does not exist. */
 export type GateStatus = 'open' | 'closed' | 'absent';
 
-/** What a node of a region reads from Pacemaker. */
+/** What a node reads from Pacemaker, on a site that is a region (a Pacemaker cluster). */
 export type RegionFacts = {
   /** The name of this node. */
   readonly node: string;
-  /** Undefined if Pacemaker does not answer or has no quorum. Also undefined while the gate is open, because the CIB is then not read. */
+  /**
+   * Undefined if Pacemaker does not answer or has no quorum. Also undefined while this node accepts clients: the CIB is then not read, so
+   * that a slow Pacemaker cannot delay the lease renewal.
+   */
   readonly role: SiteRole | undefined;
   /** Whether Pacemaker has promoted this node. */
   readonly isPromoted: boolean;
@@ -62,16 +69,17 @@ export type Facts = {
   readonly startsAs: 'primary' | 'standby' | 'nothing';
   readonly other: OtherServer;
   readonly state: SiteState;
-  /** The voters' reports; undefined if the pair has no witnesses. */
+  /** Which site each voter has last allowed to be the primary; undefined if the pair has no witnesses. */
   readonly reports: VoterReports | undefined;
   readonly gate: GateStatus;
   /**
    * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a region adds its index
-   * in `nodes`.
+   * in `nodes`, so that the nodes do not try to take over at the same time.
    */
   readonly limit: number;
   /**
-   * True with `failover.automatic: false`: while the other site does not answer, a closed gate opens only after `cfha sites confirm-off`.
+   * True with `failover.automatic: false`: while the other site does not answer, this site starts to accept clients only after
+   * `cfha sites confirm-off`.
    */
   readonly needsConfirmation?: boolean;
   /** Undefined if this site is a single server. */
@@ -83,18 +91,18 @@ export type Facts = {
 export type Step =
   | { readonly do: 'make gate' }
   | { readonly do: 'close gate' }
-  /** Opens the gate without a time limit. Only a pair without witnesses has this step. */
+  /** Opens PostgreSQL's port to clients without a time limit. Only a pair without witnesses has this step. */
   | { readonly do: 'open gate' }
   | { readonly do: 'end sessions' }
-  /** Renews the lease, and opens the gate until the lease expires. */
+  /** Renews the lease (the right to accept clients), and opens PostgreSQL's port until the lease expires. */
   | { readonly do: 'renew lease'; readonly epoch: number }
-  /** Requests a new epoch from the voters. If the voters refuse, the following steps are not taken. */
+  /** Asks the voters for a new epoch, which makes this site the primary. If the voters refuse, the following steps are not taken. */
   | { readonly do: 'acquire lease'; readonly epoch: number }
   | { readonly do: 'release lease'; readonly epoch: number }
   | { readonly do: 'save state'; readonly state: Partial<SiteState> }
   /** On a region, this step and the steps that start or stop the server act on all nodes, through Pacemaker. */
   | { readonly do: 'promote' }
-  /** Lets Pacemaker promote a node of a region that was the primary site last. */
+  /** Grants the Pacemaker ticket without which no node is promoted. Only a region that was the primary site last takes this step. */
   | { readonly do: 'grant ticket' }
   | { readonly do: 'wait'; readonly ms: number }
   | { readonly do: 'start server' }

@@ -13,8 +13,8 @@ export type HostFileOptions = {
   readonly service: string;
   readonly hasWitnesses: boolean;
   /**
-   * Whether the second site runs `check-promote` from cron instead of running the watch. The first site runs the watch regardless of this
-   * option, because nothing else opens that site's gate.
+   * Whether the second site runs `check-promote` from cron instead of the service `cfha sites watch`. The first site always runs that
+   * service, because nothing else opens PostgreSQL's port to clients there.
    */
   readonly cron: boolean;
   /** On a node of a region, Pacemaker starts PostgreSQL, and the region has its own archive. */
@@ -33,7 +33,10 @@ const buildUnitFile = (name: string, text: string): HostFile => ({
 
 export const gateUnitName = 'cfha-global-gate.service';
 
-/** Returns the unit that creates the closed gate at boot, before the network and PostgreSQL start. */
+/**
+ * Returns the unit that creates the gate, the packet filter that keeps clients from PostgreSQL's port. The unit runs at boot, before the
+ * network and PostgreSQL start.
+ */
 const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
   buildUnitFile(
     gateUnitName,
@@ -75,13 +78,14 @@ WantedBy=multi-user.target
 export const watchUnitName = 'cfha-global-watch.service';
 const voterUnitName = 'cfha-global-keeper.service';
 
+/** Returns the unit of the voter, the service that votes on which site may accept clients. The voter's command is named `keeper`. */
 const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
   buildUnitFile(
     voterUnitName,
     formatServiceUnit({
       what: 'A witness of the pair of sites',
       command: `${cfha} global keeper`,
-      // The voter writes its record into `stateFolder`.
+      // The voter saves its last vote in `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isIsolated: true }),
     }),
   );
@@ -109,7 +113,7 @@ TasksMax=64
     }),
   );
 
-/** The watchdog settings of the watch's unit. The watch notifies the systemd watchdog every 15 s. */
+/** The watchdog settings for the unit of `cfha sites watch`. That service notifies the systemd watchdog every 15 s. */
 const watchdogLines = `# systemd restarts a watch that hangs, or that is stopped by a signal.
 WatchdogSec=60
 NotifyAccess=all

@@ -1,5 +1,5 @@
-// Decides what each job does, with the exit codes and log lines of the reference architecture's scripts. Additional rules ensure that
-// the gates of both sites are not open at the same time.
+// Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Additional
+// rules ensure that both sites do not accept clients at the same time. The gate is the packet filter on PostgreSQL's port.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
 import { decideSiteSteps } from './situations.ts';
@@ -43,7 +43,7 @@ function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
   const runs = other.answers && !other.inRecovery;
   // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
-  // safe: this site's gate stays closed without a lease.
+  // safe: the port stays closed to clients until the other site or a majority of the witnesses renews this site's lease.
   const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
   if (isSuperseded || (reports === undefined && runs)) {
     const reason = runs ? 'is running as primary,' : 'has been promoted, according to the witnesses:';
@@ -52,13 +52,16 @@ function decidePrimaryStart(facts: Facts): Decision {
   return createPrimaryStartDecision(facts, runs);
 }
 
-/** `isOtherPrimary`: whether the other site answers as a primary. */
+/**
+ * Returns the decision to start this site's primary, with the reason as the log line. `isOtherPrimary`: whether the other site answers as a
+ * primary.
+ */
 function createPrimaryStartDecision(facts: Facts, isOtherPrimary: boolean): Decision {
   if (isOtherPrimary)
     return createDecision(
       [
         'WARNING',
-        `${getOtherHostName(facts)} is running as primary, and no majority of the witnesses confirms it: starting local database; its gate stays closed until the lease is renewed`,
+        `${getOtherHostName(facts)} is running as primary, and no majority of the witnesses confirms it: starting local database; its port stays closed to clients until the lease is renewed`,
       ],
       startServerStep,
     );
@@ -70,7 +73,7 @@ function createPrimaryStartDecision(facts: Facts, isOtherPrimary: boolean): Deci
 
 const startServerStep = { do: 'start server' } as const;
 
-/** Decides `check-access`, which runs at boot of the second site: whether the gate opens. */
+/** Decides `check-access`, which runs at boot of the second site: whether PostgreSQL's port opens to clients. */
 export function decideCheckAccess(facts: Facts, port: number): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
   if (facts.server === 'standby') return createDecision(['INFO', `Running as standby, not opening port ${port}`]);
@@ -95,8 +98,9 @@ export function decideCheckPromote(facts: Facts, passfile: string): Decision {
 }
 
 /**
- * Returns the lines that one check by the watch adds to the log of `check-promote`. `decided`: the watch's own lines. Without a usable
- * password file the job would log an error and exit, but the watch continues. The log then gets both that error and the watch's lines.
+ * Returns the lines that `cfha sites watch`, which does the work of the job `check-promote`, adds to that job's log in one check.
+ * `decided`: the lines of the service's own decision. Without a usable password file the job would log an error and exit, but the service
+ * continues. The log then gets both that error and `decided`.
  */
 export function listPromotionCheckLines(
   facts: Facts,

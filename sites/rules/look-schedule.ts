@@ -1,4 +1,5 @@
-// Decides when the watch next reads the state of both sites (a "look"), and whether a failed check counts toward `failover.failures`.
+// Decides when `cfha sites watch` next reads the state of both sites (a "look"), and whether a failed check counts toward
+// `failover.failures`.
 import type { Facts, Step } from './facts.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 
@@ -14,8 +15,8 @@ type FailoverTiming = { readonly interval: number; readonly failures: number };
 export type LookTimes = { readonly beganMs: number; readonly countedMs: number };
 
 /**
- * Whether a failed check in this look counts toward `failover.failures`. The watch may look more often than `failover.interval`, but counts
- * only one failure per interval.
+ * Whether a failed check in this look counts toward `failover.failures`. `cfha sites watch` may check more often than `failover.interval`,
+ * but counts only one failure per interval. 90 % of the interval counts as a whole interval.
  */
 export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
   return beganMs - countedMs >= interval * 900;
@@ -23,7 +24,8 @@ export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, count
 
 /**
  * Returns when the next look starts (monotonic clock, ms). A standby looks once per `failover.interval`. A site that might hold the lease
- * looks at least six times per lease duration. One lost renewal request then does not make the lease expire.
+ * (the time-limited right to accept clients) looks at least six times per lease duration. One lost renewal request then does not make the
+ * lease expire.
  */
 export function calculateNextLookMs(
   failover: FailoverTiming,
@@ -37,8 +39,8 @@ export function calculateNextLookMs(
 }
 
 /**
- * Whether this host holds the lease, or might need it soon. Pacemaker may promote a node of a region at any time, unless the region follows
- * the other site.
+ * Whether this host holds the lease, or might need it soon. Pacemaker may promote a node of a region at any time, unless the region streams
+ * from the other site.
  */
 function mayHoldLease(last: LookResult | undefined): boolean {
   if (last?.facts.server !== 'standby') return true;

@@ -1,4 +1,6 @@
 // Summarises the status of a pair of sites for `cfha sites status`: where clients can write, the lag, and what to do.
+// The gate is the packet filter on PostgreSQL's port. The lease is the right to accept clients. An epoch is one site's numbered turn as the
+// primary. The voters, a service on each site and each witness, grant both.
 import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import { findOtherSite, siteNames } from '../config/site-name.ts';
 import type { Facts, GateStatus, ServerState } from './facts.ts';
@@ -57,7 +59,7 @@ export type PairStatus = {
   };
   /** Only in a pair with witnesses. `holder`: the host with a valid lease. `ownVoter`: whether this site's voter answers. */
   readonly lease?: { readonly holder: string | null; readonly ownVoter: boolean };
-  /** `cron`: this site has a cron job instead of the watch. */
+  /** Whether the failover service runs. `cron`: this site has a cron job instead of the service `cfha sites watch`. */
   readonly watch?: 'runs' | 'stopped' | 'cron';
   /** Only in a pair without witnesses. */
   readonly promises?: PairPromises;
@@ -146,8 +148,8 @@ function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNulla
 const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
 
 /**
- * Whether the pair has a standby site that could take over. A standby node of the primary site cannot measure the other site's lag, so
- * there an answer of that site is enough.
+ * Whether the pair has a standby site that could take over. If the primary site is a Pacemaker cluster, its standby nodes cannot measure
+ * the other site's lag. On such a node it is enough that the other site answers.
  */
 const hasStandbySite = (facts: Facts, lag: bigint | undefined): boolean =>
   isStandbyWithinRegion(facts) ? facts.other.answers : lag !== undefined && facts.region?.isPaused !== true;
@@ -186,7 +188,10 @@ function findWritableSite(facts: Facts): PairStatus['writable'] {
   return other.answers && !other.inRecovery ? 'there, if its gate is open' : 'nowhere';
 }
 
-/** Whether this primary cannot renew its lease because its standby has acquired a later epoch without being promoted. */
+/**
+ * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch (turn as the primary).
+ * That standby has not been promoted.
+ */
 function isLeaseBlocked(facts: Facts): boolean {
   const { server, site, reports, state } = facts;
   return (
@@ -197,7 +202,7 @@ function isLeaseBlocked(facts: Facts): boolean {
   );
 }
 
-/** Whether the gate is open, but no witness can connect to the port. */
+/** Whether cfha's packet filter admits clients, but no witness can connect to the port. */
 function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefined): boolean {
   return gate === 'open' && outside?.reached === 0;
 }
@@ -222,8 +227,8 @@ const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): s
 
 /**
  * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. The
- * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about the last
- * epoch.
+ * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about which
+ * site was the primary last.
  */
 function selectActionForStoppedSite(facts: Facts): string {
   const { reports, site, state, startsAs } = facts;
@@ -243,7 +248,10 @@ function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion
   return `start the database on ${hosts[last]}, because the witnesses report no later primary (${command})`;
 }
 
-/** Whether both sites run as primaries, and this site has no lease. The witnesses may then agree on no epoch, so that neither site stops. */
+/**
+ * Whether both sites run as primaries, and this site accepts no clients. If the witnesses disagree about which site was promoted last,
+ * neither site stops by itself.
+ */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
   reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;
 
@@ -256,17 +264,18 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
     [server === 'stopped' && isOtherSiteStandby(facts), selectActionForStoppedSite(facts)],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
-      `start the database here, because this site holds the last epoch (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted without an epoch`,
+      `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
     ],
     [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
     [server === 'stopped', selectActionWithoutServers(facts)],
   ];
 };
 
-function describeConfirmation(facts: Facts): string {
+/** Returns what an administrator should do while this site blocks clients because `failover.automatic` is false. */
+function describeConfirmationAdvice(facts: Facts): string {
   const there = getOtherHostName(facts);
   return facts.other.answers
-    ? `${there} is not the standby of this site, so the gate stays closed: run cfha sites rejoin on the site whose data you give up`
+    ? `${there} is not the standby of this site, so the port stays closed to clients: run cfha sites rejoin on the site whose data you give up`
     : `bring ${there} back; or switch ${there} off, then run cfha sites confirm-off ${there} here`;
 }
 
@@ -278,22 +287,22 @@ function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): 
     ...listStoppedServerHints(facts),
     [
       isRogue(facts) && !other.answers,
-      `bring ${there} back, then run cfha sites rejoin here: the database here was promoted without an epoch; if ${there} is lost, run cfha sites failover here`,
+      `bring ${there} back, then run cfha sites rejoin here: the database here was promoted outside cfha; if ${there} is lost, run cfha sites failover here`,
     ],
     [
       isRogue(facts),
-      `cfha sites rejoin on ${hosts[site]}: its database was promoted without an epoch, and ${there} holds the last epoch`,
+      `cfha sites rejoin on ${hosts[site]}: its database was promoted outside cfha, and the witnesses name ${there} as the primary`,
     ],
     [
       isOtherSiteRogue(facts),
-      `cfha sites rejoin on ${there}: its database was promoted without an epoch, and ${hosts[site]} holds the last epoch`,
+      `cfha sites rejoin on ${there}: its database was promoted outside cfha, and the witnesses name ${hosts[site]} as the primary`,
     ],
     [
       holdsUnusedEpoch(facts),
-      `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch without being promoted, so ${there} cannot renew its lease`,
+      `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch (turn as the primary) without being promoted, so ${there} cannot renew its lease`,
     ],
-    [watch === 'stopped', 'the watch does not run here: systemctl start cfha-global-watch'],
-    [isWaitingForConfirmation(facts), describeConfirmation(facts)],
+    [watch === 'stopped', 'the failover service does not run here: systemctl start cfha-global-watch'],
+    [isWaitingForConfirmation(facts), describeConfirmationAdvice(facts)],
     [server === 'primary' && !other.answers, `find out why ${there} does not answer, then run cfha sites rejoin there`],
     [
       hasTwoPrimariesWithoutLease(facts),
@@ -301,14 +310,17 @@ function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): 
     ],
     [
       isLeaseBlocked(facts),
-      `cfha sites switchover on ${there}: it has acquired a later epoch without being promoted, so this site cannot renew its lease`,
+      `cfha sites switchover on ${there}: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease`,
     ],
-    [isPortUnreachable(facts, outside), 'the gate is open, but no witness reaches the port: check the other firewalls'],
+    [
+      isPortUnreachable(facts, outside),
+      'cfha admits clients, but no witness reaches the port: check the other firewalls',
+    ],
     [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: no failover is possible without them'],
     [isOwnVoterSilent(facts), 'the voter of this site does not answer: systemctl status cfha-global-keeper'],
     [
       server === 'primary' && gate !== 'open',
-      'the gate of the primary is closed: journalctl -u cfha-global-watch shows why',
+      'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
     ],
     [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts)],
     [
@@ -320,14 +332,14 @@ function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): 
   return hints.find(([applies]) => applies)?.[1] ?? 'nothing';
 }
 
-const formatWal = (timeline: number | undefined, position: string | undefined): string =>
+const formatWalPosition = (timeline: number | undefined, position: string | undefined): string =>
   `${timeline === undefined ? '' : `, timeline ${timeline}`}${position === undefined ? '' : ` at ${position}`}`;
 
 const formatRegion = (region: PairStatus['here']['region']): string =>
   region === undefined ? '' : `, node of ${region.name}${region.role === undefined ? '' : ` (${region.role})`}`;
 
 export const formatOwnSite = ({ server, timeline, position, gate, epoch, region }: PairStatus['here']): string =>
-  `${server}${formatWal(timeline, position)}, gate ${gate}, epoch ${epoch}${formatRegion(region)}`;
+  `${server}${formatWalPosition(timeline, position)}, gate ${gate}, epoch ${epoch}${formatRegion(region)}`;
 
 export function formatLag(lag: PairStatus['lag']): string {
   if (lag?.bytes === undefined) return 'unknown: no standby streams';
@@ -342,7 +354,7 @@ export function formatPairStatus(status: PairStatus): string {
   const lines = [
     `writable   ${status.writable}`,
     `${here.host} (here)   ${formatOwnSite(here)}`,
-    `${there.host}   ${there.server}${formatWal(there.timeline, there.position)}`,
+    `${there.host}   ${there.server}${formatWalPosition(there.timeline, there.position)}`,
     `lag   ${formatLag(lag)}`,
     ...(witnesses === undefined
       ? ['witnesses   none', ...formatPairPromises(promises)]

@@ -1,5 +1,6 @@
-// Decides what the watch does on a node of a region. Pacemaker chooses the region's primary. These rules decide only whether the region is
-// allowed to have a primary, and which epoch that primary renews. See docs/sites-region.md.
+// Decides what `cfha sites watch` does on a site that is a region (a Pacemaker cluster). Pacemaker chooses the region's primary. These
+// rules decide only whether the region is allowed to have a primary, and in which epoch. An epoch is one site's numbered turn as the
+// primary. Within its epoch, the primary renews a lease: the time-limited right to accept clients. See docs/sites-region.md.
 import { findOtherSite } from '../config/site-name.ts';
 import {
   findRenewedEpoch,
@@ -36,8 +37,9 @@ export function findRegionSituation(facts: Facts): RegionSituation | 'primary' |
 }
 
 /**
- * Whether the other site is a region that has acquired a later epoch. This primary then requests no renewal. The voter of a node there that
- * has missed the epoch would grant every renewal. That voter's lease would never expire, so its node could never acquire an epoch.
+ * Whether the other site is a region that has acquired a later epoch. This primary then stops renewing its lease. Otherwise a node of that
+ * region whose voter has missed the later epoch would grant every renewal. The lease would never expire at that voter. That node could then
+ * never acquire an epoch, because it needs its own voter's vote.
  */
 function isBlockedByOtherRegion(facts: Facts): boolean {
   const { isOtherRegion, server, reports, site, state } = facts;
@@ -54,21 +56,23 @@ function findPrimarySituation(
   if (role === undefined) return 'primary';
   if (role !== 'leading' || !isPromoted) return 'not promoted by Pacemaker';
   if (findRenewedEpoch(reports, site) > state.epoch) return 'epoch of the region';
-  // Another node of this region may have acquired a later epoch without renewing it, and could still cancel that epoch. In that case this
-  // node acquires a new epoch.
+  // Another node of this region may have acquired a later epoch without renewing it, and could still cancel that epoch. This node therefore
+  // does not use that epoch, and acquires a new one.
   return isHolderByMajority(reports, site, state.epoch) ? 'unused epoch of the region' : undefined;
 }
 
 function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterReports): RegionSituation | undefined {
   const { role } = region;
-  if (role === 'waiting') return mayRegionLead(facts, reports) ? 'region needs the ticket' : 'region must rejoin';
+  if (role === 'waiting')
+    return mayRegionHavePrimary(facts, reports) ? 'region needs the ticket' : 'region must rejoin';
   if (role !== 'following') return 'standby within the region';
   return isTakeoverSuspended(facts, region) ? 'takeover suspended' : findTakeoverSituation(facts, reports);
 }
 
 /**
- * Whether this node must not take over although the other site does not answer. In maintenance mode Pacemaker would promote no node, and
- * the unused epoch would block the other site. During a switchover, the other site was stopped on purpose.
+ * Whether this node must not take over although the other site does not answer. In maintenance mode Pacemaker would promote no node, but
+ * the voters would already have replaced the other site as the primary, and refuse its lease. During a switchover, the other site was
+ * stopped on purpose.
  */
 function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
   return !other.answers && (isPaused === true || switchingNode !== undefined);
@@ -76,15 +80,15 @@ function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: Regi
 
 function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSituation | undefined {
   if (reports.own?.holder !== facts.site || !isHolderByMajority(reports, facts.site)) return undefined;
-  // The node that has acquired the epoch has the duration of one lease to start the promotion.
+  // A node of this region has won the vote for a takeover. That node has until its lease expires to start the promotion.
   return reports.own.waitMs > 0 ? 'takeover of the region' : 'takeover interrupted';
 }
 
 /**
- * Whether this region is allowed to have a primary: a majority of the witnesses, or else the other site's voter, names it as the holder.
- * Before any epoch exists, only the first site is allowed.
+ * Whether this region is allowed to have a primary. A majority of the witnesses, or else the other site's voter, must name the region as
+ * the primary site. In a new pair, where no witness has voted yet, only the first site is allowed.
  */
-function mayRegionLead({ site }: Facts, reports: VoterReports): boolean {
+function mayRegionHavePrimary({ site }: Facts, reports: VoterReports): boolean {
   if (isHolderByMajority(reports, findOtherSite(site))) return false;
   const holder = isHolderByMajority(reports, site) ? site : reports.other?.holder;
   return holder === site || (site === 'first' && reports.witnesses.every((report) => report?.epoch === 0));
@@ -135,7 +139,7 @@ export function selectRegionAction(facts: Facts, isWatchStopped: boolean): strin
   return hints.find(([applies]) => applies)?.[1];
 }
 
-/** One row of a table of advice. The first row that applies is the next action in `cfha sites status`. */
+/** One row of a table of advice for an administrator. The first row that applies is the next action in `cfha sites status`. */
 export type ActionHint = readonly [applies: boolean, action: string];
 
 const isOtherSiteLeading = ({ other, site }: Facts, reports: VoterReports): boolean =>
@@ -161,14 +165,14 @@ function selectActionForRegionStandby({ other }: Facts, reports: VoterReports): 
   return isReady ? 'nothing' : 'the other site or a voter does not answer: run cfha sites status --both';
 }
 
-/** Whether the other site holds the last epoch, and has used it. */
+/** Whether the voters name the other site as the primary site, and that site has renewed its lease since that vote. */
 const hasOtherSiteRenewedLease = (site: Facts['site'], reports: VoterReports): boolean =>
   isHolderByMajority(reports, findOtherSite(site)) && findRenewedEpoch(reports, findOtherSite(site)) > 0;
 
 /**
- * Whether only a new epoch of this primary can end an outage. That is the case if the voters refuse its renewal, and the other site is a
- * region with only standbys. Also, no majority of the witnesses names that region as the holder, so the region waits for a rejoin and never
- * takes over.
+ * Whether an outage ends only if this primary wins a new vote (epoch). Three conditions must hold. The voters refuse to renew this
+ * primary's lease. The other site is a region with only standbys. No majority of the witnesses names that region as the primary site, so
+ * the region waits for a rejoin and never takes over.
  */
 export function needsNewEpoch({ isOtherRegion, server, other, reports, site, state }: Facts): boolean {
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
@@ -192,7 +196,10 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
   ];
 }
 
-/** The rule for a primary that Pacemaker has just promoted: the region's epoch stays the same. */
+/**
+ * The rule for a node that Pacemaker has just promoted in a failover within the region. The node continues the region's epoch (its turn as
+ * the primary site), so no new vote is needed.
+ */
 export function useRegionEpoch({ reports, site }: Facts): Decision {
   const epoch = reports === undefined ? 0 : findRenewedEpoch(reports, site);
   return createDecision(
@@ -202,8 +209,9 @@ export function useRegionEpoch({ reports, site }: Facts): Decision {
   );
 }
 
-export function requestTicket(): Decision {
-  return createDecision(['INFO', 'No other site has been promoted: granting the ticket to this region'], {
+/** The rule for a region that may have a primary, but lacks the Pacemaker ticket without which no node is promoted. */
+export function grantRegionTicket(): Decision {
+  return createDecision(['INFO', 'No other site has been promoted: granting the Pacemaker ticket to this region'], {
     do: 'grant ticket',
   });
 }

@@ -1,4 +1,5 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
+// The gate is the packet filter on PostgreSQL's port. An epoch is one site's numbered turn as the primary, which the witnesses grant.
 import { findOtherSite } from '../config/site-name.ts';
 import type { Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
@@ -54,11 +55,11 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
     ],
     [
       server === 'primary' && gate === 'open',
-      `this site is the primary, and its gate is open: to exchange the roles, run cfha sites switchover on ${there}`,
+      `this site is the primary, and accepts clients: to exchange the roles, run cfha sites switchover on ${there}`,
     ],
     [
       server !== 'standby' && startsAs !== 'nothing' && holdsLastEpoch(facts),
-      `this site has the last epoch, so it is the primary, and ${there} was promoted without an epoch: run cfha sites rejoin there`,
+      `the witnesses name this site as the primary, and ${there} was promoted outside cfha: run cfha sites rejoin there`,
     ],
     [
       facts.region !== undefined && !isOtherSiteHolder(facts),
@@ -70,7 +71,10 @@ function listRejoinObstacles(facts: Facts): readonly Obstacle[] {
 const isOtherSiteHolder = ({ reports, site }: Facts): boolean =>
   reports !== undefined && isHolderByMajority(reports, findOtherSite(site));
 
-/** Returns the obstacles that only a region has. If the region is the primary site already, only Pacemaker promotes its standbys. */
+/**
+ * Returns the obstacles to a promotion that only a region (a Pacemaker cluster) has. If the region is the primary site already, only
+ * Pacemaker promotes its standbys.
+ */
 const listRegionObstacles = (facts: Facts): readonly Obstacle[] => [
   [
     isStandbyWithinRegion(facts),
@@ -127,10 +131,12 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
   const there = facts.hosts[findOtherSite(facts.site)];
   if (options.isConfirmedOff !== true)
     return `${there} does not answer, and failover.automatic is false: switch ${there} off, then run cfha sites confirm-off ${there}`;
-  // The confirmation also opens the gate of a primary that has started without the other site.
+  // A primary that has started while the other site was down blocks clients. `cfha sites confirm-off` is allowed there too, and opens the
+  // port.
   return facts.server === 'primary' ? undefined : findRoleOrWalObstacle(facts, options);
 }
 
+/** Whether this site is a primary that needs no failover: it was not promoted outside cfha, and needs no new vote of the witnesses. */
 const isLegitimatePrimary = (facts: Facts): boolean =>
   facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);
 
@@ -149,7 +155,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       other.answers && timeline === undefined,
       `the timeline of ${here} is unknown, because its database does not answer: run this command again`,
     ],
-    checkOtherTimeline(facts, acceptLoss),
+    buildTimelineObstacle(facts, acceptLoss),
     [
       detectMissingWal(facts, received) === 'surely',
       `${there} has WAL that ${here} lacks: ${describePromotionThere(facts)}`,
@@ -162,10 +168,11 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
 }
 
 /**
- * Refuses the failover if the other site is on a later timeline, because that site must be promoted instead. The exception is a region that
- * waits for a rejoin (`needsNewEpoch`). That region cannot take over from a running primary, so an administrator may give up its timeline.
+ * Returns the obstacle that applies if the other site is on a later timeline, because that site must be promoted instead. The exception is
+ * a region that waits for a rejoin (`needsNewEpoch`). That region cannot take over from a running primary, so an administrator may give up
+ * its timeline.
  */
-function checkOtherTimeline(facts: Facts, acceptLoss: boolean): Obstacle {
+function buildTimelineObstacle(facts: Facts, acceptLoss: boolean): Obstacle {
   const here = facts.hosts[facts.site];
   const problem = `${facts.hosts[findOtherSite(facts.site)]} is on a later timeline than ${here}`;
   if (!needsNewEpoch(facts)) return [isOtherTimelineLater(facts), `${problem}: ${describePromotionThere(facts)}`];
@@ -181,12 +188,13 @@ const describePromotionThere = ({ isOtherRegion }: Facts): string =>
     : 'run cfha sites failover there';
 
 /**
- * Returns why the gate must stay closed after a promotion; undefined if the gate may open. With `failover.automatic: false`, the other site
- * may have started during the promotion, found this site as its standby, and opened its own gate.
+ * Returns why PostgreSQL's port must stay closed to clients after a promotion; undefined if the port may open. With
+ * `failover.automatic: false`, the other site may have started during the promotion, found this site as its standby, and opened its own
+ * port.
  */
 export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
   return needsConfirmation === true && other.answers && !other.inRecovery
-    ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the gate of this site stays closed: run cfha sites status on both sites`
+    ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the port of this site stays closed to clients: run cfha sites status on both sites`
     : undefined;
 }
 
@@ -194,7 +202,7 @@ export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site 
 export type SignsOfLife = {
   readonly isPostgresPortOpen: boolean;
   readonly isSshPortOpen: boolean;
-  /** Whether the other site has reported over ssh that its PostgreSQL is stopped and its gate is closed. */
+  /** Whether the other site has reported over ssh that its PostgreSQL is stopped and its port is closed to clients. */
   readonly reportsStopped: boolean;
 };
 
@@ -215,7 +223,7 @@ export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): stri
     ],
     [
       (signs.isSshPortOpen || reports?.other !== undefined) && !signs.reportsStopped,
-      `${there} runs, and does not report over ssh a stopped database and a closed gate: switch ${there} off, then run this command again`,
+      `${there} runs, and does not report over ssh a stopped database and a closed port: switch ${there} off, then run this command again`,
     ],
     [
       leaseMs > 0,
@@ -224,7 +232,10 @@ export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): stri
   ]);
 }
 
-/** Returns for how many ms the other site's lease prevents a new epoch; 0 without witnesses, or if too few voters answer. */
+/**
+ * Returns for how many ms the other site's lease (its right to accept clients) still prevents a promotion here. Returns 0 without
+ * witnesses, or if too few voters answer.
+ */
 function calculateOtherLeaseMs({ reports, site }: Facts): number {
   return (reports && calculateEpochWaitMs(reports, site)) ?? 0;
 }

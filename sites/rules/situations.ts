@@ -1,10 +1,18 @@
 // Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
-// which the watch continues at its next check.
+// which `cfha sites watch` continues at its next check.
+// The gate is the packet filter on PostgreSQL's port. The lease is the time-limited right to accept clients. An epoch is one site's
+// numbered turn as the primary. The voters, a service on each site and each witness, grant both.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type LogLine, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
 import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLaterTimeline } from './step-down.ts';
-import { continueTakeover, isBehindRegionFailover, requestTicket, suspendTakeover, useRegionEpoch } from './region.ts';
+import {
+  continueTakeover,
+  isBehindRegionFailover,
+  grantRegionTicket,
+  suspendTakeover,
+  useRegionEpoch,
+} from './region.ts';
 import { calculateEpochWaitMs, calculateNextEpoch } from '../lease/majority.ts';
 
 type SituationRule = (facts: Facts) => Decision;
@@ -31,21 +39,21 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'waiting for a majority':    waitForMajority,
   promotion:                   promoteAtFailureLimit,
 
-  'not promoted by Pacemaker':  waitInRegion('WARNING', 'Pacemaker has not promoted this primary: its gate stays closed'),
+  'not promoted by Pacemaker':  waitInRegion('WARNING', 'Pacemaker has not promoted this primary: its port stays closed to clients'),
   'epoch of the region':        useRegionEpoch,
   'unused epoch of the region': beginEpoch('Another node of this region has requested an epoch: beginning epoch'),
   'standby within the region':  waitInRegion('DEBUG', 'This node is a standby within its region, nothing to do.'),
-  'region needs the ticket':    requestTicket,
+  'region needs the ticket':    grantRegionTicket,
   'region must rejoin':         waitInRegion('WARNING', 'The voters do not name this region as the primary site: it has no primary. Run cfha sites status'),
   'takeover of the region':     waitInRegion('INFO', 'This region has acquired the next epoch: waiting for its promotion'),
   'takeover interrupted':       continueTakeover,
   'takeover suspended':         suspendTakeover,
-  'blocked by the other region': waitInRegion('WARNING', 'The other site has acquired a later epoch: the gate stays closed. Run cfha sites status'),
+  'blocked by the other region': waitInRegion('WARNING', 'The other site has acquired a later epoch (turn as the primary): the port stays closed to clients. Run cfha sites status'),
 };
 
 /**
- * The situations in which a standby cannot reach the other site's PostgreSQL. The watch applies the rules for these situations only once
- * per `failover.interval`; see `isFailureCountDue`.
+ * The situations in which a standby cannot reach the other site's PostgreSQL. `cfha sites watch` applies the rules for these situations
+ * only once per `failover.interval`; see `isFailureCountDue`.
  */
 const failedCheckSituations: readonly Situation[] = [
   'failed check',
@@ -66,7 +74,10 @@ export function decideSiteSteps(facts: Facts, counted = true): Decision {
       ]);
 }
 
-/** Returns the steps that acquire a new epoch. The requested epoch is saved first, so that the site recognises it after an interruption. */
+/**
+ * Returns the steps that ask the voters for a new epoch (a turn as the primary). The requested epoch is saved first, so that the site
+ * recognises it after an interruption.
+ */
 export function planEpochAcquisition(epoch: number): readonly Step[] {
   return [
     { do: 'save state', state: { requested: epoch } },
@@ -76,14 +87,15 @@ export function planEpochAcquisition(epoch: number): readonly Step[] {
 }
 
 /**
- * Returns the steps that promote this site and open its gate. In a region Pacemaker may promote another node, so the watch on the promoted
- * node opens the gate later.
+ * Returns the steps that promote this site and open PostgreSQL's port to clients. In a region Pacemaker may promote another node, so
+ * `cfha sites watch` on the promoted node opens the port later.
  */
 function planPromotion({ reports, region }: Facts, epoch: number): readonly Step[] {
   const open: Step = reports === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch };
   return [{ do: 'promote' }, { do: 'save state', state: { failures: 0 } }, ...(region === undefined ? [open] : [])];
 }
 
+/** Returns a rule that logs `line`, closes PostgreSQL's port to clients if it is open, and changes nothing else. */
 function waitInRegion(...line: LogLine): SituationRule {
   return (facts) => createDecision(line, ...planGateClosing(facts));
 }
@@ -97,14 +109,16 @@ function getOtherHostName({ hosts, site }: Facts): string {
 }
 
 function createMissingGate(): Decision {
-  return createDecision(['WARNING', 'The gate is missing: creating it, closed'], { do: 'make gate' });
+  return createDecision(['WARNING', 'The gate (packet filter) is missing: creating it, closed'], { do: 'make gate' });
 }
 
 function closeGateOfStoppedServer(facts: Facts): Decision {
   return createDecision(['DEBUG', 'PostgreSQL is not running locally.'], ...planGateClosing(facts));
 }
 
-/** The rule for a PostgreSQL that does not answer: the site does not renew its lease, so the gate closes when the lease expires. */
+/**
+ * The rule for a PostgreSQL that does not answer. The site does not renew its lease, so the port closes to clients when the lease expires.
+ */
 function skipLeaseRenewal({ reports }: Facts): Decision {
   const renewal = reports === undefined ? '.' : ': its lease is not renewed.';
   return createDecision(['WARNING', `The local database does not answer${renewal}`]);
@@ -157,8 +171,9 @@ function followPrimary(facts: Facts): Decision {
 }
 
 /**
- * Returns the other site's epoch, as the other site's voter reports it. Returns undefined unless this site streams from the other site.
- * Returns 0 after a failover within the other site that this standby has not followed: the epoch is the same, but the data are not.
+ * Returns the epoch (turn as the primary) whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless
+ * this site streams from the other site. Returns 0 after a failover within the other site that this standby has not followed: the epoch is
+ * the same, but the data are not.
  */
 function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;
@@ -168,8 +183,8 @@ function findStreamedEpoch(facts: Facts): number | undefined {
 }
 
 /**
- * The rule for two standbys: no site is promoted. The other site may be a region in a local failover, and will then soon have a primary
- * again.
+ * The rule for two standbys: no site is promoted. If the other site is a Pacemaker cluster, it may be failing over between its own nodes,
+ * and then soon has a primary again.
  */
 function reportTwoStandbys(facts: Facts): Decision {
   const there = getOtherHostName(facts);
@@ -216,7 +231,7 @@ function waitForConfirmation(facts: Facts): Decision {
   return createDecision(
     [
       'WARNING',
-      `${there} ${state}, and failover.automatic is false: the gate stays closed. If ${there} is off, run cfha sites confirm-off ${there}`,
+      `${there} ${state}, and failover.automatic is false: the port stays closed to clients. If ${there} is off, run cfha sites confirm-off ${there}`,
     ],
     ...planGateClosing(facts),
   );

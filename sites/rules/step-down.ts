@@ -1,5 +1,6 @@
-// Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on the voters' reports.
-// The role that the other site's PostgreSQL reports is then only an additional condition.
+// Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on which site the
+// witnesses name for the last epoch. An epoch is one site's numbered turn as the primary. The role that the other site's PostgreSQL reports
+// is then only an additional condition.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
@@ -26,13 +27,13 @@ export function isSupersededByOtherSite(facts: Facts): boolean {
   return reports !== undefined && isEpochSuperseded(reports, site, state.epoch) && isOtherPrimary(facts);
 }
 
-/** Whether this site is a rogue: a primary that was promoted by hand or by another program, without an epoch. */
+/** Whether this site is a rogue: a primary that was promoted by hand or by another program, without a vote of the witnesses. */
 export function isRogue({ server, reports, site, state }: Facts): boolean {
   if (server !== 'primary' || reports === undefined) return false;
   return state.followed > state.epoch && isEpochSuperseded(reports, site, state.epoch);
 }
 
-/** Whether this site holds the last epoch, according to a majority of the witnesses. */
+/** Whether this site holds the last epoch, and so is the rightful primary, according to a majority of the witnesses. */
 export function holdsLastEpoch({ reports, site, state }: Facts): boolean {
   const agreed = reports === undefined ? undefined : findAgreedEpoch(reports);
   return agreed?.holder === site && agreed.epoch === state.epoch;
@@ -43,7 +44,10 @@ export function isOtherSiteRogue(facts: Facts): boolean {
   return facts.server !== 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
 }
 
-/** Whether this standby has acquired the last epoch and was never promoted. The other site's primary then cannot renew its lease. */
+/**
+ * Whether this standby has won the last vote for the primary's role, but was never promoted. The other site's primary then cannot renew its
+ * lease.
+ */
 export function holdsUnusedEpoch(facts: Facts): boolean {
   return facts.server === 'standby' && holdsLastEpoch(facts) && isOtherPrimary(facts);
 }
@@ -51,8 +55,8 @@ export function holdsUnusedEpoch(facts: Facts): boolean {
 const stopPrimarySteps: readonly Step[] = [{ do: 'close gate' }, { do: 'end sessions' }, { do: 'stop server' }];
 
 /**
- * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's unit is not disabled, because the only evidence is the
- * other site's answer, which could be forged.
+ * Returns the steps that stop this primary in a pair without witnesses. PostgreSQL's start at boot is not disabled, because the only
+ * evidence is the other site's answer, which could be forged.
  */
 export const stopForLaterTimeline = (facts: Facts): Decision =>
   createDecision(
@@ -64,8 +68,8 @@ export const stopForLaterTimeline = (facts: Facts): Decision =>
   );
 
 /**
- * Returns advice on how to keep this site's data. After `cfha sites confirm-off`, this site may have the newer data despite its older
- * timeline.
+ * Returns advice on how to keep this site's data. After `cfha sites confirm-off` here, this site may have accepted the latest writes
+ * although its timeline is older.
  */
 function describeKeepingOwnData(facts: Facts): string {
   const there = getOtherHostName(facts);
@@ -74,7 +78,9 @@ function describeKeepingOwnData(facts: Facts): string {
     : '';
 }
 
-/** Returns the steps that stop this primary and disable its start at boot, because the other site holds a later epoch. */
+/**
+ * Returns the steps that stop this primary and disable its start at boot, because the witnesses report the other site as a later primary.
+ */
 export const stopForLaterEpoch = (facts: Facts): Decision =>
   createDecision(
     [
@@ -88,8 +94,8 @@ export const stopForLaterEpoch = (facts: Facts): Decision =>
   );
 
 const formatOwnRogueWarning = (facts: Facts): string =>
-  `The local database was promoted without an epoch (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here.`;
+  `The local database was promoted outside cfha (pg_promote, pg_ctl promote), and ${getOtherHostName(facts)} is the primary. Stopping the local database; run cfha sites rejoin here.`;
 
-/** Returns the log line that warns about a rogue on the other site. */
+/** Returns the log line that warns about a primary on the other site that was promoted outside cfha. */
 export const formatOtherRogueWarning = (facts: Facts): string =>
-  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted without an epoch, and its gate stays closed. This site stays the primary. Run cfha sites rejoin there.`;
+  `${getOtherHostName(facts)} runs as a primary too, but this site holds epoch ${facts.state.epoch}. The other site was promoted outside cfha, and its port stays closed to clients. This site stays the primary. Run cfha sites rejoin there.`;

@@ -8,8 +8,8 @@ import { calculateLeaseMs } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
 
 /**
- * Returns how long a site waits for an answer of PostgreSQL, in ms. The timeout is shorter than the lease, so that the holder can still
- * renew its lease after a query has timed out.
+ * Returns how long a site waits for an answer of PostgreSQL, in ms. The timeout is shorter than the lease, the primary's time-limited right
+ * to accept clients. So the primary can still renew its lease after a query has timed out.
  */
 export function calculateQueryTimeoutMs({ failover }: Pick<Site['spec'], 'failover'>): number {
   return Math.min(5000, Math.max(800, failover.interval * 800), calculateLeaseMs(failover) * 0.4);

@@ -1,4 +1,5 @@
-// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks.
+// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks. An epoch is
+// one site's numbered turn as the primary.
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
@@ -19,7 +20,8 @@ const stateFileSchema = z.object({
 });
 
 /**
- * Reads a site's saved state. Throws `OperationalError` if the file is damaged: without its epoch, a site could wrongly act as the primary.
+ * Reads a site's saved state. Throws `OperationalError` if the file is damaged: without the file, a former primary could wrongly act as the
+ * current one.
  */
 export function readState(file = stateFile): SiteState {
   const text = readText(file);
@@ -41,7 +43,10 @@ export const readStateChangedMs = (): number => readModifiedMs(stateFile);
 /** Returns when a job last called `wakeWatch`: the modification time of the wake file, in ms. */
 export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
 
-/** Makes the watch check both sites at once. Jobs call this function when they finish, because the site may now have to renew a lease. */
+/**
+ * Makes the service `cfha sites watch` check both sites at once. Jobs call this function when they finish, because the site may now be a
+ * primary that must open its port to clients.
+ */
 export function wakeWatch(): void {
   makeDirectory(dirname(wakeFile), { uid: 0, gid: 0, mode: 0o755 });
   replaceFile(wakeFile, '', { uid: 0, gid: 0, mode: 0o644 });

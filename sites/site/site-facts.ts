@@ -1,4 +1,5 @@
-// Collects the facts for a site's decisions: the state of PostgreSQL on both sites, the voters' reports, and the state of the gate.
+// Collects the facts for a site's decisions: the state of PostgreSQL on both sites, and whether the gate (a packet filter) admits clients.
+// The facts also include the voters' reports on which site may be the primary.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -6,7 +7,7 @@ import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { PidFile } from '../../lib/postgres/server/pidfile.ts';
 import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
-import { checkPassfilePrivacy } from '../config/passfile.ts';
+import { readPassfilePrivacy } from '../config/passfile.ts';
 import { readGateState } from '../gate/gate.ts';
 import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } from './local-server.ts';
 import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
@@ -104,9 +105,9 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
 }
 
 /**
- * Returns the facts that only a node of a region has. The CIB is not read while the gate is open, so Pacemaker cannot delay a renewal. Each
- * node waits for one more failed check than the node before it in `nodes`. The nodes therefore do not request the same epoch at the same
- * time.
+ * Returns the facts that only a node of a region has. The CIB is not read while this node accepts clients, so that a slow Pacemaker cannot
+ * delay the renewal of the lease. Each node waits for one more failed check than the node before it in `nodes`. The nodes therefore do not
+ * try to take over at the same time.
  */
 async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<Partial<Facts>> {
   const { nodes } = site.spec[site.site];
@@ -143,7 +144,7 @@ export async function lookAtSite(site: Site): Promise<Facts> {
     gate,
     limit: spec.failover.failures,
     needsConfirmation: spec.failover.automatic === false,
-    passfile: checkPassfilePrivacy(spec.database.passfile, site.user),
+    passfile: readPassfilePrivacy(spec.database.passfile, site.user),
     isOtherRegion: isRegion(getOtherSiteSpec(site)),
     ...ofRegion,
   };
@@ -151,8 +152,8 @@ export async function lookAtSite(site: Site): Promise<Facts> {
 
 /**
  * Collects the facts for an administrator's command, and collects them again if a voter or the other site has not answered. The timeouts
- * are as short as the watch's. On a busy host, a program that has just started can exceed them, and would then report healthy hosts as
- * unreachable.
+ * are as short as those of `cfha sites watch`. On a busy host, a program that has just started can exceed them, and would then report
+ * healthy hosts as unreachable.
  */
 export async function lookAtSiteForCommand(site: Site): Promise<Facts> {
   const facts = await lookAtSite(site);

@@ -1,5 +1,5 @@
-// Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and the watch decides again at
-// its next check.
+// Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and `cfha sites watch` decides
+// again at its next check. The gate is the packet filter that opens or closes PostgreSQL's port to clients.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
@@ -67,8 +67,8 @@ async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
 }
 
 /**
- * Takes a step through Pacemaker. `start at boot` does nothing, because a restarted region has no primary until the watch grants the
- * ticket.
+ * Takes a step through Pacemaker. `start at boot` does nothing, because a restarted cluster promotes no node until `cfha sites watch`
+ * grants the Pacemaker ticket.
  */
 async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
   if (step.do === 'promote') await promoteRegion(site);
@@ -77,6 +77,7 @@ async function takeRegionStep(step: DatabaseStep, site: Site): Promise<void> {
   else if (step.do === 'stop server') await stopRegion(site);
 }
 
+/** Renews this site's time-limited right to accept clients, and opens PostgreSQL's port for that time. Returns whether both succeeded. */
 async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean> {
   const untilMs = await renewLease(site, epoch);
   if (untilMs !== undefined) return openGate(site, { untilMs, now: monotonicMs });
@@ -88,6 +89,7 @@ async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean
   return false;
 }
 
+/** Asks the voters to make this site the primary, with `epoch` as the number of its turn. Returns whether they agree. */
 async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   const isAcquired = await acquireLease(site, epoch);
   if (!isAcquired) site.log(['WARNING', `Epoch ${epoch} was not granted to this site: trying again`]);

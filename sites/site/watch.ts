@@ -37,20 +37,23 @@ async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Pr
   }
 }
 
-/** Logs a line of a step, or an error. On the second site, the line also goes to the log of `check-promote`. */
+/**
+ * Logs a line of a step, or an error. On the second site, the line also goes to the log of the job `check-promote`, whose work this service
+ * does.
+ */
 function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
   site.log(line);
   if (site.site === 'second') checks.write([line]);
 }
 
 /**
- * The time limit for one iteration of the watch's loop, in ms: PostgreSQL may take ten minutes to start. If an iteration takes longer, the
- * watch stops notifying the systemd watchdog, and systemd restarts the watch.
+ * The time limit for one iteration of the service's loop, in ms: PostgreSQL may take ten minutes to start. If an iteration takes longer,
+ * the service stops notifying the systemd watchdog, and systemd restarts the service.
  */
 const maxIterationMs = 700_000;
 const watchdogIntervalMs = 15_000;
 
-/** Runs the watch until `stopping` returns true. `checkLog`: the log of the job `check-promote`, whose work the watch does. */
+/** Runs `cfha sites watch` until `stopping` returns true. `checkLog`: the log of the job `check-promote`, whose work this service does. */
 export async function watchSite(site: Site, stopping: () => boolean, checkLog: LogSink): Promise<number> {
   const quiet: Site = { ...site, log: skipRepeatedLines(site.log) };
   const last = { began: monotonicMs() };
@@ -91,8 +94,8 @@ async function runWatchLoop(
 }
 
 /**
- * Resets the clients' connections if the gate has just closed, and asks the witnesses to test PostgreSQL's port if the gate has just
- * opened. Returns whether the gate is open now.
+ * Reacts to a change of the gate, the packet filter on PostgreSQL's port. If the gate has just closed, resets the clients' connections. If
+ * the gate has just opened, asks the witnesses to test the port. Returns whether the gate is open now.
  */
 async function handleGateChange(
   { gate, region }: Facts,
@@ -104,7 +107,10 @@ async function handleGateChange(
   return gate === 'open';
 }
 
-/** Logs a warning if the gate is open but no witness can connect: another firewall may block the port. The probe runs in the background. */
+/**
+ * Logs a warning if no witness can connect although cfha has opened the port: another firewall may block the port. The probe runs in the
+ * background.
+ */
 function reportUnreachablePort(site: Site): void {
   probeFromWitnesses(site).then(
     (seen) => {
@@ -121,7 +127,8 @@ function reportUnreachablePort(site: Site): void {
 const retentionIntervalMs = 10_000;
 
 /**
- * Returns a function that updates the retention slot in the background, at most every 10 s. The watch calls that function after each look.
+ * Returns a function that updates the replication slot that retains WAL for pg_rewind. The update runs in the background, at most every 10
+ * s. `runWatchLoop` calls that function in each iteration.
  */
 function createRetentionUpdater(site: Site): () => void {
   const log = skipRepeatedLines(site.log);
@@ -141,7 +148,7 @@ function createRetentionUpdater(site: Site): () => void {
   };
 }
 
-/** Runs `lookAndActOnce`, and logs an `OperationalError` instead of throwing it. The next look tries again. */
+/** Runs `lookAndActOnce`, and logs an `OperationalError` instead of throwing it. The next iteration tries again. */
 async function lookAndLogErrors(site: Site, counted: boolean, checks: LookLog): Promise<LookResult | undefined> {
   checks.beginLook();
   try {
@@ -154,7 +161,7 @@ async function lookAndLogErrors(site: Site, counted: boolean, checks: LookLog): 
 }
 
 /**
- * Returns a function that returns true when the watch must stop sleeping: the service stops, a job has finished, or the saved state has
+ * Returns a function that returns true when the loop must stop sleeping: the service stops, a job has finished, or the saved state has
  * changed.
  */
 function createWakeCondition(woken: number, stopping: () => boolean): () => boolean {

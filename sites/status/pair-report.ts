@@ -1,5 +1,5 @@
-// Combines the statuses of both sites into one report. Each site reports only its own gate, watch and voters, so only this report is
-// complete. Pure.
+// Combines the statuses of both sites into one report. A site reports only its own packet filter (gate), its own services, and the voters
+// that it reaches. So only this report is complete. The functions have no side effects.
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
 import { formatArchiveFindings, formatLag, formatOwnSite, type PairStatus } from '../rules/pair-status.ts';
@@ -15,7 +15,7 @@ export type PairReport = {
   readonly code: 0 | 1 | 3 | 4;
   /** Null if a site that may accept clients has not reported. */
   readonly writable: boolean | null;
-  /** The sites that report a primary with an open gate. */
+  /** The sites that report a primary whose port is open to clients. */
   readonly serving: readonly string[];
   readonly problems: readonly SiteProblem[];
   /** What an administrator should do; empty if no action is needed. */
@@ -42,11 +42,11 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
 
 /**
  * Whether a site that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check by the other
- * site. The result is false only if another host reports that this site is a standby, or has no valid lease.
+ * site. The result is false only if another host reports that this site is a standby, or has no valid lease (right to accept clients).
  */
 function maySilentSiteServe(site: SiteReport, statuses: readonly PairStatus[]): boolean {
   const holder = site.region ?? site.host;
-  // `there.host` names a whole site. So for a node of a region, only the lease can prove that its gate is closed.
+  // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts no clients.
   const provesClosed = ({ there, lease, witnesses }: PairStatus): boolean =>
     (there.host === site.host && there.server === 'standby') ||
     (lease !== undefined && lease.holder !== holder && witnesses?.answer === witnesses?.of);

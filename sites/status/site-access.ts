@@ -37,7 +37,10 @@ export async function withBothSites<T>(
   }
 }
 
-/** If its PostgreSQL hangs, a site needs up to four query timeouts of 5 s. This time limit adds a margin for the voters and ssh. */
+/**
+ * The time limit for `cfha sites status` on a site. If PostgreSQL hangs there, up to four queries each time out after 5 s. The rest is a
+ * margin for the witnesses and ssh.
+ */
 const statusTimeoutMs = 35_000;
 const maxStatusChars = 64 * 1024;
 

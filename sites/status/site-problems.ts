@@ -1,15 +1,17 @@
-// Finds the problems in the status that one site has reported, and summarises that status for the health endpoint. Pure.
+// Finds the problems in the status that one site has reported, and summarises that status for the health endpoint. The functions have no
+// side effects.
 import type { SiteSummary } from '../../lib/pair/site-record.ts';
 import type { SiteProblem, SiteProblemCode } from '../../meta/site-problems.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
 
+/** One possible problem: its code, whether the site has it, its description, and its remedy. */
 type ProblemRule = readonly [code: SiteProblemCode, applies: boolean, says: string, todo: string];
 
 function listServerRules({ here, there, outside, watch }: PairStatus): readonly ProblemRule[] {
   const { host, site, server, gate } = here;
   const status = `cfha sites status, on ${host}`;
   return [
-    ['GATE_CLOSED', server === 'primary' && gate === 'closed', `${host} is a primary with a closed gate`, status],
+    ['GATE_CLOSED', server === 'primary' && gate === 'closed', `${host} is a primary, but blocks clients`, status],
     [
       'PORT_UNREACHABLE',
       gate === 'open' && outside?.reached === 0,

@@ -1,6 +1,6 @@
 // Decides how much WAL a site retains, so that pg_rewind can later rewind a former primary. A physical replication slot retains this WAL.
-// No standby streams through the slot, so the watch has to advance it. The standby site has such a slot too, because that site might be
-// promoted later.
+// No standby streams through the slot, so `cfha sites watch` has to advance it. The standby site has such a slot too, because that site
+// might be promoted later.
 import {
   requireRow,
   readBoolean,
@@ -40,7 +40,7 @@ export type RetainedWal = {
 export type SlotStep =
   { readonly do: 'make slot' } | { readonly do: 'drop slot' } | { readonly do: 'move slot'; readonly to: Lsn };
 
-/** Returns the next change to the retention slot; undefined if the slot needs no change. */
+/** Returns the next change to the slot that retains WAL for pg_rewind; undefined if the slot needs no change. */
 export function decideSlotStep(wal: RetainedWal): SlotStep | undefined {
   const { limit, slot } = wal;
   if (slot === undefined) return limit === undefined ? undefined : { do: 'make slot' };
@@ -166,7 +166,7 @@ export function parseRetainedWal(answer: Row | undefined): RetainedWal {
   return {
     inRecovery: readBoolean(row, 'in_recovery'),
     limit: readMaxSlotWalBytes(row),
-    most: readMegabytes(row, 'most_mb'),
+    most: readMegabytesAsBytes(row, 'most_mb'),
     redo: readLsn(row, 'redo'),
     checkpoint: readLsn(row, 'checkpoint'),
     end: readLsn(row, 'wal_end'),
@@ -183,10 +183,10 @@ export function parseRetainedWal(answer: Row | undefined): RetainedWal {
 }
 
 function readMaxSlotWalBytes(row: Row): bigint | undefined {
-  return row['limit_mb'] === '-1' ? undefined : readMegabytes(row, 'limit_mb');
+  return row['limit_mb'] === '-1' ? undefined : readMegabytesAsBytes(row, 'limit_mb');
 }
 
-/** Reads a column that has megabytes, and returns bytes. */
-function readMegabytes(row: Row, column: string): bigint {
+/** Returns the bytes for a column whose unit is megabytes. */
+function readMegabytesAsBytes(row: Row, column: string): bigint {
   return BigInt(readText(row, column, /^\d{1,12}$/)) * 1_048_576n;
 }

@@ -32,7 +32,7 @@ export async function updateRetentionSlot(site: SlotSite): Promise<LogLine | und
   return createRetentionLogLine(kept, step);
 }
 
-/** Drops the retention slot. Without the watch, nothing would advance the slot, and WAL would accumulate. */
+/** Drops the retention slot. Without the service `cfha sites watch`, nothing would advance the slot, and WAL would accumulate. */
 export async function dropRetentionSlot(site: SlotSite): Promise<void> {
   const kept = await queryRetainedWal(site);
   if (kept?.slot?.foreign === false) await queryRow(site, formatSlotSql({ do: 'drop slot' }));

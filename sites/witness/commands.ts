@@ -1,4 +1,5 @@
-// `cfha sites witness`: installs, runs or removes a witness. Such a witness needs only witness.json and one systemd unit.
+// `cfha sites witness`: installs, runs or removes a witness. A witness is a third host without PostgreSQL. The witness's only service, the
+// voter, votes on which site may accept clients. Such a witness needs only witness.json and one systemd unit.
 import { dirname } from 'node:path';
 import { deleteFile, exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { readShortInput } from '../../lib/host/files/open-file.ts';
@@ -43,7 +44,7 @@ export async function installWitnessCommand(terminal: CommandTerminal & Terminal
 function findInstallObstacle({ address, first, second }: WitnessSpec): string | undefined {
   if (!isOwnAddress(address))
     return `the file is for the witness ${address}, and this host does not have that address: install the file there`;
-  const present = readPresentPair();
+  const present = readInstalledPair();
   if (present?.isSite === true) return 'this host is a site, which has a voter already: choose a third host';
   return present === undefined || (present.first === first && present.second === second)
     ? undefined
@@ -51,7 +52,7 @@ function findInstallObstacle({ address, first, second }: WitnessSpec): string | 
 }
 
 /** Returns the pair that this host belongs to already, with the file that shows this; undefined if there is none. */
-function readPresentPair(): { first: string; second: string; file: string; isSite: boolean } | undefined {
+function readInstalledPair(): { first: string; second: string; file: string; isSite: boolean } | undefined {
   const found = readHostConfig(configFile, { readsSecret: false });
   const byConfig =
     'spec' in found
@@ -104,7 +105,8 @@ export function runWitnessCommand(terminal: CommandTerminal): Promise<number> {
 }
 
 /**
- * Removes the unit and the file of a witness. The voter's record stays, so that a later installation continues with the last granted epoch.
+ * Removes the unit and the file of a witness. The file with the witness's last vote stays, so that a later installation does not contradict
+ * that vote.
  */
 export async function removeWitnessCommand(yes: boolean, terminal: CommandTerminal & Terminal): Promise<number> {
   if (!terminal.root) return printRefusal(terminal, 'witness remove needs root: run it with sudo');
@@ -119,7 +121,9 @@ export async function removeWitnessCommand(yes: boolean, terminal: CommandTermin
     const own = [buildWitnessUnit('', [])].filter(({ path }) => readText(path)?.includes(witnessFile) === true);
     const gone = await removeHostFiles(own, createSpawnExec());
     deleteFile(witnessFile);
-    terminal.out(`${[...gone, witnessFile].join('\n')}\n${voterFile}, with the granted epoch, is not removed.\n`);
+    terminal.out(
+      `${[...gone, witnessFile].join('\n')}\n${voterFile}, with the last vote of this witness, is not removed.\n`,
+    );
     return 0;
   });
 }

@@ -18,7 +18,10 @@ const witnessSchema = z
     /** The addresses of the nodes of sites that are regions. */
     nodes: z.array(ipv4Address).max(64).optional(),
     postgres_port: portSchema,
-    /** A new voter grants nothing for this time. Afterwards each request states the duration of its lease. */
+    /**
+     * A newly installed witness grants no vote for this time, because a lease from an earlier witness on this address may still run.
+     * Afterwards each request states the duration of its lease.
+     */
     lease_ms: z.number().int().min(3000).max(30_000),
     secret: z.string(),
   })

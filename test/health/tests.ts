@@ -254,7 +254,7 @@ const gated: Case<Site> = {
     const target = { host: one.instance.folder, port, user: 'postgres', database: 'postgres', as: site.rig.owner };
     const problems: string[] = [];
     for (const [name, gate] of Object.entries(gates)) {
-      const watched = createServerChecker({ target, gate, limitMs: 800, freshMs: 250, proofMs: 5000 });
+      const watched = createServerChecker({ target, gate, limitMs: 800, freshMs: 250, testWriteValidMs: 5000 });
       const [began, stalledMs] = [performance.now(), watchOwnStalls()];
       const { gateOpen, failure, written } = await watched.find();
       watched.end();
@@ -288,7 +288,7 @@ const powerless: Case<Site> = {
         gate: () => Promise.resolve(true),
         limitMs: 5000,
         freshMs: 250,
-        proofMs: 5000,
+        testWriteValidMs: 5000,
       });
       const { state, failure, written } = await watched.find();
       watched.end();

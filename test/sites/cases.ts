@@ -94,7 +94,7 @@ export const cases: readonly Case[] = [
       await pair.sh('db2', `runuser -u postgres -- psql -XAtqc 'select pg_promote()'`);
       await serverStopped(pair, 'db2');
       const log = await pair.sh('db2', 'cat /var/log/cfha-global.log');
-      expect(log.includes('ERROR: The local database was promoted without an epoch'), 'the log says why it stopped');
+      expect(log.includes('ERROR: The local database was promoted outside cfha'), 'the log says why it stopped');
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(8000));
       pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
       await untilStandby(pair, 'db2');

@@ -11,8 +11,8 @@ import { createScriptVariables } from '../static/node-script.ts';
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
 /**
- * The time ranges for which logs are collected. `failure` is the time around the last failure, and `now` is the time just before the
- * report.
+ * The time ranges for which `cfha report` collects logs. `failure` is the time around the last failure, and `now` is the time just before
+ * the report.
  */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
 

@@ -1,4 +1,4 @@
-// Removes secrets from the texts of a report: the known secret values, and any text that looks like a secret. Pure.
+// Removes secrets from the texts of a report: the known secret values, and any text that looks like a secret. No function here does I/O.
 import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
 import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
 

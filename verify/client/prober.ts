@@ -13,13 +13,13 @@ const probeSql = 'select txid_current()';
 const readOnlySqlStates = /^(25006|55000|57P03)$/;
 
 /**
- * Starts to test each server for writes. The returned function ends the test and returns the result of every attempt. `hasGates` is true
- * for a pair of sites, where a packet filter (the gate) blocks clients. A server that does not answer then counts as not writable. Without
- * `hasGates`, no result is recorded for a server that does not answer.
+ * Starts to test each server for writes. The returned function ends the test and returns the result of every attempt. `hasPacketFilters` is
+ * true for a pair of sites, where a packet filter keeps clients from every server but the primary. A server that does not answer then
+ * counts as not writable. In a region, no result is recorded for such a server.
  */
 export function startWriteProber(
   targets: Readonly<Record<string, DatabaseTarget>>,
-  hasGates = false,
+  hasPacketFilters = false,
 ): () => Promise<readonly WriteProbeResult[]> {
   const state = { stopped: false };
   const answers: WriteProbeResult[] = [];
@@ -28,7 +28,7 @@ export function startWriteProber(
     const answer = (writable: boolean): void => void answers.push({ node, atMs: timeOfDayMs(), writable });
     const failed = (error: unknown): void => {
       const refused = readOnlySqlStates.test(String((error as { code?: unknown }).code));
-      if (refused || hasGates) answer(false);
+      if (refused || hasPacketFilters) answer(false);
       if (refused) return;
       session?.destroy();
       session = undefined;

@@ -87,6 +87,7 @@ export async function dropDrillSchema(targets: WriteTargets): Promise<boolean> {
   return false;
 }
 
+/** Starts a client that inserts a numbered row every 20 ms, and reconnects after errors. */
 export function startWriter(targets: WriteTargets): Writer {
   const own = createReconnectingSession(targets);
   const run = `${new Date().toISOString()} ${randomBytes(4).toString('hex')}`;

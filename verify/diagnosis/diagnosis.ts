@@ -1,4 +1,4 @@
-// Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. Pure.
+// Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. No function here does I/O.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { judgeRegion, type RegionStatus } from '../../operate/status/region-status.ts';
 import { isFailedCheck, judgeStaticChecks } from '../static/checks.ts';

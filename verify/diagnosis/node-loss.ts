@@ -28,7 +28,8 @@ function describeNodeLossReaction(output: string, view: View, lost: string): str
   if (primary !== lost) return `${fencing}; ${primary} stays the primary`;
   const promotedNode = findPromotedNode(summary, view);
   if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
-  // With several standbys, the simulation shows no promotion: a standby gets its promotion score only after an election.
+  // With several standbys, the simulation shows no promotion: the agents set a promotion score only after they have compared the standbys'
+  // WAL. crm_simulate runs no agents.
   return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
 }
 

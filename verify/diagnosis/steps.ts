@@ -2,7 +2,10 @@
 // Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is reported.
 
 export type DiagnosisStep = {
-  /** The section of the reference architecture's Appendix C; `-` if the appendix has no such step. */
+  /**
+   * The section of the troubleshooting guide (Appendix C) in Red Hat's CloudForms reference architecture; `-` if the appendix has no such
+   * step.
+   */
   readonly section: string;
   /** The condition that must hold. */
   readonly says: string;

@@ -16,7 +16,7 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   readonly baseline: Baseline;
   readonly system: SystemUnderTest<Baseline, State>;
   readonly writer: Writer;
-  /** The hosts' states at the start of the drill. These states are read again at the end of each `healthy` step. */
+  /** The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind `healthy`. */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
   /** The time of each failure that a step caused. */

@@ -15,7 +15,7 @@ export type HostStates<State> = Readonly<Record<string, State | undefined>>;
 /** One reading of all hosts and of the client while a drill runs. */
 export type DrillObservation<State> = {
   readonly states: HostStates<State>;
-  /** The hosts' states at the start of the drill. These states are read again at the end of each `healthy` step. */
+  /** The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind `healthy`. */
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
@@ -60,7 +60,7 @@ export type DrillStep<State> =
       readonly while: (observation: DrillObservation<State>) => boolean;
     }
   | { readonly do: 'undo'; readonly says: string }
-  /** Waits until the system is healthy again. Drills use this step between two failures. */
+  /** Waits until the region or pair is healthy again. Drills use this step between two failures. */
   | { readonly do: 'healthy' }
   | { readonly do: 'load'; readonly turn: 'on' | 'off' };
 
@@ -88,18 +88,18 @@ export type Drill<Baseline, State> = {
   readonly undone: string;
   /** The document, tool or bug report on which the drill is based. */
   readonly source: string;
-  /** Returns why the drill cannot run on a system with this baseline; undefined if the drill can run. */
+  /** Returns why the drill cannot run with the roles and settings in `baseline`; undefined if the drill can run. */
   readonly refuse?: (baseline: Baseline) => string | undefined;
   /** The name of an earlier drill that must have passed, because this drill is not safe otherwise. */
   readonly needs?: string;
   /**
-   * True if the administrator has selected this drill by name. If such a drill cannot run, the whole verification fails; any other refused
-   * drill is only skipped.
+   * True if the administrator has selected this drill by name. If such a drill cannot run, the whole verification fails. A drill that was
+   * not selected by name is then only skipped.
    */
   readonly isRequired?: boolean;
   readonly steps: (baseline: Baseline) => readonly DrillStep<State>[];
   readonly undo: (baseline: Baseline) => readonly UndoScript[];
   readonly expected: ExpectedOutcome<Baseline>;
-  /** Seconds within which the system must be healthy after the drill; undefined: `DrillLimits.healthySeconds` applies. */
+  /** Seconds within which the region or pair must be healthy after the drill; undefined: `DrillLimits.healthySeconds` applies. */
   readonly seconds?: number | undefined;
 };

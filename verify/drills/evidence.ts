@@ -39,8 +39,8 @@ type DrillEvidence = {
   readonly breaksMs: readonly number[];
   readonly journal: JournalSource;
   /**
-   * The start of the failback, in ms since 1970. Interruptions of the client's writes that start after this time do not count as part of
-   * the failover.
+   * For a pair of sites: when the drill began to make the first site the primary again, in ms since 1970. Interruptions of the client's
+   * writes that start after this time do not count as part of the failover.
    */
   readonly untilMs: number | undefined;
 };

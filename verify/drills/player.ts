@@ -1,4 +1,5 @@
-// Runs one drill while a client writes: records the undo scripts, causes the failure, undoes it, and waits until the system is healthy.
+// Runs one drill while a client writes: causes the failure, undoes it, and waits until the region or pair is healthy. Before the failure,
+// the scripts that undo it are stored on the hosts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startWriteProber } from '../client/prober.ts';
 import { startWriter } from '../client/writer.ts';
@@ -28,7 +29,7 @@ export async function runDrill<S extends DrillBaseline, State>(
   const { context, journal, failback } = system;
   const beganMs = timeOfDayMs();
   const offsets = await readClockOffsets(context.hosts);
-  const stopProber = startWriteProber(context.ownTargets, system.hasGates);
+  const stopProber = startWriteProber(context.ownTargets, system.hasPacketFilters);
   const writer = startWriter(context.writeTargets);
   const first = await system.observe();
   const run: DrillRun<S, State> = {
@@ -37,8 +38,8 @@ export async function runDrill<S extends DrillBaseline, State>(
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
-  // The failback also makes clients wait. To measure the failover alone, the time and the new primary are recorded before the failback
-  // starts.
+  // In a pair of sites, `recoverSystem` moves the primary back to the first site, which also makes clients wait. To measure the failover
+  // alone, the time and the new primary are recorded before that.
   const failedOver = failback && { untilMs: timeOfDayMs(), primary: system.primaryIn(await system.observe()) };
   const { healthyMs, lacks, states } = await recoverSystem(run);
   const written = await writer.stop();

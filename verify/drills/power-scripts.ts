@@ -1,5 +1,6 @@
 // Builds the shell scripts with which a drill waits until a machine is off, or switches it on. The parameters `status`, `ownStatus` and
-// `on` are shell commands that call a fence agent.
+// `on` are shell commands that call a fence agent. `status` and `on` act on that machine; `ownStatus` queries the machine on which the
+// script runs.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 

@@ -13,7 +13,7 @@ export type DrillMeasurements = {
   /** When a step caused the first failure; undefined: no step caused one. */
   readonly brokenMs: number | undefined;
   readonly healthyMs: number | undefined;
-  /** Why the system was not healthy when the time limit for recovery expired; empty if it recovered. */
+  /** Why the region or pair was not healthy when the time limit for recovery expired; empty if it recovered. */
   readonly lacks: readonly string[];
   readonly primaryAfter: string | undefined;
   readonly rebooted: readonly string[];
@@ -34,8 +34,8 @@ export type DrillResult = {
   readonly name: string;
   readonly says: string;
   /**
-   * `held`: passed. `broken`: failed. `refused`: skipped, because the drill does not suit this system. `not played`: the drill should have
-   * run but could not, which fails the verification.
+   * `held`: passed. `broken`: failed. `refused`: skipped, because the drill does not suit this region or pair. `not played`: the drill
+   * should have run but could not, which fails the verification.
    */
   readonly verdict: 'held' | 'broken' | 'refused' | 'not played';
   /** The reasons for the verdict; empty if the drill has passed (`held`). */
@@ -77,7 +77,8 @@ function mayLoseCommits<S extends DrillBaseline>(
 
 const listTextIf = (is: boolean, text: string): readonly string[] => (is ? [text] : []);
 
-function findGapLimit<S>(
+/** Returns the longest time, in seconds, for which clients are allowed to be unable to write. */
+function selectMaxWriteGap<S>(
   { expected: { gapSeconds } }: DrillToJudge<S>,
   { baseline, limits }: BaselineAndLimits<S>,
 ): number {
@@ -91,7 +92,7 @@ function findDataProblems<S extends DrillBaseline>(
   conditions: BaselineAndLimits<S>,
 ): readonly string[] {
   const { lost, lostNumbers, duplicated, longestGap } = measure;
-  const limit = findGapLimit(drill, conditions);
+  const limit = selectMaxWriteGap(drill, conditions);
   return [
     ...(overlap === undefined ? [] : [`two servers accepted writes at the same time: ${overlap.nodes.join(' and ')}`]),
     ...listTextIf(lost === undefined, 'the client could not read its writes back'),

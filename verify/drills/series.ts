@@ -1,4 +1,4 @@
-// Runs drills one after the other. Each drill starts only if the system is healthy.
+// Runs drills one after the other. Each drill starts only if the region or pair is healthy.
 import type { DrillBaseline, Drill } from './drill.ts';
 import { runDrill } from './player.ts';
 import { buildSkippedDrillResult, judgeDrill, type GapAndLossLimits, type DrillResult } from './result.ts';
@@ -41,8 +41,8 @@ function findReasonToStopDrills<S extends DrillBaseline, State>(
 }
 
 /**
- * Returns true if the system did not recover, if two servers accepted writes at the same time, or if the drill was interrupted. Also
- * returns true if the drill `fence` failed, because later drills rely on fencing.
+ * Returns true if the region or pair did not recover, if two servers accepted writes at the same time, or if the drill was interrupted.
+ * Also returns true if the drill `fence` failed, because later drills rely on fencing.
  */
 function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   const isDamaged =

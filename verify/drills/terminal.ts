@@ -21,6 +21,7 @@ type ConfirmationOptions = {
   readonly yes: boolean;
 };
 
+/** Lists the drills, and returns true if the administrator types `name` or has passed --yes. */
 export async function confirmDrills(
   drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[],
   { heading, name, prompt, yes }: ConfirmationOptions,
@@ -34,7 +35,7 @@ export async function confirmDrills(
   return line !== undefined && (await line(prompt)).trim() === name;
 }
 
-/** Runs the recorded undo script on every host. Returns false if the script failed on any host. */
+/** Runs on every host the stored script that undoes a drill's failure. Returns false if the script failed on any host. */
 export async function undoOnHosts(hosts: ReachableHosts, { out, err }: Output): Promise<boolean> {
   const results = await Promise.all(
     hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),

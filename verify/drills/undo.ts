@@ -1,5 +1,5 @@
-// Records the undo scripts of a drill on the hosts before any failure is caused, and runs the scripts afterwards. If cfha does not run the
-// scripts within 20 minutes, a systemd timer on each host runs them.
+// Records the undo scripts of a drill on the hosts before any failure is caused, and runs the scripts afterwards. In case cfha is killed or
+// loses its connection, a systemd timer on each host runs the script 20 minutes after it was stored.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';

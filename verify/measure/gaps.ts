@@ -17,6 +17,7 @@ export function findWriteGaps(times: readonly number[], endMs: number): readonly
   });
 }
 
+/** Returns the longest time between two acknowledgements, or between the last one and `endMs`, in seconds. */
 export function measureLongestGap(times: readonly number[], endMs: number): number {
   const all = [...times, endMs];
   return msToSeconds(all.slice(1).reduce((most, time, i) => Math.max(most, time - (all[i] ?? time)), 0));

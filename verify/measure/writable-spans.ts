@@ -5,8 +5,8 @@ export type WriteProbeResult = { readonly node: string; readonly atMs: number; r
 export type WriteOverlap = { readonly nodes: readonly [string, string]; readonly atMs: number };
 
 /**
- * Returns two servers that accepted writes at the same time; undefined if there are none. Servers A and B overlap if A accepted writes
- * before and after a write on B, and refused none in between.
+ * Returns two servers that accepted writes at the same time; undefined if there are none. The servers are tested at different moments. So A
+ * and B overlap if A accepted writes before and after a write on B, and refused none in between.
  */
 export function findWriteOverlap(answers: readonly WriteProbeResult[]): WriteOverlap | undefined {
   const sorted = answers.toSorted((a, b) => a.atMs - b.atMs);

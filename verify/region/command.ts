@@ -144,11 +144,12 @@ function createDrillContext(region: RegionFileContent, hosts: ReachableHosts, te
   };
 }
 
+/** Returns the node on which cfha runs; undefined if cfha runs outside the region. */
 function findOwnNode(spec: RegionSpec): string | undefined {
   return spec.nodes.find(({ address }) => isOwnAddress(address))?.name;
 }
 
-/** Runs the recorded undo scripts on the nodes of the region file; without a file, on this node alone. */
+/** Undoes the failures that an interrupted drill has left, on the nodes of the region file; without a file, on this node alone. */
 export async function undoDrillsCommand(file: string | undefined, output: Output): Promise<VerifyExitCode> {
   if (file === undefined) return (await undoOnHosts(await createLocalHosts(), output)) ? 0 : 1;
   const region = readRegionFile(file, output.err);

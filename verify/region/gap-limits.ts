@@ -17,10 +17,13 @@ const limitsWithoutWatcher: GapLimits = { switchover: 30, crash: 60, freeze: 300
 const takeoverSeconds = 20;
 /** Seconds that a fence device may need to switch a machine off and on. */
 const fencingSeconds = 15;
-/** Seconds after which the watcher kills a frozen primary. */
+/** Seconds after which cfha-watcher.service kills a frozen primary. */
 const freezeDetectionSeconds = 10;
 
-/** Returns the limits for a region, from its watchers, Corosync's timeouts and the fencing delay. */
+/**
+ * Returns how long clients may wait in each kind of drill. The limits depend on the mode of cfha-watcher.service on the nodes, Corosync's
+ * timeouts and the fencing delay.
+ */
 export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
   const sbdSeconds = calculateSbdFencingSeconds(cib);
   if (nodes.some(({ watcher }) => watcher === undefined))
@@ -43,8 +46,8 @@ function calculateLossDetectionSeconds({ corosync }: NodeFacts): number {
 }
 
 /**
- * Returns the longest time of a fencing by sbd; 0 without sbd. With a disk, a fencing takes sbd's `msgwait`, which is not in the CIB. The
- * fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so serves as an upper limit.
+ * Returns the longest time of a fencing by sbd; 0 without sbd. If sbd uses a shared disk, a fencing takes sbd's `msgwait`, which is not in
+ * the CIB. The fence agent's `power_timeout` (30 s by default) must exceed `msgwait`, and so serves as an upper limit.
  */
 function calculateSbdFencingSeconds(cib: CibFacts): number {
   const { primitives } = cib;

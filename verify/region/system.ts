@@ -32,7 +32,7 @@ export function createRegionSystem(options: RegionSystemOptions, { view }: CibFa
     rebooted: (states, before) => Object.keys(states).filter((name) => hasRebooted({ states, before }, name)),
     describe: describeRegion,
     waitUntilHealthy: () => waitUntilHealthy(options),
-    hasGates: false,
+    hasPacketFilters: false,
     journal: {
       services: 'pacemaker|corosync|IPaddr2|cfpgsql|pgsql|stonith',
       signs: clusterLogPatterns,
@@ -66,8 +66,8 @@ async function readDrillBaseline({
   const { view } = facts.cib;
   const states = await observeRegion(context.hosts, view.resource);
   const names = view.nodes.map(({ name }) => name);
-  // The baseline is built from `view`, which was read before `states`. The region might have recovered in between, so `view` is checked
-  // too.
+  // The drill takes the nodes' roles from `view`, which was read before `states`. If the region recovered between the two readings, those
+  // roles are outdated. So `view` must show a healthy region too.
   const problems = [...new Set([...findRegionProblems(states, names), ...findViewProblems(view)])];
   const baseline = buildRegionBaseline({ ...facts, database, onNode });
   return baseline === undefined || problems.length > 0 ? `the region is not healthy: ${problems.join(', ')}` : baseline;

@@ -1,4 +1,4 @@
-// Draws the timeline of a drill as SVG: writes per second, the writable servers, the failure and the phases.
+// Draws the timeline of a drill as SVG: writes per second, the writable servers, the failure and the phases of the failover.
 import type { DrillMeasurements } from '../drills/result.ts';
 import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 

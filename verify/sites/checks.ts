@@ -88,7 +88,7 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createEqualValueJudge('cfha', 'cfha'),
   },
   {
-    code: 'ROLES', severity: 'critical', says: 'the first site is the primary with an open gate, and the second is its standby with a closed gate', source: 'reference, 5.1',
+    code: 'ROLES', severity: 'critical', says: 'the first site is the primary and its packet filter (gate) admits clients; the second site is its standby and blocks clients', source: 'CloudForms reference architecture, 5.1',
     remedy: 'run the command that `cfha sites status` names: rejoin, or switchover on the first site',
     judge: createBothSitesJudge((a, b) => failIfProblems([
       ...(acceptsWrites(a.status) ? [] : [describeRole(a)]),
@@ -96,7 +96,7 @@ export const pairChecks: readonly PairCheck[] = [
     ], 'both sites have their roles')),
   },
   {
-    code: 'STREAMS', severity: 'critical', says: 'the standby streams from the primary', source: 'reference, 5.1.3.1', remedy: 'read the standby’s log; the usual causes are a failed connection, a wrong password, or WAL that the primary has removed',
+    code: 'STREAMS', severity: 'critical', says: 'the standby streams from the primary', source: 'CloudForms reference architecture, 5.1.3.1', remedy: 'read the standby’s log; the usual causes are a failed connection, a wrong password, or WAL that the primary has removed',
     judge: createBothSitesJudge((_, b) => passIf(isStreaming(b.status), b.status.todo)),
   },
   {
@@ -108,19 +108,19 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createBothSitesJudge((a, b, { hasWitnesses }) => hasWitnesses ? judgeEachSite([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} witnesses answer` : undefined, 'both sites reach all witnesses') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
   },
   {
-    code: 'EPOCHS', severity: 'warning', says: 'the witnesses have the same epoch as the primary', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
+    code: 'EPOCHS', severity: 'warning', says: 'the witnesses have the same epoch as the primary; the epoch rises each time another site gets the right to accept clients', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites status; if the witnesses have a higher epoch, run cfha sites switchover',
     judge: createBothSitesJudge((a, _, { hasWitnesses }) => hasWitnesses ? passIf(a.status.witnesses?.epoch === a.status.here.epoch, `the primary has epoch ${String(a.status.here.epoch)}, the witnesses have epoch ${String(a.status.witnesses?.epoch ?? 0)}`) : createInapplicableVerdict('no witnesses')),
   },
   {
-    code: 'OUTSIDE', severity: 'warning', says: 'the witnesses reach the primary’s port', source: 'reference, 5.1: the traffic manager’s check', remedy: 'look for another firewall between the witnesses and the primary',
+    code: 'OUTSIDE', severity: 'warning', says: 'the witnesses reach the primary’s port', source: 'CloudForms reference architecture, 5.1: the health check of the traffic manager (load balancer)', remedy: 'look for another firewall between the witnesses and the primary',
     judge: createBothSitesJudge((a) => a.status.outside === undefined ? createInapplicableVerdict('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
   },
   {
-    code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'reference, 5.1.3 (cron)', remedy: 'run cfha sites install',
-    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the watch runs on both sites')),
+    code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'CloudForms reference architecture, 5.1.3, where cron jobs check the sites', remedy: 'run cfha sites install',
+    judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the sites are checked by cfha-global-watch or by cron')),
   },
   {
-    code: 'BOOT', severity: 'critical', says: 'the first site’s PostgreSQL does not start at boot: check-start decides whether it is safe to start', source: 'reference, Appendix E', remedy: 'run systemctl disable for the service; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
+    code: 'BOOT', severity: 'critical', says: 'the first site’s PostgreSQL does not start at boot: cfha sites check-start decides whether it is safe to start', source: 'CloudForms reference architecture, Appendix E', remedy: 'run systemctl disable for the service; on Debian also: echo manual > /etc/postgresql/VERSION/CLUSTER/start.conf',
     judge: createBothSitesJudge(({ answers }) => passIf(!(answers['boot'] ?? '').startsWith('enabled'), `the service is ${answers['boot'] ?? ''}`)),
   },
   {
@@ -128,19 +128,19 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => /^600 (?!root)/.test(answers['passfile'] ?? '') ? undefined : answers['passfile'] === '' ? 'the password file does not exist' : `mode and owner are ${answers['passfile'] ?? ''}`, 'mode and owner are right on both sites')),
   },
   {
-    code: 'ARCHIVE', severity: 'warning', says: 'the primary has archived its last complete WAL segment', source: 'reference, Appendix E', remedy: 'check the free space of archive.write, and /var/log/pgsql-primary-archive-wal.log',
+    code: 'ARCHIVE', severity: 'warning', says: 'the primary has archived its last complete WAL segment', source: 'CloudForms reference architecture, Appendix E', remedy: 'check the free space in the directory archive.write of global.yaml, and read /var/log/pgsql-primary-archive-wal.log',
     judge: createBothSitesJudge(({ answers }, _, { hasArchive }) => hasArchive ? passIf(splitFields(answers['archived'])[1] === 'true', `archived: ${answers['archived'] ?? ''}`) : createInapplicableVerdict('no archive')),
   },
   {
-    code: 'ARCHIVE_READ', severity: 'warning', says: 'each site can read the first site’s WAL archive', source: 'reference, Appendix E', remedy: 'on the second site, mount the first site’s archive.write at archive.read; make both directories readable for the service user',
+    code: 'ARCHIVE_READ', severity: 'warning', says: 'each site can read the first site’s WAL archive', source: 'CloudForms reference architecture, Appendix E', remedy: 'on the second site, mount the first site’s archive.write at archive.read; make both directories readable for the service user',
     judge: createBothSitesJudge((a, b, { hasArchive }) => hasArchive ? judgeEachSite([a, b], ({ answers }) => answers['readable'] === 'yes' ? undefined : 'the archive directory cannot be read', 'both sites can read the archive') : createInapplicableVerdict('no archive')),
   },
   {
-    code: 'KEPT', severity: 'warning', says: 'each site retains, up to a limit, the WAL that the other site needs to rejoin', source: 'failback without a base backup', remedy: "set max_slot_wal_keep_size, for instance to '4GB' (less than the free space, and at least max_wal_size), and reload; cfha-global-watch then retains the WAL, or logs in its journal why it cannot",
+    code: 'KEPT', severity: 'warning', says: 'each site retains, up to a limit, the WAL that the other site needs to rejoin', source: 'without that WAL, a former primary needs a base backup to rejoin', remedy: "set max_slot_wal_keep_size, for instance to '4GB' (less than the free space, and at least max_wal_size), and reload; cfha-global-watch then retains the WAL, or logs in its journal why it cannot",
     judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers, status: { kept } }) => answers['cron'] === 'yes' || retainsWal(kept) ? undefined : kept === undefined ? 'the site does not report its retained WAL' : formatRetention(kept), 'both sites retain WAL')),
   },
   {
-    code: 'SPACE', severity: 'warning', says: 'the data volume has room for a base backup', source: 'failback by a base backup', remedy: 'enlarge the volume',
+    code: 'SPACE', severity: 'warning', says: 'the data volume has room for a base backup', source: 'a former primary may need a base backup to rejoin', remedy: 'enlarge the volume',
     judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => { const [used = '', free = ''] = splitFields(answers['bytes']); return Number(free) > Number(used) ? undefined : `${free} kB are free, and the database has ${used} kB`; }, 'both sites have room')),
   },
   {

@@ -1,5 +1,6 @@
-// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. A gate always admits
-// both sites, so only a third host is treated like a client. If cfha runs on a site, it refuses the drills that depend on a closed gate.
+// cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The filter always admits
+// connections from the two sites, so only a third host is treated like a client. If cfha runs on a site, it refuses the drills in which the
+// filter must block the test client.
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { PairHost } from '../../sites/config/site.ts';
@@ -160,8 +161,8 @@ function printReport(
 }
 
 /**
- * Runs the recorded undo scripts. The scripts do not revert a failover, so this function also prints the command that each site's status
- * recommends.
+ * Runs the stored scripts that undo the failures of an interrupted drill. The scripts do not revert a failover, so this function also
+ * prints the command that each site's status recommends.
  */
 async function undoDrills(hosts: ReachableHosts, targets: DatabaseTargets, { out, err }: Terminal): Promise<0 | 1> {
   const isUndone = await undoOnHosts(hosts, { out, err });

@@ -16,7 +16,7 @@ export type PairBaseline = {
   readonly primary: string;
   readonly standby: string;
   readonly hasWitnesses: boolean;
-  /** True with `failover.automatic: false`. */
+  /** True with `failover.automatic: false`: the standby is promoted only on an administrator's command. */
   readonly needsConfirmation?: boolean;
   readonly service: string;
   readonly user: string;

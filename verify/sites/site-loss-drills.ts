@@ -27,8 +27,8 @@ const refuseWithoutFenceDevice = (baseline: PairBaseline): string | undefined =>
 
 export const usesFenceDevice = ({ refuse }: PairDrill): boolean => refuse === refuseWithoutFenceDevice;
 
-/** Returns the step that proves, before any site is off, that the second site can use the fence device. */
-const buildDeviceTestStep = (s: PairBaseline): PairStep => ({
+/** Returns the step that tests, before any site is off, that the second site can use the fence device. */
+const buildFenceDeviceTestStep = (s: PairBaseline): PairStep => ({
   ...{ do: 'run', on: s.standby, seconds: 150 },
   says: `${s.standby} reaches the fence device, which reports both machines as on`,
   script: [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'status')} 2>&1`).join(' && '),
@@ -75,10 +75,10 @@ const rebootOutcome = {
 export const siteLossDrills: readonly PairDrill[] = [
   {
     name: 'isolation',
-    says: 'the first site loses its whole network: its gate closes, and the standby is promoted',
+    says: 'the first site loses its whole network: its packet filter (gate) blocks clients, and the standby is promoted',
     breaks: 'all packets of the primary are dropped (not those of ssh logins), by a separate nftables table',
     clients: 'for the same time as in the drill "stop"',
-    undone: 'the table is deleted, by cfha or by a timer after twenty minutes; then a rejoin and a switchover on the first site',
+    undone: 'the table is deleted, by cfha or, if cfha is killed, by a timer twenty minutes after the start of the drill; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md, Split brain',
     refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
     steps: (s) => [
@@ -91,14 +91,14 @@ export const siteLossDrills: readonly PairDrill[] = [
   },
   {
     name: 'fence',
-    says: 'the first site shuts down, and the standby is promoted. The fence device must report that machine as off, which proves fencing.hosts before the drill power',
+    says: 'the first site shuts down, and the standby is promoted. The fence device must report that machine as off, which shows that fencing.hosts names the right machine before the drill "power" relies on it',
     breaks: 'systemctl poweroff on the primary',
     clients: 'for the same time as in the drill "stop"',
     undone: 'the fence device switches the machine on; then a rejoin and a switchover on the first site',
-    source: 'reference, 4.4: verify that fencing works',
+    source: 'CloudForms reference architecture, 4.4: verify that fencing works',
     refuse: refuseWithoutFenceDevice,
     steps: (s) => [
-      buildDeviceTestStep(s),
+      buildFenceDeviceTestStep(s),
       { do: 'run', on: s.primary, says: `${s.primary} shuts down`, breaks: true, mayFail: true, seconds: 60, script: 'systemctl poweroff' },
       buildPromotionWaitStep(s),
       buildPrimaryDownWaitStep(s),
@@ -115,11 +115,11 @@ export const siteLossDrills: readonly PairDrill[] = [
     breaks: 'the fence device switches the primary’s machine off',
     clients: 'for the same time as in the drill "stop"',
     undone: 'the fence device switches the machine on; then a rejoin and a switchover on the first site',
-    source: 'reference, 5.1.3.4',
+    source: 'CloudForms reference architecture, 5.1.3.4',
     needs: 'fence',
     refuse: refuseWithoutFenceDevice,
     steps: (s) => [
-      buildDeviceTestStep(s),
+      buildFenceDeviceTestStep(s),
       { do: 'run', on: s.standby, says: `the fence device cuts the power of ${s.primary}`, breaks: true, seconds: 90, script: `${buildFenceCommand(s, s.primary, 'off')} 2>&1` },
       buildPromotionWaitStep(s),
       buildPrimaryDownWaitStep(s),

@@ -32,7 +32,7 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
     describe: describePair,
     waitUntilHealthy: () => waitUntilHealthy(context, baseline),
     failback: { proceed: (states) => continueFailback(states, context, baseline), notes: describeFailback },
-    hasGates: true,
+    hasPacketFilters: true,
     journal: { services: 'cfha', signs: siteLogPatterns, vip: undefined },
     limits: { firstWrites: 30, scriptSeconds: 60, healthySeconds: 300, maxWriteGapMs: 2000 },
   };
@@ -48,7 +48,10 @@ async function waitUntilHealthy({ hosts }: DrillContext, baseline: PairBaseline)
   }
 }
 
-/** Runs the next command of a failback on the former primary: first `cfha sites rejoin`, then `cfha sites switchover`. */
+/**
+ * Runs on the first site the next command that makes it the primary again after a failover: first `cfha sites rejoin`, then
+ * `cfha sites switchover`.
+ */
 async function continueFailback(
   states: HostStates<PairStatus>,
   { hosts, log }: DrillContext,

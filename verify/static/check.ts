@@ -21,7 +21,7 @@ export type Check = {
   readonly asks: RequiredFacts;
   /** The condition that must hold. */
   readonly says: string;
-  /** Why the condition matters, or which document requires it. */
+  /** Why the condition matters, or the document, tool or bug report from which the check comes. `NAME#123` is an issue of that project. */
   readonly source: string;
   readonly judge: (facts: VerifyFacts) => CheckVerdict;
   readonly remedy: string;

@@ -56,7 +56,7 @@ export type ServerFacts = {
   readonly pendingRestart: readonly string[];
   /** Invalid lines of the configuration files. */
   readonly fileErrors: readonly string[];
-  /** The lines of other configuration files that override a setting of the agent, each as `NAME in FILE line N`. */
+  /** The lines of other configuration files that override a setting that the resource agent controls, each as `NAME in FILE line N`. */
   readonly outranking: readonly string[];
   readonly replayPaused: boolean;
   /** Bytes of WAL that a standby has received and not replayed; undefined on a primary. */
@@ -93,6 +93,9 @@ export type NodeFacts = {
   readonly server: ServerFacts | undefined;
   /** True if PGSQL.lock exists on the node. */
   readonly lock: boolean;
+  /**
+   * This node's tests. `ports`: TCP to PostgreSQL on each other node. `logins`: a replication login there. `fencing`: power status queries.
+   */
   readonly ports: readonly ConnectionTest[];
   readonly logins: readonly ConnectionTest[];
   readonly fencing: readonly ConnectionTest[];
@@ -101,6 +104,7 @@ export type NodeFacts = {
   readonly names: Readonly<Record<string, readonly string[]>>;
   /** MAC addresses by device. */
   readonly macs: Values;
+  /** True if pg_wal is on the root file system. */
   readonly walOnRoot: boolean;
   /** Why a base backup cannot replace the data directory; undefined if nothing prevents that. */
   readonly copyObstacle: string | undefined;
@@ -120,7 +124,8 @@ export type NodeFacts = {
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
   /**
-   * The mode of cfha-watcher.service. `report-only`: the watcher neither kills a frozen primary nor fences. Undefined if no watcher runs.
+   * The mode of cfha-watcher.service. That service shortens failovers. `report-only`: the service neither kills a frozen primary nor
+   * fences. Undefined if the service does not run.
    */
   readonly watcher: 'full' | 'report-only' | undefined;
   readonly platform: PlatformFacts;

@@ -8,7 +8,7 @@ ${automaticUpdatesScript}`;
 
 /**
  * Selects the collations of a database whose recorded version differs from the version in this node's libraries. Collations that no object
- * uses are left out. The second query checks the database's default collation. That query fails before PostgreSQL 15, and its error is
+ * uses are left out. The second SELECT checks the database's default collation. That SELECT fails before PostgreSQL 15, and its error is
  * ignored.
  */
 export const collationQuery = `SELECT json_agg(one) FROM (

@@ -13,7 +13,7 @@ const backupIdPattern = /^\d{8}T\d{6}Z$/;
 export const lsnSchema = z.string().transform(parseLsn).pipe(z.bigint());
 
 const backupDescriptionSchema = z.object({
-  /** The ID of the full backup on which an incremental backup is based. */
+  /** For an incremental backup, the ID of the full backup on which it is based. */
   parent: z.string().regex(backupIdPattern).optional(),
   endedMs: z.number().min(0).max(1e14),
   /** The timeline and the LSN at which the restored data become consistent. */

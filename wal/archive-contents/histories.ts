@@ -26,9 +26,9 @@ export type RequestingServer = {
    */
   readonly controlPositions: ControlPositions | undefined;
   /**
-   * True if the server has finished starting. restore_command withholds fewer history files from a started server, for two reasons. A
-   * started server ignores a timeline that it cannot switch to, instead of failing. A promotion must also find every timeline number that
-   * is in use, to choose an unused number.
+   * True if the server has finished starting. `cfha wal restore` withholds a history file that would prevent a start, but withholds fewer
+   * files from a started server, for two reasons. A started server ignores a timeline that it cannot switch to, instead of failing. A
+   * promotion must also find every timeline number that is in use, to choose an unused number.
    */
   readonly hasStarted: boolean;
   /** The primary's timeline history at the time when the requesting server started. */
@@ -48,7 +48,7 @@ export function readRequestingServer(disk: FileSystem, line: string | undefined)
   };
 }
 
-/** The maximum number of consecutive timelines that one call checks. */
+/** The maximum number of consecutive timelines whose history files `findReasonToWithhold` reads. */
 const maxCheckedTimelines = 1000;
 
 type ArchiveAccess = { readonly disk: FileSystem; readonly directory: string };
@@ -79,6 +79,11 @@ function findTimelineProblem(
   return findHistoryProblem(history, requester);
 }
 
+/**
+ * Returns why the server must not get this history file; undefined if it may. A starting server gets only a timeline that its data can
+ * reach and that is in the primary's history. A started server is denied only a reachable timeline that can never become part of the
+ * primary's history.
+ */
 function findHistoryProblem(
   history: HistoryFile,
   { controlPositions, hasStarted, primary }: RequestingServer,

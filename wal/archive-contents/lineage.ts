@@ -27,8 +27,8 @@ export function readHistory(disk: FileSystem, directory: string, timeline: numbe
 }
 
 /**
- * Returns true if the second history is that of the server's timeline (`own`) or of an ancestor. Two promotions can choose the same
- * timeline number, so the function also compares the LSNs at which the timelines branched off.
+ * Returns true if the second argument describes the server's current timeline or one of its ancestors. `own`: the server's history. Two
+ * promotions can choose the same timeline number, so the function also compares the LSNs at which the timelines branched off.
  */
 export function isOwnTimeline(own: HistoryFile, { timeline, ancestors }: HistoryFile): boolean {
   return (

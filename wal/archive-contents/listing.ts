@@ -36,8 +36,8 @@ export function listArchive(directory: string): ArchiveListing {
 }
 
 /**
- * Returns true for the NAME.backup file of a base backup that `cfha scan` has discarded. The listing omits that file. Otherwise pruning
- * would treat the discarded backup as the newest one, and remove the WAL of a real backup.
+ * Returns true for the backup history file (NAME.backup) of a base backup that `cfha scan` took only to check the data, and then discarded.
+ * The listing omits that file. Otherwise pruning would treat the discarded backup as the newest one, and remove the WAL of a real backup.
  */
 function isDiscardedBackup(path: string, { kind }: WalName): boolean {
   return kind === 'backup' && readTextIfSmall(path, 4096)?.includes(`\nLABEL: ${discardedBackupLabel}\n`) === true;

@@ -18,7 +18,7 @@ export function writeNoteFile(directory: string, { node, from, at }: StandbyNote
   replaceTextFile(nodeFileSystem, join(directory, buildNoteName(node)), `${text}\n`);
 }
 
-/** Removes the note of a node that has become the primary. */
+/** Removes the note that a node wrote as a standby. The caller is that node, which has since become the primary. */
 export function removeNoteFile(directory: string, node: string): void {
   try {
     nodeFileSystem.unlinkSync(join(directory, buildNoteName(node)));

@@ -1,4 +1,4 @@
-// Formats the report of `cfha wal prune`, as text and as JSON. Pure.
+// Formats the report of `cfha wal prune`, as text and as JSON. The functions do no I/O.
 import { formatSegmentRange, type PruningDecision } from './pruning.ts';
 import { formatSize } from '../../lib/host/size-text.ts';
 

@@ -42,8 +42,10 @@ export type PruningDecision =
 const dayMs = 86_400_000;
 /** An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes that long. */
 const maxUnfinishedMs = 3_600_000;
+/** The position before all WAL. A retention reason with this position prevents the removal of any WAL. */
 const lowestWalPosition = '0'.repeat(16);
 
+/** Selects the files before the oldest WAL that any reason retains. Timeline history files are never removed. */
 export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits): PruningDecision {
   const { listing, server, nowMs } = found;
   const newer = listing.files.find(({ wal }) => wal.timeline > server.timeline);
@@ -53,11 +55,11 @@ export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits)
     };
   const holds = findRetentionReasons(found, limits).sort((a, b) => a.place.localeCompare(b.place));
   const floor = holds[0]?.place ?? lowestWalPosition;
-  const goes = (file: WalFile): boolean => file.wal.kind !== 'history' && getWalPosition(file) < floor;
+  const isRemovable = (file: WalFile): boolean => file.wal.kind !== 'history' && getWalPosition(file) < floor;
   return {
-    remove: listing.files.filter(goes),
+    remove: listing.files.filter(isRemovable),
     parts: listing.parts.filter(({ at }) => nowMs - at > maxUnfinishedMs).map(({ name }) => name),
-    kept: listing.files.filter((file) => !goes(file)),
+    kept: listing.files.filter((file) => !isRemovable(file)),
     holds,
     warnings:
       found.catalog.backups.length > 0 || listing.files.some(({ wal }) => wal.kind === 'backup')
@@ -124,10 +126,11 @@ function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepD
 }
 
 /**
- * Returns the reason to retain the WAL of the base backups after the time `since`, and of the last backup before `since`. Without that
- * backup, no restore could reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the
- * oldest backup on. A backup from a standby leaves no NAME.backup file, so the last backup before `since` might be listed only in
- * `catalog`.
+ * Returns the reason to retain WAL for the base backups that have a backup history file (NAME.backup). `since`: the start of the period of
+ * `keepDays`. WAL is retained for the backups after `since`, and for the last backup before `since`. Without that last backup, no restore
+ * could reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the oldest backup on. A
+ * backup from a standby leaves no NAME.backup file, so the last backup before `since` might be listed only in `catalog`, the list of
+ * `cfha backup`. NAME.backup files that are older than that backup are then ignored.
  */
 function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
   const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;

@@ -1,5 +1,5 @@
-// With election=published, an election can finish within one action. That action waits until the other nodes have published their end of
-// WAL (position), instead of leaving the decision to the next monitor. See docs/decisions/0031.
+// With election=published, an election can finish within one monitor or notification. That action waits until the other nodes have
+// published their end of WAL (position), instead of leaving the decision to the next monitor. See docs/decisions/0031.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { calculateElapsedMs, lookAgainAfter, type Decision, type RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -15,14 +15,14 @@ import { readPublishedPosition } from './published-wal-end.ts';
 const monitorWaitMs = 5000;
 /**
  * How long a notification waits for the other nodes' positions. A short wait is enough, because Pacemaker usually notifies all nodes at
- * once. Under high load Pacemaker notifies one node after the other, and a longer wait would only delay the next node.
+ * once. Under high load Pacemaker notifies one node after the other, so the next node cannot publish until this wait ends.
  */
 const notificationWaitMs = 2000;
 const pollMs = 100;
 
 /**
- * Returns the eligible nodes that have not published their end of WAL, and may still do so. That includes a member of Corosync whose
- * Pacemaker is still starting: after a power loss, that node may have the newest data.
+ * Returns the nodes that may be elected, have not published their end of WAL yet, and may still do so. That includes a member of Corosync
+ * whose Pacemaker is still starting: after a power loss, that node may have the newest data.
  */
 export function listNodesWithoutPosition(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
@@ -45,7 +45,7 @@ export function isInstanceStopping(node: string, { notification }: AgentCall): b
 /**
  * Returns why an election must not start; undefined if it may start. The election waits until a lost node is fenced, because that node may
  * be a primary that still sends WAL. The election also waits while the last primary's server is starting, because that server has every
- * commit. Pacemaker's start timeout limits the second wait.
+ * commit. That wait ends at the latest when Pacemaker's timeout ends the start.
  */
 export function findElectionObstacle(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;

@@ -1,6 +1,6 @@
-// Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL. When several rounds have found the
-// same positions, the node with the highest position gets the promotion score 1000. The rounds and their files (xlog_note.N) are the same
-// as in the pgsql agent, so that nodes with either agent can take part.
+// Elects the standby to promote while the cluster has no primary. Each standby publishes its end of WAL (position) in a node attribute.
+// Each monitor is one round. When several rounds have found the same positions, the node with the highest position gets the promotion score
+// 1000. The rounds and their files (xlog_note.N) are the same as in the pgsql agent, so that nodes with either agent can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
@@ -11,7 +11,7 @@ import { findPossiblePrimary } from '../sync/record-proof.ts';
 import { setOwnAttribute, readAttribute } from '../attributes.ts';
 import { findPromotionLosses, publishHistory } from './wal-completeness.ts';
 import { formatTimelineId, parseTimelineId } from './timeline-record.ts';
-import { findIneligibility, findMissingVoters } from './eligibility.ts';
+import { findIneligibility, findMissingNodesReason } from './eligibility.ts';
 import { formatWalEnd, readPublishedPosition, deletePublishedPosition } from './published-wal-end.ts';
 import { awaitPositions, findElectionObstacle, listNodesWithoutPosition } from './election-wait.ts';
 import { electThisNode } from '../promotion-score.ts';
@@ -54,9 +54,9 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
 
 /**
  * With quorum commit (`synchronous_standbys`), returns true if this standby has not replayed all of its local WAL since its start. The
- * replay position may then be below a commit that only this standby has confirmed. PostgreSQL tries to stream only after that replay, and
- * reports no received position until then. A server with PGSQL.lock is exempt: it never tries to stream, and has replayed its WAL in a
- * crash recovery.
+ * replay position may then be below a commit that only this standby has confirmed. The sign is a missing received position: PostgreSQL
+ * reports one only when it tries to stream, which is after that replay. A server with PGSQL.lock is exempt: it was started without a
+ * primary_conninfo, so it never tries to stream. That server has replayed its WAL in a crash recovery.
  */
 function isQuorumStandbyReplaying({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
@@ -109,9 +109,13 @@ function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArgume
   return exitAfter('success', [step], { code: 'COUNTING', round: next, of });
 }
 
+/**
+ * Ends the election. The node with the newest WAL gets the promotion score 1000. A loser marks itself as out of date, except with quorum
+ * commit, where a later election may still need its position.
+ */
 function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
   const { position } = candidate;
-  const missing = findMissingVoters({ snapshot, call });
+  const missing = findMissingNodesReason({ snapshot, call });
   if (missing !== undefined) return exit('success', missing);
   const best = findWinningPosition(candidate, { snapshot, call });
   if (best === position) {

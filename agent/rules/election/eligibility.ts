@@ -11,21 +11,21 @@ import { countNeededConfirmations } from '../sync/sync-names.ts';
 import { readAcceptedLoss, findExcessiveLag, hasLastWalRecord } from './lag.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
 import { findHistoryMismatch } from './timeline-record.ts';
-import { hasAllMemberWal } from './wal-completeness.ts';
+import { hasAllPeerWal } from './wal-completeness.ts';
 
 /**
  * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingHandover` checks
  * separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
-  return findIneligibility(answer, context) ?? findMissingVoters(context);
+  return findIneligibility(answer, context) ?? findMissingNodesReason(context);
 }
 
 /** Returns why this node takes no part in an election, whatever its end of WAL; undefined if the node takes part. */
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
-  if (hasAllMemberWal({ snapshot, call })) return undefined;
+  if (hasAllPeerWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent to an unlimited loss (`--accept-loss all`) overrides every record, except a mismatch of the system
+  // The administrator's consent to an unlimited loss (`--accept-loss all`) overrides every objection, except a mismatch of the system
   // identifier.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
@@ -38,17 +38,20 @@ export function findIneligibility(answer: ServerStatus, { snapshot, call }: Rule
  * acknowledged commit may be on only some of the standbys. So an election needs enough standbys that at least one of them has every
  * acknowledged commit.
  */
-export function findMissingVoters(context: RuleArguments): Reason | undefined {
+export function findMissingNodesReason(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   if (call.parameters.synchronous_standbys === 0 || readAcceptedLoss(snapshot, call) === Infinity) return undefined;
-  const missing = hasAllMemberWal(context) ? [] : listMissingVoters(context);
+  const missing = hasAllPeerWal(context) ? [] : listAwaitedNodes(context);
   return missing.length === 0 ? undefined : { code: 'VOTERS_MISSING', nodes: missing.join(' ') };
 }
 
-function listMissingVoters(context: RuleArguments): readonly string[] {
+/**
+ * Returns the nodes that an election with quorum commit still waits for. The `voters` are the standbys whose `data-status` is synchronous.
+ */
+function listAwaitedNodes(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
-  // An unfinished promotion of another node may have recorded some synchronous standbys as out of date. The remaining records then do not
-  // show which standbys have confirmed commits. So the election waits for that node.
+  // An unfinished promotion of another node may have recorded some synchronous standbys as out of date. The attributes `data-status` then
+  // no longer show all standbys that may have confirmed commits. So the election waits for that node.
   const promoting = listPeers(call).filter(
     (node) => readAttribute(snapshot, call, { node, key: 'promoting' }) !== undefined,
   );
@@ -63,7 +66,10 @@ function listMissingVoters(context: RuleArguments): readonly string[] {
   return voters.length - absent.length >= enough ? [] : absent;
 }
 
-/** The end of WAL of a primary that was demoted and shut down cleanly. `at`: 16 hexadecimal digits. */
+/**
+ * The end of WAL of a primary that was demoted and shut down cleanly. The next primary must have all WAL up to this point. `at`: 16
+ * hexadecimal digits.
+ */
 export type Handover = { readonly node: string; readonly at: string };
 
 /**

@@ -1,4 +1,5 @@
-// A switchover loses no commit: a demoted primary publishes its end of WAL, and the next primary must have all of that WAL.
+// A switchover loses no commit. A demoted primary publishes its end of WAL in the node attribute `handover`, and the next primary must have
+// all of that WAL.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
@@ -15,7 +16,9 @@ import { banThisNode, electPeer } from '../promotion-score.ts';
  */
 const maxWalWaitMs = 5000;
 const pollMs = 50;
-/** The wait for WAL ends this many ms before the deadline, so that the agent can still record a refused promotion. */
+/**
+ * The wait for WAL ends this many ms before the deadline. The agent needs that time to change the promotion scores and report the refusal.
+ */
 const refusalReserveMs = 3000;
 
 /**

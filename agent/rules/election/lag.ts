@@ -1,5 +1,5 @@
-// Limits the loss of a failover with asynchronous replication. The primary records its end of WAL. A standby must not be more than
-// maximum_lag_on_failover bytes behind the last recorded value.
+// Limits the loss of a failover with asynchronous replication. Each monitor of the primary records its end of WAL in a node attribute. A
+// standby must not be more than maximum_lag_on_failover bytes behind the last recorded value.
 import { selectLaterLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
@@ -34,7 +34,7 @@ function calculatePossibleLoss(answer: ServerStatus, snapshot: Snapshot, call: A
   return Math.max(0, Number(BigInt(`0x${reported}`) - own));
 }
 
-/** Returns why the lag forbids a promotion without an administrator's consent; undefined if the lag permits a promotion. */
+/** Returns a reason if this standby is too far behind, and no administrator has accepted that loss; undefined otherwise. */
 export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Reason | undefined {
   if (!isLagLimited(call)) return undefined;
   const bytes = calculatePossibleLoss(answer, snapshot, call);
@@ -45,8 +45,8 @@ export function findExcessiveLag(answer: ServerStatus, snapshot: Snapshot, call:
 }
 
 /**
- * Returns the loss, in bytes of WAL, that an administrator has accepted for a promotion of this node: Infinity for `all`, -1 without
- * consent.
+ * Returns the loss, in bytes of WAL, that an administrator has accepted for a promotion of this node. Returns Infinity for `all`, -1 if no
+ * loss is accepted.
  */
 export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'acceptLoss' });
@@ -58,8 +58,8 @@ const walPageBytes = 8192n;
 
 /**
  * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is complete if the
- * standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The reason: PostgreSQL sends WAL up to the
- * end of a record or, within a long record, up to the end of a page.
+ * standby has replayed it, or if the received WAL ends after `at` and not at a page boundary. The reason: PostgreSQL splits a record
+ * between two messages only at a page boundary. So WAL that ends elsewhere ends with a complete record.
  */
 export function hasLastWalRecord({ received, replayed }: ServerStatus, at: string): boolean {
   if (replayed !== undefined && formatLsnDigits(replayed) > at) return true;

@@ -1,6 +1,6 @@
-// Restores the attributes that a failed promotion has changed. Before a promotion, the agent saves the data status of the other nodes, and
-// then records these nodes as out of date. If the data are still on the old timeline afterwards, the promotion did not happen.
-// docs/decisions/0013.
+// Restores the attributes that a failed promotion has changed. Before a promotion, the agent saves each node's `data-status` in the
+// attribute `promoting` (the promotion intent). Then the agent marks the other nodes as out of date. If the data are still on the old
+// timeline afterwards, the promotion did not happen. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -39,8 +39,8 @@ export function readPromotionIntent({ snapshot, call }: RuleArguments): Promotio
 }
 
 /**
- * Returns the step that records the start of a promotion. An existing record for the same timeline is not overwritten, because that record
- * has each node's data status from before the first attempt.
+ * Returns the step that records the start of a promotion. The step sets the attribute `promoting`. An existing value for the same timeline
+ * is not overwritten, because that value has each node's data status from before the first attempt.
  */
 export function recordPromotionIntent(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const { snapshot, call } = context;
@@ -54,7 +54,7 @@ export function recordPromotionIntent(answer: ServerStatus, context: RuleArgumen
 
 /**
  * Returns true if the agent must read the timeline from pg_wal. The timeline is needed before a start. A stop or demotion needs the
- * timeline if an administrator or a failed promotion may have promoted the server without a record.
+ * timeline if an administrator or a failed promotion may have promoted the server without setting the attribute `timeline`.
  */
 export function needsWalTimeline(action: string, context: RuleArguments): boolean {
   const { postmaster, standbySignal } = context.snapshot;
@@ -62,14 +62,17 @@ export function needsWalTimeline(action: string, context: RuleArguments): boolea
   return (action === 'stop' || action === 'demote') && (!standbySignal || readPromotionIntent(context) !== undefined);
 }
 
-/** The steps that record the success of an unfinished promotion or undo its records, and the message if the records are undone. */
+/**
+ * The steps that record the success of an unfinished promotion, or restore the attributes from before it. `because` is set in the second
+ * case.
+ */
 export type PromotionConclusion = { readonly steps: readonly Step[]; readonly because?: Reason };
 
 /**
- * For a promotion whose result is not recorded yet, returns the steps that record its success or undo its records. The promotion has
- * succeeded if the server was ordered to promote and its data are on a later timeline. Otherwise the promotion counts as failed, but only
- * after the server has stopped, because a running server could still complete the promotion. After a failed promotion the other nodes get
- * their earlier records back, unless another node has been promoted since.
+ * For a promotion whose result is not recorded yet, returns the steps that record its success or undo its changes of node attributes. The
+ * promotion has succeeded if the server was ordered to promote and its data are on a later timeline. Otherwise the promotion counts as
+ * failed, but only after the server has stopped, because a running server could still complete the promotion. After a failed promotion the
+ * other nodes get their earlier `data-status` back, unless another node has been promoted since.
  */
 export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const { snapshot, call } = context;
@@ -105,8 +108,8 @@ function findCurrentTimeline(
 function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
-  // With an administrator's consent, a node that is out of date may be promoted. So an out-of-date record shows another promotion only if
-  // the record has changed since this promotion started.
+  // An administrator can force the promotion of a node that is out of date (`--accept-loss all`). So an out-of-date `data-status` shows
+  // another node's promotion only if the value has changed since this promotion started.
   const isStatusUnchanged = before.get(call.node) === own;
   return (
     findNodePromotedLater(history, context) !== undefined || (!isEligibleDataStatus(own, call) && !isStatusUnchanged)
@@ -114,8 +117,9 @@ function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleA
 }
 
 /**
- * Restores the earlier records of the other nodes. With restart_on_promote the function changes nothing, because a promotion by a restart
- * keeps the timeline. An unchanged timeline then does not prove that the promotion has failed.
+ * Restores the earlier `data-status` of the other nodes. `isRogue`: the data are on a new timeline although the agent has ordered no
+ * promotion. With restart_on_promote the function changes nothing, because a promotion by a restart keeps the timeline. An unchanged
+ * timeline then does not prove that the promotion has failed.
  */
 function undoPromotionRecords(
   { before }: PromotionIntent,

@@ -1,4 +1,5 @@
-// Publishes the end of WAL of each standby while there is no primary, and reads the values that the other nodes have published.
+// Publishes the end of WAL (position) of each standby in the node attribute `xlog-loc` while there is no primary. Also reads the values
+// that the other nodes have published.
 import { formatLsnDigits, selectLaterLsn } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';

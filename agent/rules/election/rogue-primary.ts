@@ -1,5 +1,5 @@
-// Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if the cluster has
-// recorded its promotion. Any other primary, such as one that was promoted by hand, is a rogue. docs/decisions/0013.
+// Decides whether a server that runs as a primary is the region's primary. A server is the region's primary only if Pacemaker's state or
+// the node attributes record its promotion. Any other primary, such as one that was promoted by hand, is a rogue. docs/decisions/0013.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -28,11 +28,14 @@ function describeRogueCause(answer: ServerStatus, context: RuleArguments): strin
   // The lock shows that an earlier action has found a rogue. The lock is checked before Pacemaker's role, because Pacemaker counts a node
   // as promoted even after a failed promotion.
   if (snapshot.rogueLock === true) return 'PGSQL.lock records a promotion outside the cluster';
-  return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : findMissingPromotionRecord(answer, context);
+  return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : describeUnrecordedPromotion(answer, context);
 }
 
-/** For a running primary that Pacemaker has not promoted, returns why it is a rogue; undefined if a record shows that it is the primary. */
-function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments): string | undefined {
+/**
+ * For a running primary that Pacemaker has not promoted, returns why it is a rogue. Returns undefined if the node attributes show that it
+ * is the primary.
+ */
+function describeUnrecordedPromotion(answer: ServerStatus, context: RuleArguments): string | undefined {
   const promoted = findPromotedPeer(context);
   const isLatest = readDataStatus(context.call.node, context) === 'LATEST';
   if (promoted !== undefined && !(isLatest && readDataStatus(promoted, context) !== 'LATEST'))
@@ -45,7 +48,7 @@ function findMissingPromotionRecord(answer: ServerStatus, context: RuleArguments
  * Returns a reason if a probe cannot yet decide whether the server is a rogue. Without quorum this node has only its own copy of the CIB,
  * which may lack a later promotion.
  */
-export function findMissingQuorum({ snapshot, call }: RuleArguments): Reason | undefined {
+export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
     ? { code: 'ROGUE_PRIMARY', why: 'without quorum this node might have missed a later promotion of another node' }
     : undefined;
@@ -95,8 +98,8 @@ function readDataStatus(node: string, { snapshot, call }: RuleArguments): string
 }
 
 /**
- * Returns true if no promotion has ever been recorded, and the cluster has not started this server as a standby. The agent then adopts a
- * running primary, as the pgsql agent does.
+ * Returns true if no promotion has ever been recorded, and the cluster has not started this server as a standby. The agent then accepts a
+ * running primary as the region's primary, as the pgsql agent does.
  */
 function isFirstPrimary(answer: ServerStatus, context: RuleArguments): boolean {
   const { snapshot, call } = context;

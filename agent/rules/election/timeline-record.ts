@@ -1,5 +1,6 @@
-// Records and compares the promotions of all nodes. A record consists of the timeline that the promotion has started, and the system
-// identifier of the data. A rogue primary is a server that runs as a primary without a recorded promotion.
+// Records and compares the promotions of all nodes. A record is the node attribute `timeline`. The attribute has the timeline that the
+// node's last promotion has started, and the system identifier of the data. A rogue primary is a server that runs as a primary without a
+// recorded promotion.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
@@ -100,9 +101,9 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 }
 
 /**
- * Returns true if the data of this node may have changes of a rogue primary. The function also works for a stopped server. Any of three
- * signs is enough. PGSQL.lock marks the node as a rogue; the node ran as a primary without a record; or its timeline is higher than every
- * recorded one.
+ * Returns true if this node's data may contain writes of a rogue: a primary that the cluster has not promoted. The function also works for
+ * a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue. Second, the data are a primary's although
+ * the node should be a standby. Third, its timeline is higher than every recorded one.
  */
 export function hasRogueData(context: RuleArguments): boolean {
   const { snapshot } = context;
@@ -115,7 +116,8 @@ export function hasRogueData(context: RuleArguments): boolean {
 
 /**
  * Returns true if this node's last role in the cluster was that of a standby. Before the first promotion, and in a partition that has
- * missed that promotion, the CIB has no records. Then only the agent's own files show the node's role.
+ * missed that promotion, the CIB has no recorded promotion (`hasRecords` is false). Then only the agent's recovery.conf shows that the node
+ * was a standby.
  */
 function isExpectedToBeStandby(hasRecords: boolean, { snapshot, call }: RuleArguments): boolean {
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
@@ -185,8 +187,8 @@ export function deleteLaterPromotions(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns the step that records the timeline of the promoted node, because the pgsql agent writes no such record. This standby streams from
- * that node, so both have the same timeline.
+ * Returns the step by which a standby records the timeline of the promoted node. That node may still run the pgsql agent, which writes no
+ * such record. This standby streams from that node, so both have the same timeline.
  */
 export function recordPrimaryTimeline(
   answer: ServerStatus,
@@ -203,9 +205,9 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that records a promotion of this node, if the data are on a new timeline without a record. The record can be missing
- * because the agent was killed before writing it, or because the attribute was lost. Even an out-of-date standby writes this record while
- * there is no primary, because a node on an earlier timeline must not be promoted.
+ * Returns the step that sets this node's attribute `timeline`, if its own promotion has put the data on an unrecorded timeline. The record
+ * can be missing because the agent was killed before writing it, or because the attribute was lost. Even an out-of-date standby writes this
+ * record while there is no primary. Only the record keeps a node on an earlier timeline from being promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));

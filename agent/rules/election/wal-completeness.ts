@@ -1,6 +1,5 @@
-// Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list (members) run as standbys, one
-// member might have the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is.
-// docs/decisions/0013.
+// Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list run as standbys, one node might have
+// the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import { listPeers } from '../../invocation.ts';
@@ -12,22 +11,22 @@ import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 
 /**
- * Returns true if the WAL of all members must be compared. The comparison is needed if all members are standbys without a primary, and a
- * record forbids the promotion of at least one member.
+ * Returns true if the WAL of all nodes must be compared. The comparison is needed if all nodes are standbys without a primary, and the node
+ * attributes forbid the promotion of at least one.
  */
 export function needsWalComparison(action: string, context: RuleArguments): boolean {
   const { call } = context;
   const isRelevantAction = (action === 'monitor' && !call.probe) || action === 'promote';
   return (
     isRelevantAction &&
-    isWithoutPrimary(context) &&
+    isStandbyWithoutPrimary(context) &&
     listPeers(call).every((peer) => isPeerStandby(peer, context)) &&
     hasDisqualifyingRecord(context)
   );
 }
 
 /** Returns true for a standby that follows no primary. */
-function isWithoutPrimary({ snapshot, call }: RuleArguments): boolean {
+function isStandbyWithoutPrimary({ snapshot, call }: RuleArguments): boolean {
   const answer = getServerStatus(snapshot);
   return answer?.inRecovery === true && !answer.walReceiver && listPeers(call).length > 0;
 }
@@ -37,7 +36,7 @@ function isPeerStandby(peer: string, { snapshot }: RuleArguments): boolean {
   return node?.online === true && node.role === 'Unpromoted';
 }
 
-/** Returns true if a record forbids the promotion of a member, or if another member has started the comparison. */
+/** Returns true if the attributes `data-status` or `timeline` forbid a node's promotion, or if another node has started the comparison. */
 function hasDisqualifyingRecord(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const answer = getServerStatus(snapshot);
@@ -124,11 +123,12 @@ export function findPromotionLosses(context: RuleArguments): readonly string[] |
   });
 }
 
-/** Returns true if every member has been compared, and none has WAL that this node lacks. */
-export function hasAllMemberWal(context: RuleArguments): boolean {
+/** Returns true if every node in node_list has been compared, and none has WAL that this node lacks. */
+export function hasAllPeerWal(context: RuleArguments): boolean {
   return findPromotionLosses(context)?.length === 0;
 }
 
+/** Describes the WAL of `node` that this node lacks; undefined if this node has all of it. */
 function describeNodeWalLoss(
   node: string,
   { lineage: other, sum }: PublishedHistory,

@@ -68,8 +68,8 @@ export function removeEmptyTimelines(lineage: TimelineHistory): TimelineHistory 
 
 /**
  * Returns the range of the primary's WAL to compare with the local WAL. The bytes in that range are equal if both servers really share the
- * timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`, although `local.end` can be later after a rewind or
- * a base backup.
+ * timeline. `written`: the end of the WAL in pg_wal. The range never passes `written`, although `local.end` can be later: after a rewind or
+ * a base backup, the data need WAL that pg_wal lacks.
  */
 export function findRangeToCompare(
   { local, other }: HistoriesToCompare,
@@ -115,8 +115,8 @@ function judgeSharedTimeline(
 ): DivergenceEvidence {
   const { relation } = compareTimelineHistories(pair.local, pair.primary);
   const isUnproven = bytes === 'not there' && restartOnPromote && relation !== 'within';
-  // Two servers have written different WAL under one timeline number, or may have done so. The first difference may be at the start of that
-  // timeline.
+  // Two servers have written different WAL under one timeline number, or may have done so. The point of divergence is unknown, so the start
+  // of that timeline is assumed.
   if (bytes === 'other' || isUnproven)
     return buildDivergedEvidence(pair, {
       fork: both.from,

@@ -1,5 +1,5 @@
 // Decides whether a running standby needs a rewind or clone before it can stream from the primary again. The agent restarts such a standby
-// if a rejoin is allowed. The start then rewinds or clones the data (rejoin.ts).
+// if the parameter rejoin or an administrator allows that repair. The start then rewinds or clones the data (rejoin.ts).
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
@@ -27,8 +27,8 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and the standby still has no WAL receiver. An earlier monitor must
- * also have set this node's status to HS:alone.
+ * Returns true if the primary has recorded this standby as disconnected, and the standby still has no WAL receiver. The attribute `status`
+ * must also be HS:alone, which shows that an earlier monitor has already seen the disconnection.
  */
 function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

@@ -34,8 +34,8 @@ export function startFormerPrimary(
           because: { code: 'ISOLATED' },
         };
       // If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is promoted, this node starts and takes
-      // part in the election. That is safe, because a later promotion of another node prevents this node's promotion. The other node has a
-      // higher timeline, or has recorded this node as disconnected (timeline-record.ts, eligibility.ts).
+      // part in the election. That is safe, because a later promotion of another node prevents this node's promotion. That node then has a
+      // higher timeline, or has set this node's `data-status` to DISCONNECT (timeline-record.ts, eligibility.ts).
       return hasPromotedNode(snapshot)
         ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
         : unlocked;

@@ -1,5 +1,5 @@
-// Decides what Pacemaker's actions do while a background job rejoins this node, because a rejoin may take longer than the timeout of a
-// start. docs/decisions/0010.
+// Decides what Pacemaker's actions do while a background job, a systemd unit, rewinds or clones this node. The job exists because that work
+// (a rejoin) may take longer than the timeout of a start. docs/decisions/0010.
 import { calculateTimeoutMarginMs, type AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision, type Rule } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';

@@ -19,8 +19,8 @@ import {
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * The rejoin methods that are allowed for this node. The list comes from an administrator's consent (`byConsent`) or from the parameter
- * rejoin. `accept`: the exact loss, in bytes, that the consent covers.
+ * The methods by which this node may become a standby again. The list comes from the parameter rejoin or, with `byConsent`, from an
+ * administrator's request (consent) in a node attribute. `accept`: the exact loss, in bytes of WAL, that the administrator has accepted.
  */
 type AllowedRejoinMethods = {
   readonly methods: readonly RejoinMethod[];
@@ -39,9 +39,9 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
 
 /**
  * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. The agent always
- * compares the data of a former primary (PGSQL.lock) or of a rogue primary. Other data are compared only if a rejoin is allowed and
- * Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed, because master_ip may be the
- * primary of another site.
+ * compares the data of a former primary (PGSQL.lock) or of a primary that the cluster has not promoted (a rogue). Other data are compared
+ * only if a rejoin is allowed and Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed,
+ * because master_ip may be the primary of another site.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
@@ -172,8 +172,8 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
 }
 
 /**
- * Prepares a rewind. The last preparation writes the file `rejoin`. While that file exists, the data count as partly rewound, and the
- * server must not start.
+ * Prepares a rewind. Returns the next preparation: crash recovery, then saving the diverged WAL, and finally writing the file `rejoin`.
+ * While that file exists, the data count as partly rewound, and the server must not start.
  */
 function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
@@ -193,9 +193,9 @@ function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }:
 }
 
 /**
- * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. The
- * administrator's consent therefore remains valid, but its number of bytes would no longer match. So the first step removes that number
- * from the consent.
+ * Returns the steps before a rewind. After a crash the server recovers first, which extends the local WAL but adds no transaction. A loss
+ * that an administrator has accepted thus stays the same, but its number of bytes would no longer match. So the first step removes that
+ * number from the attribute `rejoinConsent`.
  */
 function buildStepsBeforeRewind(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): readonly Step[] {
   if (evidence.crashed !== true) return [buildPreserveStep(evidence, 'rewind')];
@@ -245,8 +245,8 @@ const replaceDataSteps: readonly Step[] = [
 const maxIdenticalBackupFailures = 2;
 
 /**
- * Refuses another base backup after two failures with the same error and the same primary. Each consent of an administrator allows one more
- * attempt.
+ * Refuses another base backup after two failures with the same error and the same primary. Each new request of an administrator
+ * (`cfha rejoin`) allows one more attempt.
  */
 function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | undefined {
   const { failedCopy: failed } = snapshot;
@@ -272,7 +272,7 @@ function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call
     return hasPromotedNode(snapshot) ? waitOrFail(() => because)(snapshot, call) : exit('generic', because);
   if (findBackupSourceObstacle(source) !== undefined) return exit('generic', because);
   return {
-    // The consent is deleted, because it was for this base backup only.
+    // The last step deletes the administrator's request, because it was for this base backup only.
     ...lookAgainAfter(
       ...preserveSteps,
       buildBaseBackupStep(source.bytes, { snapshot, call }),

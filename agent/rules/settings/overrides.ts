@@ -190,7 +190,10 @@ function refuseVisiblePassword(known: KnownSettings, call: AgentCall): StartRefu
     : { exit: 'installed', because: { code: 'CONNINFO_OUTRANKED', place: found.instead } };
 }
 
-/** Every user can read a command line. So a start refuses such an override, and a restart omits it. */
+/**
+ * Returns true if the override would put a password on the server's command line, which every user can read. A start then fails, and a
+ * restart omits the override.
+ */
 function showsPassword({ name, value }: SettingOverride): boolean {
   return name === 'primary_conninfo' && hasPassword(value);
 }

@@ -6,7 +6,7 @@ import { isReplicated, type AgentCall } from '../../invocation.ts';
 /** From this major version on, libpq has target_session_attrs=primary. */
 const firstVersionWithPrimaryTarget = 14;
 
-/** Returns the value of primary_conninfo. */
+/** Returns the complete value of the setting primary_conninfo: `formatPrimaryConninfo`, plus target_session_attrs if needed. */
 export function formatReceiverConninfo(call: AgentCall): string {
   return `${formatPrimaryConninfo(call)}${formatTargetSessionAttrs(call)}`;
 }

@@ -55,8 +55,8 @@ function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and this node has set its status to HS:alone at an earlier
- * monitor.
+ * Returns true if the primary has recorded this standby as disconnected, and an earlier monitor of this node has seen that too (status
+ * HS:alone).
  */
 export function isRecordedDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });

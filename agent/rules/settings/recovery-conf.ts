@@ -9,7 +9,7 @@ export function buildOwnSlotName(call: AgentCall): string {
 }
 
 /**
- * Returns the text of recovery.conf. With `isolated`, the file names no primary and no WAL archive. So the server stays isolated even if a
+ * Returns the text of recovery.conf. With `isolated`, the file names no primary and no WAL archive. So the server receives no WAL even if a
  * program other than the agent starts it.
  */
 export function formatRecoveryConf(

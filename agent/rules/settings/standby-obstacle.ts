@@ -28,6 +28,7 @@ function buildPausedReplayReason(here: StandbyLimits, primary: StandbyLimits | u
   return below.length === 0 ? { code: 'REPLAY_PAUSED' } : { code: 'LIMITS_BELOW', settings: below.join('; ') };
 }
 
+/** Returns a reason if the standby is disconnected, and configured settings override the agent's settings in the running server. */
 function findOverrideObstacle({ snapshot, call }: RuleArguments): Reason | undefined {
   const known = getKnownSettings(snapshot);
   if (known === undefined || !isRecordedDisconnected(snapshot, call)) return undefined;

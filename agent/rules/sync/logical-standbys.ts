@@ -1,6 +1,6 @@
 // Decides which standbys logical replication waits for: every standby whose attribute `data-status` allows a promotion. So no subscriber
-// has rows that the next primary lacks. The wait for a lost standby ends only with the proof that this standby cannot be promoted.
-// docs/decisions/0024 has the order of the steps.
+// has rows that the next primary lacks. The wait for a lost standby ends only when that standby certainly cannot be promoted
+// (record-proof.ts). docs/decisions/0024 has the order of the steps.
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -18,11 +18,14 @@ import {
 } from './logical-wait.ts';
 import { findWhyPeerMayBePromoted, listStreamingPeers } from './record-proof.ts';
 import { isEligibleDataStatus } from './standby-record.ts';
-import { checkSyncPoint, deleteSyncPoint } from './sync-point.ts';
+import { awaitSyncPoint, deleteSyncPoint } from './sync-point.ts';
 
 type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 
-/** The steps that make logical replication wait for a standby, and when to look again: at once, or while the standby catches up. */
+/**
+ * The steps that make logical replication wait for a standby, and when to take the next snapshot. `settling` means after a short wait,
+ * because the standby is catching up.
+ */
 type AdmissionResult = { readonly steps: readonly Step[]; readonly again: 'at once' | 'settling' };
 
 /**
@@ -65,11 +68,11 @@ function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): 
  */
 function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): AdmissionResult | undefined {
   if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: reloadAwaitedSlotsSteps, again: 'settling' };
-  // In synchronous mode no wait is needed here. Before the standby is recorded as synchronous, it must flush the WAL up to an even later
-  // LSN (sync-point.ts).
+  // In synchronous mode no wait is needed here. Before the standby is recorded as synchronous, it must flush all WAL written before commits
+  // started to wait for it. Commits start to wait later than subscribers, so that WAL includes what subscribers have received.
   if (seen.call.parameters.rep_mode === 'sync') return undefined;
-  const caughtUp = checkSyncPoint(peer, { flushed: [flushed], needed: 1 }, seen);
-  return caughtUp === true ? undefined : { steps: caughtUp, again: 'settling' };
+  const waitSteps = awaitSyncPoint(peer, { flushed: [flushed], needed: 1 }, seen);
+  return waitSteps === undefined ? undefined : { steps: waitSteps, again: 'settling' };
 }
 
 /** The steps that end the wait for lost standbys, and the reason if the wait for a standby must continue. */

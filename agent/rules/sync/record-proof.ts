@@ -12,14 +12,14 @@ import { listAbsentAwaitedPeers, isSlotSyncEnabled } from './logical-wait.ts';
 import { getSyncNames } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
-/** Returns true if a primary must prove a standby's out-of-date record before commits stop waiting for that standby. */
+/** Returns true if commits wait for a lost standby until every online node's CIB marks that standby as out of date. */
 export function needsRecordProof(call: AgentCall): boolean {
   return call.parameters.rep_mode === 'sync' && call.parameters.go_alone === 'proven';
 }
 
 /**
- * Returns true if a promotion must first prove the out-of-date records of the other nodes. Without fencing no proof is possible;
- * asynchronous mode then promotes without a proof, as the pgsql agent does.
+ * Returns true if a promotion must wait until every online node's CIB marks the other nodes as out of date. Without fencing, a lost node
+ * may still run, so that proves nothing. Asynchronous mode then promotes at once, as the pgsql agent does.
  */
 export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean {
   const { rep_mode, go_alone } = call.parameters;
@@ -50,14 +50,14 @@ function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArgume
 }
 
 /**
- * Returns a member whose CIB shows that another node is being promoted at the same time; undefined if there is none. Each promotion records
- * the other node as out of date. This node was recorded as eligible when its promotion started, so an out-of-date record comes from the
- * other promotion. Of two such promotions, at least the later one detects the other.
+ * Returns an online node whose CIB shows that another node is being promoted at the same time; undefined if there is none. Each promotion
+ * records the other node as out of date. This node was recorded as eligible when its promotion started. So a CIB copy that marks this node
+ * as out of date shows the other promotion. Of two such promotions, at least the later one detects the other.
  */
 export function findConcurrentPromotion({ snapshot, call }: RuleArguments): BlockingPeer | undefined {
   const { node } = call;
   if (isRecordedOutOfDate(node, { snapshot, call })) return undefined;
-  const peer = listOtherMembers(snapshot, call).find(
+  const peer = listOnlinePeers(snapshot, call).find(
     (member) => !isEligibleDataStatus(snapshot.peerRecords?.[member]?.[node], call),
   );
   return peer === undefined
@@ -71,8 +71,8 @@ export function isProbeWithoutQuorum(cluster: Snapshot['cluster'], call: AgentCa
 }
 
 /**
- * Returns true if the agent must read the cluster membership again. Two actions need that: a promotion that waits until all members have
- * its node attributes, and a primary's probe that waits for quorum.
+ * Returns true if the agent must read the cluster membership again. Two actions need that: a promotion that waits until all online nodes
+ * have its attribute changes, and a primary's probe that waits for quorum.
  */
 export function needsFreshMembership(action: string, context: RuleArguments): boolean {
   if (isProbeWithoutQuorum(context.snapshot.cluster, context.call))
@@ -89,7 +89,9 @@ function isRecordedOutOfDate(peer: string, { snapshot, call }: RuleArguments): b
   return !isEligibleDataStatus(readAttribute(snapshot, call, { node: peer, key: 'dataStatus' }), call);
 }
 
-/** Returns why a record about `peer` could be lost or overwritten; undefined if the record is safe from both. */
+/**
+ * Returns why a change of the `data-status` of `peer` could be lost, or overwritten by another partition; undefined if neither can happen.
+ */
 function findRecordProofObstacle(peer: string, snapshot: Snapshot): string | undefined {
   const { cluster } = snapshot;
   if (cluster === undefined) return 'the cluster cannot be read';
@@ -134,45 +136,44 @@ export function findPossiblePrimary({ snapshot, call }: RuleArguments): Blocking
   })[0];
 }
 
-/** Returns true if a record about `peer` can be proven now, or needs no proof. */
+/** Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` lasts, or if no such proof is required. */
 export function canProveRecord(peer: string, { snapshot, call }: RuleArguments): boolean {
   return !needsRecordProof(call) || findRecordProofObstacle(peer, snapshot) === undefined;
 }
 
 /**
- * Returns why the record that `peer` is out of date is not proven; undefined if the record is proven. Every member must have the record,
- * because any member's copy of the CIB may become the cluster's CIB after the next partition.
+ * Returns a reason unless every online node's CIB marks `peer` as out of date. Every copy counts, because any of them may become the
+ * cluster's CIB after the next partition.
  */
 function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (findNode(snapshot, peer) === undefined) return undefined;
   if (!isRecordedOutOfDate(peer, { snapshot, call })) return 'the record is not written yet';
-  const unconfirmedMember = listOtherMembers(snapshot, call).find((member) =>
+  const unconfirmedMember = listOnlinePeers(snapshot, call).find((member) =>
     isEligibleDataStatus(snapshot.peerRecords?.[member]?.[peer], call),
   );
   return unconfirmedMember === undefined ? undefined : `${unconfirmedMember} has not confirmed the record`;
 }
 
 /**
- * Returns a member whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that standby's confirmation can
- * replace another standby's. So the standby may join synchronous_standby_names only when every member has the record.
+ * Returns an online node whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that standby may become
+ * the only one that has a commit, so every later election must count it. The standby may therefore join synchronous_standby_names only when
+ * every online node has the record.
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
-  return listOtherMembers(snapshot, call).find(
-    (member) => !isSynchronousStatus(snapshot.peerRecords?.[member]?.[peer]),
-  );
+  return listOnlinePeers(snapshot, call).find((member) => !isSynchronousStatus(snapshot.peerRecords?.[member]?.[peer]));
 }
 
 /** Returns the names of the other online nodes, in lower case. */
-export function listOtherMembers(snapshot: Snapshot, call: AgentCall): readonly string[] {
+export function listOnlinePeers(snapshot: Snapshot, call: AgentCall): readonly string[] {
   return Object.entries(snapshot.cluster?.nodes ?? {})
     .filter(([name, node]) => node.online && name !== call.node)
     .map(([name]) => name);
 }
 
 /**
- * Returns true if the agent must query the CIB copies of the other members. The agent does so only if a decision needs them, because each
- * query starts a process.
+ * Returns true if the agent must query the CIB copies of the other online nodes. The agent does so only if a decision needs them, because
+ * each query starts a process.
  */
 export function needsPeerRecords(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   const recorded = (node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });
@@ -192,7 +193,7 @@ export function needsPeerRecords(action: string, snapshot: Snapshot, call: Agent
   );
 }
 
-/** Returns true if logical replication waits for a lost standby, and a proof of that standby's out-of-date record could end the wait. */
+/** Returns true if logical replication waits for a lost standby, and a check of the other CIB copies could end that wait. */
 function canEndLogicalWait(action: string, context: RuleArguments): boolean {
   if (getServerStatus(context.snapshot)?.inRecovery !== false || !needsPromotionProof(context)) return false;
   return (
@@ -246,8 +247,8 @@ function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCa
 export type BlockingPeer = { readonly peer: string; readonly why: string };
 
 /**
- * Returns the step that records the node for which commits wait, the start of the wait (seconds since 1970) and the reason. If commits do
- * not wait, the step deletes the record.
+ * Returns the step that writes the attribute `waits-for`: the node for which commits wait, the start of the wait (seconds since 1970) and
+ * the reason. If commits do not wait, the step deletes the attribute.
  */
 export function recordCommitWait(
   waiting: BlockingPeer | undefined,

@@ -1,5 +1,5 @@
-// Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. docs/decisions/0010, "Slots", and
-// 0018.
+// Creates the replication slots of the other nodes on the primary, and drops leftover ones on a standby. See docs/decisions/0010 (section
+// "Slots") and docs/decisions/0018.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
@@ -125,15 +125,15 @@ function readRecordedLogicalSlots(node: string, { snapshot, call }: RuleArgument
   return (readAttribute(snapshot, call, { node, key: 'logicalSlots' }) ?? '').split(' ').filter(Boolean);
 }
 
-/** Returns the step that records the primary's logical failover slots. Standbys, the next primary and `cfha switchover` read this record. */
+/** Returns the step that records the primary's logical failover slots. Standbys, the next primary and `cfha switchover` read that list. */
 export function recordLogicalSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('logicalSlots', answer, context);
 }
 
 /**
  * Returns the step that records the logical slots with which subscribers can continue on this standby. The attribute is transient, because
- * a permanent attribute would raise the version of this standby's CIB. After a partition, that old copy could then replace the primary's
- * records (docs/safety.md, "Going alone").
+ * a permanent attribute would raise the version of this standby's CIB. The highest version wins when partitions merge, so that outdated
+ * copy could replace the primary's (docs/safety.md, section "Going alone").
  */
 export function recordSynchronisedSlots(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return recordFailoverSlots('synchronisedSlots', answer, context);
@@ -153,8 +153,8 @@ function recordFailoverSlots(
 }
 
 /**
- * Returns the steps by which a new primary takes over the record of logical slots. Also returns a warning if the new primary lacks some of
- * the slots. The subscribers of missing slots have stopped.
+ * Returns the steps by which a new primary moves the list of logical failover slots to its own node attribute. Also returns a warning if
+ * the new primary lacks some of the slots. The subscribers of missing slots have stopped.
  */
 export function takeOverLogicalSlots(answer: ServerStatus | undefined, { snapshot, call }: RuleArguments): SlotCleanup {
   if (answer?.logicalSlots === undefined) return { steps: [] };

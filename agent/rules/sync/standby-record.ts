@@ -1,4 +1,5 @@
-// Writes the primary's record of one standby: whether its data are current, its promotion score, and its status.
+// Sets the node attributes in which the primary records one standby: `data-status` (whether its data are up to date), the promotion score,
+// and `status`.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Step } from '../../steps.ts';
@@ -25,7 +26,7 @@ export function selectStandbyStatus(dataStatus: string): string | undefined {
 
 /**
  * Returns true if a node with this data status is allowed to be elected. Eligible are the last primary, synchronous standbys, nodes without
- * a record and, in asynchronous mode, standbys recorded as streaming.
+ * a data status and, in asynchronous mode, standbys recorded as streaming.
  */
 export function isEligibleDataStatus(dataStatus: string | undefined, call: Pick<AgentCall, 'parameters'>): boolean {
   const good = [undefined, '', 'LATEST', 'STREAMING|SYNC', 'STREAMING|QUORUM'];

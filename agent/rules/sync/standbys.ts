@@ -1,4 +1,5 @@
-// The primary records each standby's data status, and in sync mode selects the standbys that commits wait for. Start reading here.
+// The primary records each standby's data status, and in sync mode selects the standbys that commits wait for.
+// This comment explains the design of the whole folder.
 //
 // No acknowledged commit is lost, because this inequality holds after every step, in every copy of the CIB that may decide an election:
 //
@@ -7,16 +8,17 @@
 //   named        The standbys in synchronous_standby_names: commits wait for them (sync-names.ts).
 //   needed(n)    How many of n standbys must have a commit on disk before it is acknowledged: all n, or with
 //                `synchronous_standbys` at most that number (countNeededConfirmations in sync-names.ts).
-//   recorded     The standbys whose `data-status` is STREAMING|SYNC or STREAMING|QUORUM. These standbys are the voters of an election.
+//   recorded     The standbys whose `data-status` is STREAMING|SYNC or STREAMING|QUORUM. An election counts these standbys, the voters.
 //   enough(n)    n - needed(n) + 1 voters: at least one of them has the last acknowledged commit. An election waits for
 //                that number, unless the last primary (LATEST) takes part (../election/eligibility.ts).
 //   in force     The checkpointer has loaded the names, so every new commit waits for them.
 //   sync-point   The end of WAL when a change of the names came into force. All commits acknowledged earlier lie before that LSN.
-//   proven       Every member's own copy of the CIB has the record, and a node that is not a member is fenced or shut down
+//   proven       Every online node has the new `data-status` in its own copy of the CIB, and an offline standby is fenced or shut down
 //                (record-proof.ts).
 //
 // The inequality determines whether synchronous_standby_names or a standby's record changes first.
-// A record may show a current standby as out of date, but never an out-of-date standby as current:
+// A record may show a current standby as out of date ("out"), but never an out-of-date standby as current.
+// Each row lists, in order, the steps and the conditions to wait for, when a standby joins or leaves the synchronous standbys:
 //
 //     standby   needed(n)      order
 //     joins     rises          name it, in force, it has flushed the sync-point, record it
@@ -46,7 +48,7 @@ import { applyAttributeChange, readAttribute } from '../attributes.ts';
 import { setStandbyScore } from '../promotion-score.ts';
 import { admitToLogicalWait, releaseLogicalWait } from './logical-standbys.ts';
 import { isSlotSyncEnabled } from './logical-wait.ts';
-import { checkSyncPoint, deleteSyncPoint, type CatchUpPositions } from './sync-point.ts';
+import { awaitSyncPoint, deleteSyncPoint, type CatchUpPositions } from './sync-point.ts';
 import { isSynchronousNode, recordStandby, countSynchronousAfterChange } from './standby-record.ts';
 import {
   hasExternalStandbys,
@@ -116,8 +118,8 @@ export function recordStandbys(answer: ServerStatus, snapshot: Snapshot, call: A
 }
 
 /**
- * Adds the steps that end the wait of logical replication for lost standbys. If such a standby is only now recorded as out of date, another
- * look follows at once to prove that record.
+ * Adds the steps that end the wait of logical replication for lost standbys. If such a standby is only now recorded as out of date, the
+ * action takes another snapshot at once. That snapshot shows whether all CIB copies have the change.
  */
 function endLogicalWaits(
   { steps, again }: StandbyRecordPlan,
@@ -141,7 +143,8 @@ function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: Ag
     const part = updateStandbyRecord(peer, answer, { snapshot: seen, call });
     parts.push(part);
     seen = simulateSteps(part.steps, { snapshot: seen, call });
-    // The other nodes are handled in the next look, because records are written in the order of node_list.
+    // This standby needs another snapshot first. The remaining nodes wait for that snapshot, so that attributes are written in the order of
+    // node_list.
     if (part.again !== undefined && part.steps.length > 0) break;
   }
   return parts;
@@ -222,7 +225,7 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
   return { steps: [...recordStandby(peer, 'STREAMING|ASYNC', context), ...syncPointDeletion, ...nameChangeSteps] };
 }
 
-/** Records a standby as synchronous, and adds it to synchronous_standby_names when every member has the record. */
+/** Records a standby as synchronous, and adds it to synchronous_standby_names when every online node's CIB has that record. */
 function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], context: RuleArguments): StandbyUpdate {
   if (!canProveRecord(peer, context)) return { steps: [] };
   const recording = [...recordStandby(peer, 'STREAMING|QUORUM', context), ...updateQuorumScores(peer, context)];
@@ -243,7 +246,10 @@ function updateQuorumScores(joining: string, { snapshot, call }: RuleArguments):
     .flatMap((node) => setStandbyScore(node, { dataStatus: 'STREAMING|QUORUM', voters }, { snapshot, call }));
 }
 
-/** Records a standby in synchronous_standby_names as current, once the standby has flushed the WAL up to its sync-point (sync-point.ts). */
+/**
+ * Records a standby as synchronous once it has flushed all WAL from before commits started to wait for it (sync-point.ts). The standby is
+ * already in synchronous_standby_names.
+ */
 function recordCaughtUpStandby(
   peer: string,
   dataStatus: string,
@@ -252,8 +258,8 @@ function recordCaughtUpStandby(
   const { snapshot, call, flushed } = seen;
   const known = readAttribute(snapshot, call, { node: peer, key: 'dataStatus' });
   if (isSynchronousStatus(known)) return { steps: recordStandby(peer, dataStatus, seen) };
-  const caughtUp = checkCatchUp(peer, { flushed: [flushed], needed: 1 }, seen);
-  if (caughtUp !== true) return { steps: caughtUp, again: 'settling' };
+  const waitSteps = awaitCatchUp(peer, { flushed: [flushed], needed: 1 }, seen);
+  if (waitSteps !== undefined) return { steps: waitSteps, again: 'settling' };
   const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
   return canProveRecord(peer, seen)
     ? { steps: [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] }
@@ -261,16 +267,16 @@ function recordCaughtUpStandby(
 }
 
 /**
- * Returns true if enough standbys have flushed the WAL up to the sync-point. Otherwise returns the step that sets the sync-point, or no
- * step while the standbys catch up.
+ * Returns undefined once synchronous_standby_names is in force, and enough standbys have flushed the WAL from before its change. Until then
+ * returns the steps to run while waiting, which may be none.
  */
-function checkCatchUp(
+function awaitCatchUp(
   peer: string,
   positions: CatchUpPositions,
   { snapshot, call, answer }: PrimaryContext,
-): true | readonly Step[] {
+): readonly Step[] | undefined {
   if (!hasSyncNamesInForce(answer, { snapshot, call })) return [];
-  return checkSyncPoint(peer, positions, { snapshot, call, answer });
+  return awaitSyncPoint(peer, positions, { snapshot, call, answer });
 }
 
 /** Returns the steps for a standby that does not stream, in synchronous mode. */
@@ -291,14 +297,14 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
   const counts = isSynchronousStatus(known) && others.length > 0 && call.parameters.synchronous_standbys > 0;
   if (!counts) return { steps: recordStandby(peer, dataStatus, seen) };
   const flushed = answer.senders.filter((row) => others.includes(row.applicationName)).map((row) => row.flushed);
-  const caughtUp = checkCatchUp(peer, { flushed, needed: countNeededConfirmations(others.length, call) }, seen);
-  if (caughtUp !== true) return { steps: caughtUp, again: 'settling' };
+  const waitSteps = awaitCatchUp(peer, { flushed, needed: countNeededConfirmations(others.length, call) }, seen);
+  if (waitSteps !== undefined) return { steps: waitSteps, again: 'settling' };
   return canProveRecord(peer, seen) ? { steps: recordStandby(peer, dataStatus, seen) } : { steps: [] };
 }
 
 /**
  * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first recorded as out of date,
- * and that record must be proven.
+ * and that record must reach every online node's CIB.
  */
 function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call } = seen;

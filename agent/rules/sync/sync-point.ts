@@ -11,19 +11,20 @@ import { readAttribute, setAttribute } from '../attributes.ts';
 export type CatchUpPositions = { readonly flushed: readonly (Lsn | undefined)[]; readonly needed: number };
 
 /**
- * Returns true if enough standbys have flushed the WAL up to the sync-point of `peer`. Otherwise returns the step that sets the sync-point,
- * or no step while the standbys catch up. Call this function only after the server has started to wait for the standbys.
+ * Returns undefined once enough standbys have flushed the WAL up to the sync-point of `peer`. Until then returns the steps to run while
+ * waiting: the step that sets a missing sync-point, or none. Call this function only after the server has started to wait for the standbys.
  */
-export function checkSyncPoint(
+export function awaitSyncPoint(
   peer: string,
   { flushed, needed }: CatchUpPositions,
   { snapshot, call, answer }: RuleArguments & { readonly answer: ServerStatus },
-): true | readonly Step[] {
+): readonly Step[] | undefined {
   if (answer.written === undefined) return [];
   const since = readAttribute(snapshot, call, { node: peer, key: 'syncPoint' });
   const value = formatLsnDigits(answer.written);
   if (since === undefined) return setAttribute(snapshot, call, { node: peer, key: 'syncPoint', value, must: true });
-  return flushed.filter((lsn) => lsn !== undefined && formatLsnDigits(lsn) >= since).length >= needed || [];
+  const caughtUp = flushed.filter((lsn) => lsn !== undefined && formatLsnDigits(lsn) >= since);
+  return caughtUp.length >= needed ? undefined : [];
 }
 
 /** Returns the step that deletes the sync-point of a standby, because a new wait needs a new sync-point. */

@@ -39,10 +39,10 @@ UNION ALL SELECT row_to_json(m) FROM (SELECT pg_get_userbyid(roleid) AS granted,
 UNION ALL SELECT row_to_json(s) FROM (SELECT pg_get_userbyid(setrole) AS owner, unnest(setconfig) AS setting FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole <> 0) s
 ) TO STDOUT`;
 
-// The role definitions from the source server are loaded as data, so neither psql nor the server can execute them as commands. The
-// superuser of the new instance is not changed. Since version 16, several roles may have granted the same membership; the options of these
-// grants are combined with OR. The settings `role` and `session_authorization` are not passed through set_config(), because that call would
-// change the user of the next statement.
+// Creates the source server's roles in the new instance. The role definitions are loaded as rows of a table, so neither psql nor the server
+// can execute them as commands. The superuser of the new instance is not changed. Since version 16, several roles may have granted the same
+// membership; the options of these grants are combined with OR. The settings `role` and `session_authorization` are not passed through
+// set_config(), because that call would change the user of the next statement.
 const createRolesSql = `DO $do$
 DECLARE one jsonb; name text; value text;
 BEGIN
@@ -75,8 +75,8 @@ BEGIN
   END LOOP;
 END $do$`;
 
-// An error message could quote a statement with a password verifier, so psql runs with VERBOSITY=terse. The logging of failed statements is
-// off too, because the CSV and JSON logs quote the statement at any verbosity.
+// Copies the roles from the source server. An error message could quote a statement with a password verifier, so psql runs with
+// VERBOSITY=terse. The logging of failed statements is off too, because the CSV and JSON logs quote the statement at any verbosity.
 const copyRolesProgram = `${clientShellFunctions}
 rm -rf -- "$work"; mkdir -- "$work"
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "$5" >"$work/roles"
@@ -84,8 +84,8 @@ here postgres psql -XAtq -v ON_ERROR_STOP=1 -v VERBOSITY=terse -c '${disableStat
   -c 'CREATE TEMPORARY TABLE source (entry jsonb)' -c 'COPY pg_temp.source FROM STDIN' -c "$6" <"$work/roles"
 rm -- "$work/roles"`;
 
-// The database postgres exists already in the new instance, and is copied last. The directory format allows parallel jobs in pg_dump and
-// pg_restore.
+// Copies each database from the source server. The database postgres is copied last and without --create, because it exists already in the
+// new instance. The directory format allows parallel jobs in pg_dump and pg_restore.
 const copyDatabasesProgram = `${clientShellFunctions}
 jobs=$(nproc); [ "$jobs" -le 8 ] || jobs=8
 there postgres psql -XAtq -v ON_ERROR_STOP=1 -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname = 'postgres', datname" >"$work/databases"
@@ -146,9 +146,9 @@ export function listDumpPrograms(from: DumpEndpoints): readonly { readonly summa
   ];
 }
 
-// The database owner is a superuser during the restore. This privilege is needed because a dump may contain extensions that only a
-// superuser is allowed to create or comment on. The dump's entry for the schema public is skipped. A dump from before version 11 would try
-// to create that schema, which exists already.
+// Restores a file of pg_dump. The database owner is a superuser during the restore. This privilege is needed because a dump may contain
+// extensions that only a superuser is allowed to create or comment on. The dump's entry for the schema public is skipped. A dump from
+// before version 11 would try to create that schema, which exists already.
 const restoreFileProgram = `${tarFunctions}opener=$1; file=$2; user=$3; bindir=$4; data=$5; port=$6; database=$7; owner=$8
 role() { as_user "$user" env PGOPTIONS='-c search_path=pg_catalog' "$bindir/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$data" -p "$port" -d postgres -c "ALTER ROLE \\"$owner\\" $1"; }
 entries=$(open_tar "$file" "$user" "$bindir/pg_restore" --list)

@@ -38,7 +38,7 @@ open_tar() {
 }
 `;
 
-/** The shell variable that the functions in `tarFunctions` need. */
+/** The shell variable `opener`, which the functions in `tarFunctions` need. The value is the Python program that opens the tar file. */
 export const tarVariables = { opener: openTarProgram } as const;
 
 // Unpacks the tar file as the service user, who can create neither devices nor files of other owners. The data directory is the topmost

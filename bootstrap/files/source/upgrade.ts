@@ -22,7 +22,7 @@ const versionedBindirs = listPackagings('$version').flatMap(({ programs }) =>
 );
 
 // Finds the PostgreSQL version of the old data directory, and the bindir of that version. An interrupted run may have left a server running
-// on the old data. `is_left_over` recognises that server, because its socket is in the new data directory.
+// on the old data. `is_left_over` recognises that server by its socket, which the upgrade puts into the new data directory.
 const findOldVersionScript = `old=$1 programs=$2 bindir=$3 new=$4
 fail() { echo "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
@@ -50,9 +50,9 @@ state=$(control 'Database cluster state')
 [ -z "$(ls -A "$old/pg_tblspc")" ] || fail 'it has tablespaces. Use postgres.source.dump'
 `;
 
-// initdb gets the locale of the old instance, because pg_upgrade before version 16 requires the same locale in both instances. pg_upgrade
-// starts both servers with a private socket. The old data directory is not deleted, because this program does not run pg_upgrade's
-// delete_old_cluster.sh.
+// Creates the new instance and runs pg_upgrade. initdb gets the locale of the old instance, because pg_upgrade before version 16 requires
+// the same locale in both instances. pg_upgrade starts both servers with a private socket. The old data directory is not deleted, because
+// this program does not run pg_upgrade's delete_old_cluster.sh.
 const upgradeProgram = `${findOldVersionScript}
 transfer=$5; shift 5
 umask 077

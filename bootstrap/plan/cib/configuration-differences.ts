@@ -81,8 +81,8 @@ export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found:
 const postgresRestartText = 'PostgreSQL on every node';
 
 /**
- * Whether `cfha adopt` can correct this difference in maintenance mode, without a restart of PostgreSQL. A changed virtual IP does not
- * qualify, because Pacemaker would restart that resource when maintenance mode ends.
+ * Whether `cfha adopt` can correct this difference while Pacemaker is in maintenance mode, without a restart of PostgreSQL. A changed
+ * virtual IP does not qualify, because Pacemaker would restart that resource when maintenance mode ends.
  */
 export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === postgresRestartText;
@@ -139,8 +139,8 @@ function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResou
 }
 
 /**
- * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because that directory contains PGSQL.lock and
- * files that postgresql.conf includes.
+ * Returns the `tmpdir` that the resource uses now. Bootstrap never changes this parameter, because the agent has state in that directory:
+ * the lock file PGSQL.lock, and files that postgresql.conf includes.
  */
 function selectPresentTmpdir(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
   return isOwnAgent(wanted.agent) ? { tmpdir: attributes['tmpdir'] ?? '' } : {};
@@ -162,8 +162,9 @@ function listParametersToRemove(wanted: DesiredResource, { attributes }: Configu
 }
 
 /**
- * Returns an empty value for the options that must not stay on a fence device. Every user of a node could read a password in the CIB. A
- * leftover `pcmk_reboot_action=off` would keep a fenced machine off.
+ * Returns an empty value for the options that must not stay on a fence device. The password options are removed in favour of
+ * `password_script`, because every user of a node could read a password in the CIB. `pcmk_reboot_action=off` is removed unless the region
+ * file requires it, because nothing would switch a fenced machine on again.
  */
 function listFenceOptionsToRemove({ attributes }: DesiredResource): Values {
   return {

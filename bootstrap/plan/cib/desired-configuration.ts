@@ -78,8 +78,8 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
 
 /**
  * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s for an existing controller (DC) before it
- * elects one. With three nodes that wait also protects a node that starts late from being fenced. Two nodes do not need this protection,
- * because they have no quorum until both are present.
+ * elects one. With three nodes that wait also protects a node that starts late from being fenced. Two nodes do not need this protection:
+ * they have no quorum until both are present, and without quorum no node is fenced.
  */
 function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
   const hasTwoVotes = nodes.length === 2 && quorum === undefined;
@@ -122,9 +122,9 @@ function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec): Desir
   };
 }
 
-// Linux limits the interface name with its label to 15 characters. Only the virtual IP with the resource id `pgvip` gets an `iflabel`,
-// because the default ids of the others are too long. IPv6 has no labels. A deprecated IPv6 address (preferred_lft=0) accepts connections,
-// but Linux does not choose it as the source of outgoing connections.
+// Only the IPv4 address with the resource id `pgvip` gets an `iflabel`. Linux limits a name such as `eth0:pgvip` to 15 characters, and the
+// default ids of the other virtual IPs are too long. An IPv6 address has no label, and is marked as deprecated (preferred_lft=0). A
+// deprecated address accepts connections, but Linux does not choose it as the source of outgoing connections.
 //
 // With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
 // cluster ensures that only one node has the address, and IPv4 has no such detection either.
@@ -198,9 +198,9 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
 }
 
 /**
- * Returns the option tcp_user_timeout if standbys connect over IPv6. A former primary may be connecting to itself when an IPv6 virtual IP
- * moves, and no host sends a TCP reset for that connection. The WAL receiver ignores connect_timeout, and keepalives pause while data are
- * unacknowledged. Without this option the WAL receiver would wait 15 minutes.
+ * Returns the option tcp_user_timeout if standbys connect over IPv6. In a switchover, the former primary may connect to itself as a standby
+ * while it still has the virtual IP. When an IPv6 virtual IP then moves, no host sends a TCP reset for that connection. The WAL receiver
+ * ignores connect_timeout, and keepalives pause while data are unacknowledged. Without this option the WAL receiver would wait 15 minutes.
  */
 function formatTcpUserTimeout(spec: RegionSpec): string {
   return findAddressFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';

@@ -25,8 +25,8 @@ import { reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 
 /**
- * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. The passwords stay the same, because the preflight has
- * checked that they match the region file.
+ * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. Clients keep their passwords: the preflight has checked
+ * that the region file has the same passwords as the server.
  */
 export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -40,8 +40,8 @@ export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * The goal that the data directories have the region's cfha.conf. cfha.conf marks a directory as adopted, so the file is written after the
- * change to postgresql.conf. If a run is interrupted before that, the next run repeats all commands.
+ * The goal that the data directories have the region's cfha.conf. Bootstrap takes a directory with cfha.conf as adopted, so the file is
+ * written only after postgresql.conf includes it. If a run is interrupted before the file exists, the next run repeats all commands.
  */
 export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -137,11 +137,11 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
   const { postgresql } = spec.cluster.resources;
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
-  // The node attributes that record each promotion are deleted, because the pgsql agent does not update them. After a later adoption, a
-  // stale record would make the agent stop the primary.
+  // cfha's agent records each promotion in a node attribute, which the restored agent ocf:heartbeat:pgsql does not update. The attributes
+  // are deleted: after a later `cfha adopt`, an outdated attribute would make cfha's agent stop the primary.
   const forget = (node: string) =>
     run(
-      `delete the promotion record of ${node}`,
+      `delete the attribute that records the promotion of ${node}`,
       writeAttributeArgv({ node, name: attributes.timeline.name(postgresql), lifetime: 'forever', value: undefined }),
     );
   const restoring = [

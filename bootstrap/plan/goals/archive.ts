@@ -54,7 +54,10 @@ function buildArchiveConfiguredGoal(context: RegionContext): Goal {
 /** A WAL archive that `cfha wal` manages, not an administrator's own archive_command. */
 type CfhaArchive = Extract<WalArchive, { by: 'cfha' }>;
 
-/** The goal that the WAL archive belongs to the region's database system, and that all nodes see the same directory. */
+/**
+ * The goal that the WAL archive has the system identifier of the region's PostgreSQL, and that all nodes see the same directory.
+ * `cfha wal init` writes that identifier and an id of the archive into cfha-archive.json.
+ */
 function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { directory }: CfhaArchive): Goal {
   const marked = (facts: Facts) => getHostFacts(facts, first.name).archive;
   const ofFirst = (facts: Facts): string[] => {

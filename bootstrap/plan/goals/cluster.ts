@@ -67,7 +67,7 @@ export function buildNodesAuthenticatedGoal(context: RegionContext): Goal {
     lacks: (facts) =>
       all
         .filter((n) => !getHostFacts(facts, layout.first.name).authenticated.includes(n))
-        .map((n) => `${layout.first.name} has no token for ${n}`),
+        .map((n) => `${layout.first.name} has no pcs token for ${n}`),
     commands: () => [
       ...all.map((name) => setHaclusterPasswordCommand(context, name)),
       {
@@ -90,7 +90,8 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
       listMissingOnNodes(all, facts, ({ corosync }) =>
         isRegionCluster(context, corosync) ? [] : [`no cluster "${spec.region}"`],
       ),
-    // --force replaces a cluster that an interrupted run left on some nodes. The preflight has refused any other cluster.
+    // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No other cluster can be
+    // destroyed, because the preflight refuses nodes that have one.
     commands: () => [
       {
         on: layout.first.name,
@@ -160,7 +161,7 @@ export function buildClusterEnabledGoal(context: RegionContext): Goal {
       listMissingOnNodes(all, facts, (host) =>
         units.filter((unit) => host.units[unit]?.enabled !== true).map((unit) => `${unit} is not enabled`),
       ),
-    // systemctl does the same as `pcs cluster enable --all`, ten times faster.
+    // `systemctl enable` on each node does the same as `pcs cluster enable --all`, ten times faster.
     commands: () =>
       all.map((name) => ({ on: name, summary: 'enable the cluster', run: ['systemctl', 'enable', ...units] as const })),
   };

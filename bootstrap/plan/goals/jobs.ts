@@ -34,6 +34,7 @@ function listJobDifferences(context: RegionContext, host: HostFacts): readonly s
   ];
 }
 
+/** Returns the command that stores the current time in a node attribute, as the time at which backups were enabled. */
 const recordBackupsEnabledArgv = (node: string): Command['run'] => [
   'sh',
   '-c',

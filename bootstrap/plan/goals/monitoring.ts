@@ -1,4 +1,5 @@
-// The goal that the health endpoint and the status recorder run on each node. The goal exists only with `monitoring` in the region file.
+// The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends events. The goal
+// exists only with `monitoring` in the region file.
 import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -20,7 +21,8 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
     title: 'the health endpoint and the status recorder run on all nodes',
     lacks: (facts) => listMissingOnNodes(all, facts, listMissing),
     effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
-    // The settings file is written last, because it marks the installation as complete.
+    // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or outdated and installs
+    // again.
     commands: (facts) =>
       all
         .filter((name) => listMissing(getHostFacts(facts, name)).length > 0)

@@ -1,5 +1,5 @@
-// The first goal: all nodes have the required packages. The goal uses the survey script, because the look script needs programs from these
-// packages.
+// The first goal: all nodes have the required packages. This goal is checked with inventory/survey.ts. The other goals are checked with
+// look/look-script.ts, which needs programs from these packages.
 import type { Goal } from '../goal.ts';
 import {
   installScripts,

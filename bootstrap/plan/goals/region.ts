@@ -47,8 +47,8 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
 }
 
 /**
- * Returns the problems of a region without a primary. The agent's exit reasons come first, because `pcs status` may not show a failed
- * probe.
+ * Returns the problems of a region without a primary. The resource agent's exit reasons come first. The cause may be a failed Pacemaker
+ * probe, which `pcs status` does not always show.
  */
 function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
   const reasons = findClusterFacts(facts)?.exitReasons ?? [];
@@ -80,6 +80,7 @@ function listProblemUnless(holds: boolean, what: string): string[] {
   return holds ? [] : [what];
 }
 
+/** The values of the node attributes RESOURCE-status and RESOURCE-data-status that a healthy standby has, by its kind of replication. */
 const expectedAttributes = {
   async: { status: 'HS:async', data: 'STREAMING|ASYNC' },
   sync: { status: 'HS:sync', data: 'STREAMING|SYNC' },

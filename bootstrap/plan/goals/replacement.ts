@@ -47,14 +47,14 @@ mkdir -p -- "\${1%/*}"; umask 077; rm -f -- "$1.cfha-new"
 printf '%s\\n' "$text" | base64 -d >"$1.cfha-new"
 chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-new"; mv -fT -- "$1.cfha-new" "$1"`;
 
-// Of two CIBs, Pacemaker uses the one with the higher version. The CIB of the distribution's default cluster is removed, so that it cannot
-// replace the region's CIB.
+// When a node joins, Pacemaker uses the CIB with the higher version. The new machine's CIB from the distribution's default cluster is
+// removed, so that it cannot replace the region's CIB.
 const removeCibScript =
   'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
 
 /**
- * The goal that the new machine has the cluster's keys and corosync.conf. corosync.conf marks the goal as reached, so the file is copied
- * last. After an interruption, the next run repeats all commands.
+ * The goal that the new machine has the cluster's keys and corosync.conf. Bootstrap checks this goal only by corosync.conf, so the file is
+ * copied last. After an interruption, the next run repeats all commands.
  */
 export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;

@@ -61,8 +61,8 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
 }
 
 /**
- * The goal that each node has its TLS files. This goal also reloads a running server. The later check for files changed since the last
- * reload (`unloadedFiles`) can miss the new files, because pg_stat_file() reports whole seconds.
+ * The goal that each node has its TLS files. This goal also reloads a running server. The later goal `postgres/settings` reloads only if a
+ * file is newer than the last reload. That comparison can miss the new files, because pg_stat_file() reports whole seconds.
  */
 export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
@@ -174,7 +174,8 @@ type ServerAwaitingRestart = {
 
 /**
  * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary as a standby. A
- * switchover cannot lower a limit such as max_connections, because the new primary has started with the higher value.
+ * switchover cannot lower a limit such as max_connections. The new primary was started as a standby, and therefore with at least the old
+ * primary's higher value.
  */
 function usesSwitchover({ switchover }: RegionContext, { server, settings }: ServerAwaitingRestart): boolean {
   return switchover === true && server.state === 'primary' && !settings.some(lowersLimit);
@@ -198,6 +199,7 @@ function describeRestartEffects(context: RegionContext, one: ServerAwaitingResta
   return [`${one.name} restarts and stays the primary${because}: clients are disconnected, and wait about a second`];
 }
 
+/** Whether the restart lowers a setting, such as max_connections, that must be at least as high on a standby as on its primary. */
 function lowersLimit({ name, now, next }: PendingSetting): boolean {
   return standbyLimitNames.some((limit) => limit === name) && (parseIntegerSetting(next) ?? Infinity) < Number(now);
 }

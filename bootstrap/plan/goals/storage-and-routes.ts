@@ -73,7 +73,7 @@ function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContex
   return [
     {
       on: first.name,
-      summary: 'compare the room in the WAL archive with postgres.archive.space',
+      summary: 'compare the capacity of the WAL archive with postgres.archive.space',
       run: ['sh', '-s'],
       input: formatCapacityScript(spec),
       readNotes: (result) => listArchiveSpaceFindings(spec, first.name, parseCapacity(result)),

@@ -43,13 +43,15 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
 }
 
 /**
- * Returns ADOPT_MAINTENANCE with a `cfha migrate` command whose target is the agent that the resource has now. That command completes the
- * Pacemaker probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance mode.
+ * Returns ADOPT_MAINTENANCE with a `cfha migrate` command whose target is the agent that the resource has now. That command changes no
+ * agent. The command completes the Pacemaker probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance
+ * mode.
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
 }
 
+/** Returns ADOPT_TLS if the standbys require TLS now, and the region file has none. */
 function listEncryptionFindings({ spec }: RegionContext, { attributes }: ConfiguredResource): Message[] {
   const [, sslmode] =
     /\bsslmode\s*=\s*'?(require|verify-ca|verify-full)/.exec(attributes['primary_conninfo_opt'] ?? '') ?? [];
@@ -77,12 +79,16 @@ function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Mes
   });
 }
 
-/** Returns ADOPT_SYNC if commits will wait for a lost synchronous standby after the adoption. With the pgsql agent they did not wait. */
+/**
+ * Returns ADOPT_SYNC if commits will wait for a lost synchronous standby after the adoption. With the former agent, ocf:heartbeat:pgsql,
+ * commits stopped waiting at the next monitor.
+ */
 function listSyncModeFindings({ spec }: RegionContext): Message[] {
   const waits = spec.postgres.replication.mode === 'sync' && listAgentParameters(spec)['go_alone'] !== 'unproven';
   return waits ? [{ code: 'ADOPT_SYNC' }] : [];
 }
 
+/** Returns ADOPT_CONFIG if the resource's postgresql.conf is not the one in the data directory. */
 function listConfigPathFindings({ layout, spec }: RegionContext, found: ConfiguredResource): Message[] {
   const wanted = `${layout.data}/postgresql.conf`;
   const config = found.attributes['config'] ?? wanted;
@@ -90,6 +96,7 @@ function listConfigPathFindings({ layout, spec }: RegionContext, found: Configur
   return [{ code: 'ADOPT_CONFIG', resource: spec.cluster.resources.postgresql, config, wanted }];
 }
 
+/** Returns RELEASE_UNSAVED if the first node lacks the CIB that `cfha adopt` saved, which --release needs. */
 function listSavedConfigurationFindings(
   { layout: { first } }: RegionContext,
   facts: Facts,

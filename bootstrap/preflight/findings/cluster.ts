@@ -19,6 +19,7 @@ import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
 type ClusterFindingsInput = { readonly found: HostFacts; readonly inUse: boolean };
 
+/** Compares one host's corosync.conf with the region file. `inUse`: whether the region is built already, so the host must be a member. */
 export function listClusterFindings(
   context: RegionContext,
   host: string,
@@ -96,6 +97,7 @@ function listQuorumFindings({ spec }: RegionContext, host: string, corosync: Cor
   ];
 }
 
+/** Returns AGENT_DIFFERS for each resource that has an id of the region, but another resource agent. */
 export function listWrongAgentFindings({ spec, layout, adoption }: RegionContext, facts: Facts): Message[] {
   const found = findClusterFacts(facts)?.configuration;
   const foreign =

@@ -66,9 +66,9 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
 }
 
 /**
- * Whether bootstrap is allowed to create a missing data directory. False in a region that is in use. Also false for the first node if a
- * standby has data, because the standby's data were copied from the first node. The first node has then lost its instance, and a new
- * instance would not match the standby.
+ * Whether bootstrap is allowed to create a missing data directory. False in a region that is built already (`inUse`), where a missing
+ * directory means lost data or a missing mount. Also false for the first node if a standby has data, because the standby's data were copied
+ * from the first node. The first node has then lost its instance, and a new instance would not match the standby.
  */
 function canCreateDataDirectory(
   layout: NodeLayout,

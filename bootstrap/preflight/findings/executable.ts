@@ -23,6 +23,7 @@ export function listNodesWithOtherExecutable({ executable }: RegionContext, { ho
   return Object.entries(hosts).flatMap(([name, { files }]) => (differs(files[executablePath]?.sha256) ? [name] : []));
 }
 
+/** Returns the findings about replacing a node's installed cfha. `own`: the build of the cfha that this run would install. */
 export function listExecutableFindings(
   host: string,
   { build, installer }: InstalledExecutable,
@@ -30,7 +31,8 @@ export function listExecutableFindings(
 ): Message[] {
   const packaged: Message[] = installer === undefined ? [] : [{ code: 'EXECUTABLE_PACKAGED', host, installer }];
   if (build === undefined || own === undefined) return packaged;
-  // EXECUTABLE_PACKAGED is left out, because it advises installing this cfha's package, and STATE_FORMAT_NEWER forbids that downgrade.
+  // If the installed cfha has a newer state format, a downgrade to this cfha is forbidden. EXECUTABLE_PACKAGED is then left out, because
+  // its remedy is to install this cfha's package.
   if (build.stateFormat > own.stateFormat)
     return [
       { code: 'STATE_FORMAT_NEWER', host, found: build.name, format: build.stateFormat, readable: own.stateFormat },

@@ -66,6 +66,7 @@ function listSharedMachineIdFindings(surveys: readonly SurveyWithHost[]): Messag
   });
 }
 
+/** Returns the notes about what Red Hat's support does not cover: live migration of a node under VMware, and cfha's resource agent. */
 function listVendorSupportNotes(spec: RegionSpec, surveys: readonly SurveyWithHost[]): Message[] {
   return [
     ...(listFenceAgents(spec).some((agent) => agent.startsWith('fence_vmware'))
@@ -87,8 +88,8 @@ export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>
 }
 
 /**
- * Whether the preflight must measure CPU scheduling delays. True if the region's token timeout is below Corosync's default and not yet set
- * on every node.
+ * Whether the preflight must measure CPU scheduling delays. True if the region file's Corosync token timeout is below the default and not
+ * yet set on every node.
  */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);

@@ -1,4 +1,5 @@
-// Findings about `--replace NODE`: the node must have left the cluster, and another node must be the primary.
+// Findings about `--replace NODE`, which puts a new machine in the place of a lost node. The lost node must have left the cluster, and
+// another node must be the primary.
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';

@@ -29,8 +29,8 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     ...findFamilyProblems(nodes, 'address'),
     ...findFamilyProblems(second, 'second_address'),
     ...findVirtualIpProblems('vip', vip, nodes),
-    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the shorter
-    // list of problems is reported.
+    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and only the
+    // problems for the better fitting ring are reported.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
     ...more.flatMap(([path, one]) => findVirtualIpProblems(path, one, [])),
     ...virtuals.flatMap(([path, one], i) =>

@@ -18,7 +18,7 @@ export function findFencingProblems(fencing: UntypedMapping, nodes: readonly Unv
   ];
 }
 
-/** Returns a problem if the watcher must switch fenced machines on, but the region has no watcher. */
+/** Returns a problem if the service `cfha watcher` must switch fenced machines on again (`power_on: watcher`), but is disabled. */
 export function findPowerOnProblems(fencing: UntypedMapping, cluster: UntypedMapping): Problem[] {
   return fencing['power_on'] === 'watcher' && cluster['watcher'] === false
     ? [buildFencingProblem('power_on', 'watcher', 'device, because cluster.watcher is false')]

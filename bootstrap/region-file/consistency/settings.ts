@@ -4,6 +4,7 @@ import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 
+/** A check of one setting's value. `expected`: the text of the problem if `fits` returns false. */
 type SettingRule = { readonly fits: (value: string) => boolean; readonly expected: string };
 
 const isTrueSetting = (value: string): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);
@@ -32,8 +33,8 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
 
 /**
  * Returns the lower limits of max_wal_senders and max_replication_slots. All standbys may be cloned at once. Each base backup needs two WAL
- * senders, and a temporary slot beside the standby's own slot. Three nodes get the same limits as two nodes, so that region files that cfha
- * 0.9.0 accepts stay valid.
+ * senders, and a temporary slot beside the standby's own slot. By that count three nodes would need four slots, but the limit stays at
+ * three. Region files that cfha 0.9.0 accepted then stay valid.
  */
 function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, SettingRule>> {
   const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];
@@ -43,6 +44,7 @@ function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, Setting
   };
 }
 
+/** The settings that `logical_slots: synchronised` requires. */
 const slotSyncRules: Readonly<Record<string, SettingRule>> = {
   wal_level: {
     fits: (value) => /^logical$/i.test(value),

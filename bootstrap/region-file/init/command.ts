@@ -27,6 +27,7 @@ import type { Output } from '../../../lib/host/terminal.ts';
 import { isLoopback } from '../../../lib/host/network/address.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
+/** The output of `cfha init`, and the function that reads an answer from the terminal. */
 export type InitTerminal = Output & {
   /** Prints a question and returns the line that is typed. Without a terminal, this property is undefined. */
   readonly line: ((text: string) => Promise<string>) | undefined;

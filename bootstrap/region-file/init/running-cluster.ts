@@ -66,6 +66,7 @@ function findVirtualIps(
   return { vip, replicationVip: all.find((one) => one !== vip && isForStandbys(one)) };
 }
 
+/** Returns the comment lines for the top of the derived region file: what is missing or left out, and what to do next. */
 function listNotes(
   { database, vip, replicationVip, fences }: RegionResources & { fences: readonly NamedResource[] },
   all: readonly NamedResource[],
@@ -74,7 +75,7 @@ function listNotes(
   const others = all.filter((one) => ![database, vip, replicationVip, ...fences].includes(one));
   return [
     'Written from the running cluster, without passwords. Write each password into the named file, with mode 0600.',
-    'cfha adopt makes the running cluster a region.',
+    'To let cfha manage the running cluster, run cfha adopt with this file.',
     ...(vip === undefined ? ['No IPaddr2 resource follows the primary. Set vip.address.'] : []),
     ...(fences.length === 0 ? ['The cluster has no fence device, so its data are not safe. Set fencing.'] : []),
     ...listFencingNotes(fences),

@@ -78,7 +78,7 @@ export const agentSchema = mapping({
       monitor: buildTimeoutKey('a monitor of the primary or of a standby'),
       notify: buildTimeoutKey('a notification about an operation on another node'),
     }).prefault({}),
-    'the timeouts of the agent’s operations; shortly before a timeout, the agent exits with an exit reason',
+    'the timeouts of the agent’s operations; shortly before a timeout, the agent ends the operation itself and reports the reason',
     'the defaults of its keys',
   ),
   intervals: key(

@@ -50,7 +50,7 @@ const sbdSchema = mapping({
     'blank disks of at least 8 MB that all nodes share, by a stable name such as /dev/disk/by-id/…',
   ),
   watchdog: key(devicePath().default('/dev/watchdog'), 'the watchdog device of each node', '/dev/watchdog'),
-  // The maximum is 20 s. sbd delays its start by twice this time, and pcs waits only 60 s for the start of a node.
+  // `watchdog_timeout` is limited to 20 s. sbd delays its start by twice this time, and pcs waits only 60 s for the start of a node.
   watchdog_timeout: key(
     integer(5, 20).default(10),
     'seconds after which the watchdog resets a node that hangs; a fencing takes twice as long',
@@ -92,7 +92,7 @@ export const fencingSchema = mapping({
   ),
   power_on: key(
     oneOf(['device', 'watcher']).optional(),
-    'what switches a fenced machine on again; with `watcher`, the promotion [waits only until the machine is off](tuning.md#fencing-without-the-wait-for-power)',
+    'what switches a fenced machine on again: the fence device, or the service `cfha watcher`; with `watcher`, the promotion [waits only until the machine is off](tuning.md#fencing-without-the-wait-for-power)',
     'device',
   ),
 });

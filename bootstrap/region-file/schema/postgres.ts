@@ -28,11 +28,11 @@ const replicationSchema = mapping({
   synchronous_standbys: key(
     integer(1, 4).optional(),
     'with `sync`: how many standbys, no matter which, must confirm a commit before it is acknowledged',
-    'one standby, the same one while it streams',
+    'commits wait for one standby, always the same one as long as it streams',
   ),
   logical_slots: key(
     oneOf(['local', 'synchronised']).default('local'),
-    'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots created with `failover`, which then survive a failover',
+    'with `synchronised` (`version` 17 or later) standbys synchronise the logical slots created with the option `failover`, which then survive a failover',
     'logical slots exist on the primary only',
   ),
   user: key(roleName, 'role that standbys connect with'),

@@ -15,7 +15,7 @@ export const feedChangeExitCodes = formatExitCodes({
 export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'pause [file]',
-    'Pause the feed, and show how long the regions can retain WAL for it',
+    'Pause the replication into the global database, and show how long the regions can retain WAL for it',
     (command) =>
       addFeedOptions(command)
         .option('yes', yesOption)
@@ -55,7 +55,7 @@ export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContex
           '$0 feed skip --region 10',
           'if a row in the global database causes a conflict, and its value does not matter',
         )
-        .example('$0 feed repair --region 10', 'afterwards: copies the rows of the transaction')
+        .example('$0 feed repair --region 10', 'afterwards: copies the rows of the skipped transaction')
         .epilogue(feedChangeExitCodes),
     async ({ file, region, yes, json }) => {
       const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');

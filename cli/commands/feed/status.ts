@@ -31,7 +31,7 @@ export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContex
             1: 'the global database cannot be read',
             2: 'the file is invalid',
             3: 'all regions stream, but a failover would stop a feed',
-            4: 'a region neither streams nor copies',
+            4: 'a region neither streams nor runs its initial copy',
           }),
         ),
     async ({ file, region, json, watch, html }) => {

@@ -19,13 +19,13 @@ const loadPercentOption = {
   type: 'number',
   requiresArg: true,
   default: 100,
-  describe: 'Limit reading to this percentage of the time, by a pause after each table',
+  describe: 'Percentage of the time spent on reading; the command pauses after each table to limit the load',
 } as const;
 
 /**
  * The option --max-deletions limits a repair, which deletes the rows of the global database that the region no longer has. A failover loses
- * only seconds of writes. If a region lacks more than 10,000 rows that the global database has, the region was probably restored from a
- * backup.
+ * only seconds of writes, so it explains only a few such rows. If a region lacks more than 10,000 rows, it was probably restored from a
+ * backup. The repair then stops, because the global database might have the only copy of those rows.
  */
 const maxDeletionsOption = {
   type: 'number',

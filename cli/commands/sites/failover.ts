@@ -22,7 +22,7 @@ export function addFailoverCommand(sites: Argv, context: CommandContext): Argv {
     (command) =>
       addFailoverOptions(command).example(
         '$0 sites failover',
-        'on the first site, if the second is lost before the failback',
+        'on the first site, if the second site has taken over and is then lost',
       ),
     async ({ yes, acceptLoss, ...options }) => {
       const { failoverCommand } = await import('../../../sites/role-commands.ts');

@@ -1,4 +1,4 @@
-// cfha sites import and cfha sites migrate. These commands replace the failover scripts of CloudForms' reference architecture by cfha.
+// cfha sites import and cfha sites migrate. These commands replace Red Hat's `pgsql-*` failover scripts for CloudForms by cfha.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
@@ -7,7 +7,7 @@ import { getConfigOption } from './config-option.ts';
 export function addImportCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'import [file]',
-    'Convert /etc/sysconfig/pgsql-replication to a global.yaml and print it',
+    'Convert the settings of Red Hat’s pgsql-* scripts to a global.yaml, and print it',
     (command) =>
       command
         .positional('file', {
@@ -15,7 +15,7 @@ export function addImportCommand(sites: Argv, { terminal, exitWith }: CommandCon
           default: '/etc/sysconfig/pgsql-replication',
           describe: 'File to convert',
         })
-        .example('$0 sites import >/etc/cfha/global.yaml', 'on a host with the old scripts, as root')
+        .example('$0 sites import >/etc/cfha/global.yaml', 'on a host with those scripts, as root')
         .epilogue(formatExitCodes({ 0: 'printed', 2: 'the file cannot be read' })),
     async ({ file }) => {
       const { importCommand } = await import('../../../sites/config/import-command.ts');
@@ -28,7 +28,7 @@ export function addMigrateCommand(sites: Argv, { terminal, exitWith }: CommandCo
   return sites
     .command(
       'migrate',
-      'Replace the scripts of the reference architecture by cfha on both sites, or back, while clients write',
+      'Replace Red Hat’s pgsql-* failover scripts by cfha on both sites, or back, while clients write',
       (command) =>
         command
           .option('release', { type: 'boolean', default: false, describe: 'Remove cfha, and put the scripts back' })

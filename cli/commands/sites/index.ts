@@ -42,7 +42,7 @@ export function addSitesCommands(program: Argv, context: CommandContext): Argv {
         '$0 sites rejoin',
         'on a site that is up again; to make that site the primary, run cfha sites switchover',
       )
-      .epilogue('For the configuration file, the jobs and the lease, see docs/sites.md')
+      .epilogue('For the configuration file, the jobs and the automatic failover, see docs/sites.md')
       .demandCommand(1, 'a command is missing'),
   );
 }

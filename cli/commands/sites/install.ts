@@ -7,7 +7,7 @@ import { getConfigOption } from './config-option.ts';
 export function addInstallCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'install',
-    'Check global.yaml, then install units, log rotation and links for the jobs on this host; a second run updates these files',
+    'Check global.yaml, then install systemd units, log rotation and the pgsql-* links to cfha on this host; a second run updates these files',
     (command) =>
       command
         .option('cron', {

@@ -1,4 +1,5 @@
-// cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run.
+// cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run. Each job replaces one of Red Hat's
+// `pgsql-*` scripts. The first site is normally the primary, and the second site its standby.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { getConfigOption } from './config-option.ts';
@@ -6,11 +7,11 @@ import { getConfigOption } from './config-option.ts';
 const jobs = {
   'archive-wal [path] [name]': 'Copy a WAL file into this site’s archive (archive_command of both sites)',
   'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
-  'check-access': 'Open the port at boot of the second site, if it is the primary',
-  'check-promote': 'Count failed checks of the first site; at the limit, promote the second site',
+  'check-access': 'Open PostgreSQL’s port to clients at boot of the second site, if it is the primary',
+  'check-promote': 'Check the first site from the second; after too many failed checks, promote the second site',
   'standby-initialize': 'Replace the data of the second site by a base backup of the first site, and start replication',
   'standby-release':
-    'Failback, step 1, on the second site: close the port, stop PostgreSQL, and send the data to the first site',
+    'Failback, step 1, on the second site: block clients, stop PostgreSQL, and send the data to the first site',
   'primary-initialize': 'Failback, step 2, on the first site: restore the received data and start PostgreSQL',
 } as const;
 

@@ -4,8 +4,8 @@ import type { CommandContext } from '../../context.ts';
 import { getConfigOption } from './config-option.ts';
 
 const services = {
-  watch: 'Run the service of a site: watch both servers, fail over, hold the lease',
-  keeper: 'Run the voter, which grants or refuses the lease; on each witness and each site',
+  watch: 'Run the service of a site: check both servers, fail over, and renew the right to accept clients (lease)',
+  keeper: 'Run the service that votes on which site may accept clients; on each witness and each site',
   prune: 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs',
   'gate <what>': 'gate make: at boot, create the packet filter that blocks clients, unless it exists already',
 } as const;

@@ -8,7 +8,7 @@ import { getConfigOption } from './config-option.ts';
 export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'verify',
-    'Test the failover between the sites: by static checks, and by drills. Run the command on a host that reaches both sites by ssh; some drills need a third host',
+    'Test the failover between the sites: by read-only (static) checks, and by drills that cause failures. Run the command on a host that reaches both sites by ssh; some drills need a third host',
     (command) =>
       addDrillOptions(addStaticAndReportOptions(command))
         .option('passfile', {

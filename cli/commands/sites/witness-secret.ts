@@ -26,7 +26,7 @@ function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext
   return witness
     .command(
       'file <address>',
-      'Print the file of one witness, with its secret, as JSON; works on a site only',
+      'Print the configuration file of one witness, with its secret, as JSON; works on a site only',
       (command) =>
         command
           .positional('address', addressArgument)
@@ -48,7 +48,7 @@ function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext
     )
     .command(
       'remove',
-      'Remove the unit and the file of this witness; the record of the granted epoch stays',
+      'Remove the unit and the file of this witness; the saved state of its last vote (epoch) stays',
       (command) =>
         command
           .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
@@ -58,7 +58,7 @@ function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext
     )
     .command(
       'run',
-      'Run the voter of this witness',
+      'Run the service of this witness, which votes on which site may accept clients',
       (command) => command.example('$0 sites witness run', 'the call in the systemd unit'),
       async () => exitWith(await (await loadWitnessCommands()).runWitnessCommand(terminal())),
     );

@@ -17,7 +17,7 @@ export function addRestoreCommand(wal: Argv, { exitWith }: CommandContext): Argv
         .option('mirror', {
           type: 'string',
           requiresArg: true,
-          describe: 'On a site of a pair: the mirror of the other site’s archive, which is read second',
+          describe: 'On a site of a pair: the local copy of the other site’s archive, which is searched second',
         })
         .example("restore_command = 'cfha wal restore %f %p'", 'in postgresql.conf')
         .epilogue(

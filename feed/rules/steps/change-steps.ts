@@ -117,7 +117,7 @@ function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined)
   // The publication and the role stay if the region has another logical slot: a second global database may be using them.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
   const steps = [
-    ...(facts.publication?.isOurs === true
+    ...(facts.publication?.isCreatedByCfha === true
       ? [
           {
             summary: `drop the publication ${publication}`,
@@ -147,9 +147,9 @@ function planRoleRemoval({
 }: InspectedRegion): readonly Pick<Step, 'summary' | 'statements'>[] {
   if (facts.login === undefined || login === user) return [];
   const role = quoteIdentifier(login);
-  if (facts.login.isOurs)
+  if (facts.login.isCreatedByCfha)
     return [{ summary: `drop the role ${login}`, statements: [`drop owned by ${role}`, `drop role ${role}`] }];
-  if (facts.publication?.isOurs !== true) return [];
+  if (facts.publication?.isCreatedByCfha !== true) return [];
   const list = tables.map(({ name }) => `public.${quoteIdentifier(name)}`).join(', ');
   return [{ summary: `revoke the rights of the role ${login}`, statements: [`revoke select on ${list} from ${role}`] }];
 }

@@ -148,7 +148,10 @@ function planSubscription(region: InspectedRegion, global: GlobalFacts, secrets:
   };
 }
 
-/** Returns the step that writes the first `FeedRecord` of a feed; no step if the subscription already has a record. */
+/**
+ * Returns the step that stores the region's system identifier and timeline in the subscription's SQL comment; no step if they are stored
+ * already.
+ */
 export function planFirstRecord({ name, number, facts }: InspectedRegion, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;

@@ -1,6 +1,6 @@
-// Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its `FeedRecord` shows that the
-// rows need a comparison. A second, temporary subscription drops and creates the slot, because cfha's role in the region lacks the
-// privilege for that.
+// Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its SQL comment (`FeedRecord`)
+// shows that rows may differ. So an interrupted repair is detected. cfha's role in the region may lack the privilege to drop and create
+// slots. So cfha uses DROP and CREATE SUBSCRIPTION of a second, temporary subscription, which logs in with the replication role.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';
@@ -41,7 +41,10 @@ export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, co
   };
 }
 
-/** Returns the step that creates the slot, and replaces the subscription in one transaction. */
+/**
+ * Returns the step that creates the slot through a temporary subscription. One transaction then puts that subscription in place of the old
+ * one.
+ */
 export function planSlotCreation(region: InspectedRegion, global: GlobalFacts, conninfo: string): Step {
   const { name, number, facts } = region;
   const temporary = getTemporarySubscriptionName(region);

@@ -1,6 +1,6 @@
 // Accesses files below a directory that another user can write (docs/decisions/0019). That user can change the directory between any two
-// system calls. A path may then lead to a file that root owns, to a named pipe, or to no file. So a check before the access proves nothing.
-// For that reason, the access itself has only the rights of the user who owns the directory.
+// system calls. A path may then lead to a file that root owns, to a named pipe, or to no file. So checking the path before the access
+// proves nothing. Instead, root accesses the file with only the rights of the user who owns the directory.
 import { lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listGroups, type User } from '../identity.ts';

@@ -1,4 +1,5 @@
-// Creates named pipes, through which a shell script exchanges messages with a service without starting a program.
+// Creates named pipes, through which a shell script exchanges messages with a running cfha service. The script needs only shell builtins
+// for that, and starts no process.
 // https://man7.org/linux/man-pages/man7/fifo.7.html
 import { constants, openSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';

@@ -1,5 +1,5 @@
-// Applies the rules of as-owner.ts in shell scripts on a host: a script writes with the rights of the user who owns the directory.
-// docs/decisions/0019. Values are passed as arguments and are never part of a script's text.
+// Applies the rules of as-owner.ts in shell scripts. In a directory that another user can change, a script of root writes with only that
+// user's rights. docs/decisions/0019. Values are passed as arguments and are never part of a script's text.
 import type { Argv } from '../processes/exec.ts';
 
 /**

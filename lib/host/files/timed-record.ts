@@ -12,7 +12,7 @@ type RecordSource = { readonly file: string; readonly format: number; readonly w
 /** The size limit of the file. The record of a region takes about 4 kB for three nodes, plus 1 kB for each event, such as a failover. */
 const maxBytes = 256 * 1024;
 
-/** The age limit of a record. An older record shows that its writer has stopped or hangs. */
+/** The age limit of a record. An older record shows that the service that writes the file has stopped or hangs. */
 const maxAgeMs = 20_000;
 
 /** Returns the record; undefined if the file is missing. For an unreadable or outdated record, the result has a `problem`. */

@@ -14,6 +14,7 @@ export type PortOpening = {
   readonly close: readonly Argv[];
 };
 
+/** The comment of the iptables rule. iptables finds an existing rule only with the same comment, so this text must not change. */
 const ruleComment = 'cfha global';
 
 /** Returns the commands that open a port; undefined for nftables, because an administrator maintains its rules in a file. */

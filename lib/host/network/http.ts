@@ -68,8 +68,8 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
 const describeTimeout = (ms: number): string => `no answer within ${ms / 1000} s`;
 
 /**
- * Limits the TCP handshake to `ms` for each address of a host name. The handshake may have succeeded while this process was too busy to
- * notice. So the event loop runs once more before the socket is closed.
+ * Limits the TCP handshake to `ms` for each address of a host name. When the limit expires, the handshake may have succeeded while this
+ * process was too busy to notice. So the event loop runs once more, and the socket is closed only if it is still connecting.
  */
 function limitHandshake(socket: Socket, host: string, ms: number): void {
   const closeIfStillConnecting = (): void => {

@@ -12,7 +12,10 @@ export type GateRules = {
   /** Addresses that the gate always admits. */ readonly always: readonly string[];
 };
 
-/** Returns the input for `nft -f -` that creates the gate in one transaction. The gate is closed at first. */
+/**
+ * Returns the input for `nft -f -` that creates the gate, the packet filter on PostgreSQL's port, in one transaction. The new filter blocks
+ * clients.
+ */
 export function buildGateRuleset({ port, always }: GateRules): string {
   return `add table ${gateTable}
 delete table ${gateTable}
@@ -41,26 +44,27 @@ table ${gateTable} {
 }
 
 /**
- * Returns the input for `nft -f -` that opens the gate for `forMs`. Without `forMs`, the gate stays open until a later command closes it.
+ * Returns the input for `nft -f -` that admits clients to the port for `forMs`. Without `forMs`, clients are admitted until a later command
+ * blocks them.
  */
 export function buildOpenGateInput(port: number, forMs?: number): string {
   const end = forMs === undefined ? '' : ` timeout ${Math.floor(forMs)}ms`;
   return `flush set ${gateTable} open\nadd element ${gateTable} open { ${port}${end} }\n`;
 }
 
-/** The input for `nft -f -` that closes the gate. */
+/** The input for `nft -f -` that closes the gate: clients can no longer reach PostgreSQL's port. */
 export const closeGateInput = `flush set ${gateTable} open\n`;
 
 export const nftArgv: Argv = ['nft', '-f', '-'];
-/** The command that removes the gate. The command exits with 1 if there is no gate. */
+/** The command that removes the gate's nftables table. The command exits with 1 if there is no such table. */
 export const removeGateArgv: Argv = ['nft', 'delete', 'table', ...gateTable.split(' ')] as unknown as Argv;
 export const listGateArgv: Argv = ['nft', '-j', 'list', 'table', ...gateTable.split(' ')] as unknown as Argv;
 
 export type GateState = 'open' | 'closed' | 'absent';
 
 /**
- * Returns the state of the gate from the output of `listGateArgv`. The state is `absent` also if some of the gate's rules are missing.
- * Throws `OperationalError` if nft fails.
+ * Returns whether the packet filter admits clients (`open`) or blocks them (`closed`), from the output of `listGateArgv`. The state is
+ * `absent` if the nftables table or some of its rules are missing. Throws `OperationalError` if nft fails.
  */
 export function parseGateState({ code, stdout, stderr, failure }: Result, port: number): GateState {
   if (code === 1 && stderr.includes('No such file or directory')) return 'absent';

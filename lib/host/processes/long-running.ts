@@ -7,8 +7,8 @@ import { cleanOutputEnd } from '../foreign-text.ts';
 export type LongRunningStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
 
 /**
- * Starts a program and waits until it prints the line `held`, which means that the program is ready. If the program exits first, its output
- * is returned as `refused`.
+ * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. If the program
+ * exits first, its output is returned as `refused`.
  */
 export async function startLongRunning(argv: Argv): Promise<LongRunningStartResult> {
   const child = startWithPipe(argv);

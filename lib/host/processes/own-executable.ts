@@ -1,4 +1,5 @@
-// Finds the executable that cfha installs on nodes: the running single executable, or dist/cfha if cfha runs from source.
+// Finds the executable that cfha installs on nodes: the running program if it is a Node.js single executable application (SEA), otherwise
+// dist/cfha.
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';

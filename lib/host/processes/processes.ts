@@ -47,13 +47,19 @@ export function isAlive(process: Process): boolean {
 /** The unit of times in /proc: ticks per second. https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html */
 const ticksPerSecond = 100;
 
-/** Returns the age of a process in ms. In a container with its own uptime the result may be too low, but never too high. */
+/**
+ * Returns the age of a process in ms. In a container, /proc/uptime may count from the container's start; the result may then be too low,
+ * but never too high.
+ */
 export function calculateAgeMs({ startTicks }: Process): number {
   const uptime = Number(readOrUndefined(() => readFileSync('/proc/uptime', 'utf8'))?.split(' ')[0] ?? 0);
   return Math.max(0, (uptime - Number(startTicks) / ticksPerSecond) * 1000);
 }
 
-/** Returns the age of this process in ms, including the run time of a script that has called exec(2); 0 without /proc. */
+/**
+ * Returns the age of this process in ms, or 0 without /proc. If a script has started this program with exec(2), the age includes the
+ * script's run time.
+ */
 export function calculateOwnAgeMs(): number {
   const own = findProcess(process.pid);
   return own === undefined ? 0 : calculateAgeMs(own);
@@ -110,9 +116,9 @@ export type ServerIdentity = {
 
 /**
  * Returns true if a process belongs to this PostgreSQL server. Such a process runs as the service user, its program is called `postgres`,
- * and its working directory is the data directory. The directories cannot be compared if the disk has failed, or if the data directory was
- * moved, removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data
- * directory. Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
+ * and its working directory is the data directory. The real paths of these two directories cannot be compared if the disk has failed, or if
+ * the data directory was moved, removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY`
+ * must name the data directory. Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;

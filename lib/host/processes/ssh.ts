@@ -27,8 +27,8 @@ export type SshTarget = {
 /** The exit code of ssh if ssh itself failed, and not the command on the host. */
 export const sshFailureCode = 255;
 
-/** The keys of the mapping `ssh` in region.yaml and global.yaml. */
-export type SshKeys = {
+/** The settings under `ssh` in the configuration file of a region or of a pair of sites. */
+export type SshSettings = {
   readonly user: string;
   readonly port: number;
   readonly identity?: string | undefined;
@@ -36,7 +36,10 @@ export type SshKeys = {
 };
 
 /** Returns the ssh target for an address, with the settings under the key `ssh` of the configuration file. */
-export function buildSshTarget(address: string, { user, port, identity, known_hosts: knownHosts }: SshKeys): SshTarget {
+export function buildSshTarget(
+  address: string,
+  { user, port, identity, known_hosts: knownHosts }: SshSettings,
+): SshTarget {
   return { address, user, port, identity, knownHosts };
 }
 
@@ -55,8 +58,8 @@ const noForwardingOptions = {
 } as const;
 
 /**
- * Returns the ssh command line that runs a command on a host. The function runs `ssh -G` once for each host, because ssh_config may require
- * a stricter check of host keys.
+ * Returns the ssh command line that runs a command on a host. The function reads ssh_config with `ssh -G`, once for each host, so that the
+ * command line never weakens a configured check of host keys.
  */
 export function sshArgv(target: SshTarget, controlPath: string, remote: readonly string[]): Argv {
   const options = {

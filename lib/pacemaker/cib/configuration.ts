@@ -28,8 +28,8 @@ export type Configuration = {
   readonly properties: Values;
   readonly resourceDefaults: Values;
   /**
-   * Set if the region is the standby site of a pair. The resource's parameters then include the overrides that make the nodes stream from
-   * the other site (`setUpstreamArgv`).
+   * Set if this cluster is the standby in a pair of sites. The resource's parameters then include the overrides that make the nodes stream
+   * from the other site (`setUpstreamArgv`).
    */
   readonly followsSite?: true;
 };

@@ -34,8 +34,8 @@ export function setAgentInFileArgv(file: string, resource: string, agent: AgentN
 }
 
 /**
- * The CIB before and after `cfha adopt`, as two files. `cfha migrate` applies the difference between the files to the cluster when it
- * replaces the agent.
+ * Two CIB files that `cfha adopt` writes when it takes over an existing cluster: the CIB as found, and the CIB with the planned changes.
+ * `cfha migrate` applies the difference between the files to the cluster when it replaces the agent.
  */
 export type AdoptionCibFiles = { readonly former: string; readonly adopted: string };
 
@@ -54,7 +54,7 @@ export function refreshResourceArgv(resource: string, node: string): Argv {
 
 /** The last operation of a resource on a node, with the name of the agent that ran the operation. */
 export type LastOperation = AgentName & {
-  /** The exit code that a monitor would return after this operation. */
+  /** The OCF exit code that a monitor would return after this operation, such as 7 (not running) after a stop. */
   readonly code: number | undefined;
   /** True if a recurring monitor runs on the node. In maintenance mode none runs. */
   readonly recurring: boolean;

@@ -117,8 +117,8 @@ export function findLastFailureTime(transient: Values, resource: string): number
 
 /**
  * Returns the role of an instance, from its operations. A pending operation has call-id -1. The record of that operation replaces the
- * record of the last non-recurring operation, but the records of older monitors remain. So the pending operation is evaluated after all
- * finished ones.
+ * record of the last non-recurring operation, but the records of older monitors remain. The finished operations alone may therefore show an
+ * outdated role, so the pending operation is evaluated last.
  */
 export function findInstanceRole(operations: readonly Values[]): InstanceRole | undefined {
   const finished = selectFinishedOperations(operations);

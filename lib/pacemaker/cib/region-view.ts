@@ -76,10 +76,11 @@ export type View = {
   readonly featureSet?: string | undefined;
   readonly quorate: boolean;
   readonly maintenance: boolean;
+  /** The present `cfha pause`: maintenance mode with an end time. */
   readonly pause?: Pause;
   /**
-   * The full name of the configured agent, if that agent has replaced another one and has not probed every online node yet. The operation
-   * history then still names the former agent, and Pacemaker would restart PostgreSQL because of the difference.
+   * The full name of the configured resource agent, if it has replaced another agent and Pacemaker has not probed every online node with it
+   * yet. The operation history then still names the former agent, and Pacemaker would restart PostgreSQL because of the difference.
    */
   readonly unprobedAgent?: string | undefined;
   /** The region's role in a pair of sites; undefined if the region belongs to no pair. */
@@ -88,6 +89,7 @@ export type View = {
   readonly schedule?: ScheduledSwitchover | undefined;
   /** The ids of the nvpairs that set `maintenance-mode` without an end time. */
   readonly permanentMaintenance: readonly string[];
+  /** True if fencing is enabled. */
   readonly stonith: boolean;
   /** Set if the nodes fence by their watchdogs (diskless sbd), and so need no device. */
   readonly watchdogFencing?: true;
@@ -150,11 +152,13 @@ function hasDeviceFailed(states: readonly Element[], id: string): boolean {
   return states.some((state) => hasFailed(state, id) || (!runs && hasFailedStart(state, id)));
 }
 
+/** The most by which another node's clock is assumed to be behind this node's clock: one hour. */
 const maxClockSkewMs = 3_600_000;
 
 /**
  * Returns the state of maintenance mode. Pacemaker may evaluate the end time of `cfha pause` on another node, whose clock can be behind
- * this node's clock. So an expired pause counts as active until monitors run again, for at most one hour.
+ * this node's clock. Pacemaker runs no monitors in maintenance mode. So an expired pause counts as active until monitors run again, for at
+ * most one hour.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -168,6 +172,7 @@ function readEffectiveMaintenance(
   return { ...rest, permanentMaintenance: permanent };
 }
 
+/** Returns the resource's configured agent if the operation history of an online node still names another agent; otherwise undefined. */
 function findUnprobedAgent(states: readonly Element[], { id, agent }: Primitive): string | undefined {
   const online = states.filter(({ attributes: { join } }) => join === 'member');
   const recorded = online.flatMap((state) => listHistoryEntries(state, id).map(readPrimitive));

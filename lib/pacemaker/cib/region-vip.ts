@@ -15,9 +15,9 @@ type VipSearchInput = {
 };
 
 /**
- * Returns the first virtual IP that is colocated with the primary and is not master_ip. If there is none, returns the virtual IP whose
- * address is master_ip. That address then serves both clients and standbys. The documentation of the pgsql agent calls the clients' address
- * vip-master and the standbys' address vip-rep.
+ * Returns the first virtual IP that is colocated with the primary and differs from the agent's parameter master_ip. If there is none,
+ * returns the virtual IP whose address is master_ip. That address then serves both clients and standbys. The documentation of ClusterLabs'
+ * agent ocf:heartbeat:pgsql calls the clients' address vip-master and the standbys' address vip-rep.
  */
 export function findClientVip({ resources, constraints, database, masterIp }: VipSearchInput): VirtualIp | undefined {
   const all = listVirtualIps(resources, []);

@@ -19,8 +19,8 @@ export type ScheduledSwitchover = {
 };
 
 /**
- * The id of the schedule's cluster_property_set. `cfha-switchover` is not available, because a switchover's constraint has that id, and ids
- * are unique in a CIB.
+ * The id of the schedule's cluster_property_set. The id is not `cfha-switchover`, because ids are unique in a CIB, and the location
+ * constraint of a switchover has that id.
  */
 const scheduleId = 'cfha-schedule';
 

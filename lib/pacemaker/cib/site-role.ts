@@ -9,8 +9,9 @@ import type { Cib } from './sections.ts';
 import { isTrue } from './values.ts';
 
 /**
- * `leading`: the region has the ticket, and Pacemaker promotes one node. `waiting`: the region has no ticket, and all nodes are standbys
- * without a primary. `following`: the region has no ticket, and all nodes stream from the other site.
+ * The role of a region in a pair of sites. `leading`: the region has the Pacemaker ticket, and Pacemaker promotes one node. `waiting`: the
+ * region has no ticket, and all nodes are standbys without a primary. `following`: the region has no ticket, and all nodes stream from the
+ * other site.
  */
 export type SiteRole = 'leading' | 'waiting' | 'following';
 
@@ -23,7 +24,9 @@ export const switchoverAttribute = { name: 'cfha-site-switchover', lifetime: 're
 
 const hasId = (id: string) => (element: Element) => getElementId(element) === id;
 
-/** Whether the nodes stream from another site. `resources`: that section of the CIB. */
+/**
+ * Returns true if the nodes are configured to stream from the other site (`setUpstreamArgv`). `resources`: the CIB's section of that name.
+ */
 export const hasUpstream = (resources: Element | undefined): boolean =>
   descendants(resources, 'instance_attributes').some(hasId(upstreamId));
 

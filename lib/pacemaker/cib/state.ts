@@ -11,8 +11,8 @@ import { isFencingEnabled } from './values.ts';
 
 export type ClusterNode = {
   /**
-   * The node name as the CIB spells it. The keys of `Cluster.nodes` are in lower case, because the pgsql agent compares names in lower
-   * case.
+   * The node name as the CIB spells it. The keys of `Cluster.nodes` are in lower case, for compatibility with the agent
+   * ocf:heartbeat:pgsql, which compares names in lower case.
    */
   readonly name: string;
   readonly online: boolean;

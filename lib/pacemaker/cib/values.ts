@@ -79,7 +79,7 @@ export const renamedOptions: Values = Object.fromEntries(
   ]),
 );
 
-/** Returns the value of a cluster option, whether it is set under its present or its former name. `name`: the former name. */
+/** Returns the value of a cluster option, whether it is set as fencing-… or as stonith-…. `name`: the name before Pacemaker 3.0.2. */
 export function findClusterOption(properties: Values, name: string): string | undefined {
   return properties[renamedOptions[name] ?? name] ?? properties[name];
 }

@@ -10,7 +10,7 @@ export const passwordMethods = ['scram-sha-256', 'md5', 'password'] as const;
 export type PasswordMethod = (typeof passwordMethods)[number];
 
 /**
- * The values of libpq's `require_auth` for each method. Each value forbids the methods that are weaker than its key.
+ * For each weakest permitted method, the value of libpq's `require_auth` that forbids all weaker methods.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export const authRequirements: Readonly<Record<PasswordMethod, string | undefined>> = {

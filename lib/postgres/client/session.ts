@@ -36,12 +36,12 @@ export type ConnectionTarget = {
   /** True for sessions with long queries: if the server loses its power, TCP keepalives end the query after 15 seconds. */
   readonly keepsAlive?: boolean;
   /**
-   * Settings that override `fixedSettings`. For a setting that is undefined, the server's own value applies. `'of the server'`: the
-   * session has only the server's settings, for an administrator's query. `'none'`: for the console of PgBouncer, which refuses every
+   * Settings that override `fixedSettings`. For a setting that is undefined, the server's own value applies. `'of the server'`: the session
+   * sets only statement_timeout, for a query that an administrator has written. `'none'`: for the console of PgBouncer, which refuses every
    * setting.
    */
   readonly settings?: SessionSettings | 'of the server' | 'none';
-  /** True if the user is a superuser, who may set the language of messages. */
+  /** True if the role is expected to be a superuser. The session then sets lc_messages, which only a superuser may do. */
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
   readonly maxBytes?: number | undefined;

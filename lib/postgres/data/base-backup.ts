@@ -19,9 +19,10 @@ export function serverVersionArgv(pgctl: string): Argv {
 }
 
 /**
- * Returns true if base backups have a manifest, as they do since PostgreSQL 13. https://www.postgresql.org/docs/13/app-pgverifybackup.html
+ * Returns true if the output of `serverVersionArgv` shows PostgreSQL 13 or later, whose base backups have a manifest.
+ * https://www.postgresql.org/docs/13/app-pgverifybackup.html
  */
-export function hasManifest({ stdout }: Result): boolean {
+export function supportsManifests({ stdout }: Result): boolean {
   return Number(/\(PostgreSQL\) (\d+)/.exec(stdout)?.[1]) >= 13;
 }
 
@@ -67,5 +68,7 @@ export function parseSourceSize({ code, stdout, stderr, failure }: Result): Sour
   return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
 }
 
-/** The label of the base backups that `cfha scan` takes and then discards. No restore can start from such a backup. */
+/**
+ * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start from such a backup.
+ */
 export const discardedBackupLabel = 'cfha scan';

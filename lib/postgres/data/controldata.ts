@@ -25,8 +25,8 @@ export function controlDataArgv(pgctl: string, data: string): Argv {
 }
 
 /**
- * `pgctl`: the path of pg_ctl, whose directory also contains PostgreSQL's other programs. `user`: the service user, who runs these
- * programs.
+ * What a function needs to run PostgreSQL's programs. `pgctl`: the path of pg_ctl, whose directory also contains the other programs.
+ * `user`: the service user, who runs these programs.
  */
 export type ServerPrograms = { readonly pgctl: string; readonly user: User; readonly exec: Exec };
 

@@ -89,8 +89,8 @@ export function swapDataDirectory(paths: DataPaths, user: User): void {
   const { data, unfinished, complete, old } = paths;
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   if (at(() => exists(data))) {
-    // If the old data of an earlier replacement still exist, they are kept, and the present data directory is removed instead. Those old
-    // data may have transactions that exist nowhere else.
+    // If PGDATA.cfpgsql-old remains from an earlier replacement, it is not overwritten, because it may have transactions that exist nowhere
+    // else. The present data directory is then renamed to the path `unfinished`, which is removed below.
     const target = at(() => exists(old)) ? unfinished : old;
     if (target !== old) removeDirectoryTree(target, user, at);
     at(() => renameFile(data, target));

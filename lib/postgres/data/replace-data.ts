@@ -11,7 +11,7 @@ import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
 import { execAs } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { expectSuccess } from '../client/libpq/stderr.ts';
-import { baseBackupArgv, hasManifest, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
+import { baseBackupArgv, supportsManifests, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
 import { runControlData, type ServerPrograms } from './controldata.ts';
 import { withDataPathRights, swapDataDirectory, type DataPaths } from './data-directory.ts';
 
@@ -80,7 +80,7 @@ async function copySelinuxLabel({ paths, user, exec }: DataReplacement): Promise
 async function checkVerifyBackupSupport({ pgctl, user, exec }: DataReplacement): Promise<boolean> {
   const version = await execAs(user, exec)({ argv: serverVersionArgv(pgctl), timeoutMs: 10_000 });
   expectSuccess('pg_controldata --version', version);
-  if (!hasManifest(version)) return false;
+  if (!supportsManifests(version)) return false;
   const verifier = `${dirname(pgctl)}/pg_verifybackup`;
   if (!exists(verifier))
     throw new OperationalError(`${verifier} is missing, so no base backup can be verified: install its package`);

@@ -1,7 +1,8 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
 // https://www.postgresql.org/docs/current/app-pgrewind.html
-// The agent and the sites of a pair prepare for a rewind differently. The agent preserves pg_control and all WAL that pg_rewind reads,
-// so that an interrupted rewind can start again. A site preserves only diverged WAL, and takes a base backup after an interruption.
+// The two callers, the resource agent and `cfha sites`, prepare for a rewind differently. The agent saves copies of pg_control and of all
+// WAL that pg_rewind reads, so that an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks, and
+// takes a base backup after an interruption.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';
@@ -73,11 +74,13 @@ type RewindOptions = {
   /** Returns how long to wait for a checkpoint of the primary, in ms. */
   readonly checkpointMs: () => number;
   readonly timeoutMs: () => number;
+  /** Receives pg_rewind's standard error as it arrives, which has the progress reports. */
   readonly follow?: (text: string) => void;
 };
 
 /**
- * Waits for the primary's first checkpoint after its promotion, then runs pg_rewind or its dry run. promotion-checkpoint.ts explains why.
+ * Waits for the primary's first checkpoint after its promotion, then runs pg_rewind or its dry run. Before that checkpoint, pg_rewind would
+ * read an outdated timeline from the primary (promotion-checkpoint.ts).
  */
 export async function runRewind(
   primary: ServiceClient,

@@ -55,7 +55,7 @@ export function findArchiver(postmaster: Postmaster): { archiver: Process; comma
  */
 export function listLeftoverCommands(server: ServerIdentity): readonly Process[] {
   const remaining = listServerProcesses(server);
-  // Only the postmaster has no title.
+  // A process whose command line does not start with `postgres: ` is the postmaster, which is then still running.
   if (!remaining.every((process) => readCommandLine(process).startsWith('postgres: '))) return [];
   return [...remaining.flatMap(listChildren), ...listStderrWriters(remaining, server.uid)].filter(
     ({ pid }) => remaining.every((own) => own.pid !== pid) && hasWorkingDirectory(pid, server.data),

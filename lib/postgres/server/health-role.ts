@@ -1,5 +1,5 @@
-// Defines the database role of cfha serve. The role may read statistics and call one function, which makes a test write.
-// An attacker with this role can do nothing else. https://www.postgresql.org/docs/current/predefined-roles.html
+// Defines the database role of the HTTP health endpoint, `cfha serve`. The role may read statistics and call one function, which makes a
+// test write. An attacker with this role can do nothing else. https://www.postgresql.org/docs/current/predefined-roles.html
 export const healthRole = 'cfha_health';
 export const healthDatabase = 'postgres';
 
@@ -16,8 +16,8 @@ const formatCreateRoleIfMissing = (name: string): string =>
 
 /**
  * The SQL that creates or corrects the role and its function. The function is SECURITY DEFINER, and its owner has no privileges and cannot
- * log in. So the function remains harmless if PostgreSQL changes the privileges of PUBLIC. cfha_health is not a superuser, so it cannot use
- * the reserved connection slots.
+ * log in. So calling the function grants no more than the privileges that every role has (PUBLIC). cfha_health is not a superuser, so it
+ * cannot use the reserved connection slots.
  */
 export const healthRoleSql = `DO $do$ BEGIN
 ${formatCreateRoleIfMissing(healthRole)}

@@ -17,8 +17,8 @@ function queryTimelinesArgv(psql: string, service: string): Argv {
 }
 
 /**
- * Returns the command that runs a checkpoint, which needs the role pg_checkpoint. Without this command, the first checkpoint after a
- * promotion takes minutes.
+ * Returns the command that runs a checkpoint, which needs the role pg_checkpoint. PostgreSQL spreads its own checkpoint after a promotion
+ * over minutes; this command finishes one at full speed.
  */
 function checkpointArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', 'checkpoint'];

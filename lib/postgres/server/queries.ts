@@ -13,7 +13,7 @@ import {
   type Row,
 } from '../client/row.ts';
 
-/** One standby in pg_stat_replication. `state` is undefined if monitor_user may not read it (without the role pg_monitor). */
+/** One standby in pg_stat_replication. `state` is undefined if the agent's role (parameter monitor_user) lacks pg_monitor. */
 export type StandbySender = {
   readonly applicationName: string;
   readonly state: string | undefined;
@@ -22,7 +22,9 @@ export type StandbySender = {
   readonly flushed: Lsn | undefined;
 };
 
-/** The state of the replication slots, for logical_slots=synchronised. Needs PostgreSQL 17 or later. */
+/**
+ * The state of the replication slots, which the agent needs with its parameter logical_slots=synchronised. Needs PostgreSQL 17 or later.
+ */
 export type LogicalSlotStatus = {
   /** The setting synchronized_standby_slots. */
   readonly awaited: string;
@@ -31,7 +33,8 @@ export type LogicalSlotStatus = {
   /** The logical failover slots that subscribers can continue to use on this server. On a standby, only synchronised slots count. */
   readonly failover: readonly string[];
   /**
-   * The logical slots that are not synchronised copies of a primary's slots. Unlike `strayLogicalSlots`, the list includes active slots.
+   * The logical slots that are not synchronised copies of a primary's slots. Unlike `ServerStatus.strayLogicalSlots`, the list includes
+   * slots that are in use.
    */
   readonly own: readonly string[];
 };

@@ -21,7 +21,7 @@ function findNewestLog(logfile: string, data: string): string | undefined {
   return dated.sort((a, b) => b.time - a.time)[0]?.file;
 }
 
-/** Returns the collector's latest file if log_directory is an absolute path. The server records that file in current_logfiles. */
+/** Returns the logging collector's latest file if log_directory is an absolute path. The server records that file in current_logfiles. */
 function listCurrentLogOutside(data: string): readonly string[] {
   return /^stderr (\/.+)$/.exec(readFirstLine(`${data}/current_logfiles`, 4096) ?? '')?.slice(1) ?? [];
 }
@@ -56,8 +56,8 @@ function removeLogPrefix(line: string): string {
 }
 
 /**
- * Returns the tablespace directories that the server has tried to create, according to the last part of its log. PostgreSQL writes the
- * matched lines in English in every locale.
+ * Returns the directories of the CREATE TABLESPACE records that the server has tried to replay, according to the last part of its log.
+ * PostgreSQL writes the matched lines in English in every locale.
  */
 export function readTablespaceDirectories(logfile: string, data: string): readonly string[] {
   const file = findNewestLog(logfile, data);

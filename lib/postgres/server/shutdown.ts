@@ -28,7 +28,7 @@ export type ShutdownResult = 'fast' | 'immediate' | 'killed' | 'still alive';
 const pollMs = 10;
 /** How long to wait after SIGKILL. A process in uninterruptible sleep may never end. */
 const maxWaitAfterKillMs = 3000;
-/** A younger command may still be copying a WAL file. */
+/** The age from which a leftover archive_command or restore_command is killed. A younger command may still be copying a WAL file. */
 const hangingCommandMs = 5000;
 
 /**
@@ -44,7 +44,11 @@ export async function shutDown(
   return escalateSignals(postmaster, server, schedule).finally(() => clearInterval(timer));
 }
 
-/** Only a fatal signal ends a wait for an NFS server. PostgreSQL's SIGTERM is not fatal for a program with a handler, such as Node.js. */
+/**
+ * Sends SIGKILL to each archive_command or restore_command that still hangs after the postmaster has exited. Such a command may be waiting
+ * for an NFS server, and only a fatal signal ends that wait. PostgreSQL's SIGTERM is not fatal for a program with a signal handler, such as
+ * Node.js.
+ */
 function killHangingCommands(server: ServerIdentity): void {
   for (const command of listLeftoverCommands(server))
     if (calculateAgeMs(command) >= hangingCommandMs) sendSignal(command, 'SIGKILL');

@@ -27,9 +27,9 @@ export function receiveWalArgv(pgctl: string, service: string, { into, to }: { i
 
 /**
  * Returns an error message if the primary has removed the requested segment; undefined otherwise. pg_receivewal prints no SQLSTATE, and the
- * messages can be in any language. So the function looks only at the numbers in the message, which no translation changes. Only the message
- * for a removed segment has a segment name as its only number (walsender.c, WalSndSegmentOpen; xlogreader.c adds a path or an offset). The
- * server's message is found by the two blanks that libpq writes after the severity.
+ * messages can be in any language. So the function looks only at the words with digits, which no translation changes. In the message for a
+ * removed segment, the segment name is the only such word (walsender.c, WalSndSegmentOpen). Other messages with a segment name add a path
+ * or an offset (xlogreader.c). The server's message is found by the two blanks that libpq writes after the severity.
  */
 export function describeMissingSegment(stderr: string): string | undefined {
   const [, message = ''] = /: [^\s:]+: {2}([^\n]*)/.exec(stderr) ?? [];

@@ -37,8 +37,9 @@ export function describeForeignTimeline(primary: TimelineHistory, { timeline }: 
 }
 
 /**
- * Returns an error message if the timeline of `history` forks from its parent at an LSN that the primary has passed on that parent. Returns
- * undefined otherwise. Such a timeline can never become part of the primary's history.
+ * Returns an error message if the primary has bypassed the timeline of `history`; otherwise undefined. Bypassed means that the primary's
+ * WAL continues on the parent timeline beyond the LSN where this timeline forks. Such a timeline can never become part of the primary's
+ * history.
  */
 export function describeBypassedTimeline(primary: TimelineHistory, history: HistoryFile): string | undefined {
   const others = [...primary.ancestors, { timeline: primary.timeline, until: primary.end }];

@@ -74,17 +74,18 @@ export function listTimelineSpans({ ancestors, timeline, end }: TimelineHistory)
 }
 
 /** Returns the timeline of the WAL at an LSN. */
-export function findTimelineAt(lineage: TimelineHistory, at: Lsn): number {
-  return listTimelineSpans(lineage).find(({ from, to }) => from <= at && at < to)?.timeline ?? lineage.timeline;
+export function findTimelineAt(history: TimelineHistory, at: Lsn): number {
+  return listTimelineSpans(history).find(({ from, to }) => from <= at && at < to)?.timeline ?? history.timeline;
 }
 
 /** Returns the ranges of WAL after an LSN. */
-export function listSpansAfter(lineage: TimelineHistory, fork: Lsn): readonly WalSpan[] {
-  return listTimelineSpans(lineage)
+export function listSpansAfter(history: TimelineHistory, fork: Lsn): readonly WalSpan[] {
+  return listTimelineSpans(history)
     .filter(({ to }) => to > fork)
     .map((span) => ({ ...span, from: span.from > fork ? span.from : fork }));
 }
 
+/** Returns how the WAL of the local server relates to the other server's WAL. The result is `unrelated` for another database cluster. */
 export function compareTimelineHistories(local: TimelineHistory, other: TimelineHistory): HistoryRelation {
   const last = findLastSharedTimeline(local, other);
   return last === undefined ? { relation: 'unrelated' } : classifySpanEnds(last, last.ends);
@@ -118,7 +119,8 @@ function classifySpanEnds(
   ends: CurrentTimelineFlags,
 ): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
-  // Either the other server has lost WAL, or two servers have written this timeline. A rewind repairs neither case.
+  // The local server has more WAL on the timeline that both servers are on. Either the other server has lost WAL, or two servers have
+  // written this timeline. A rewind repairs neither case.
   if (ends.ours && ends.theirs) return { relation: 'ahead' };
   return { relation: 'diverged', timeline: mine.timeline, fork: mine.to < yours.to ? mine.to : yours.to };
 }

@@ -20,18 +20,18 @@ const minBytes = 1024 * 1024;
  * Returns the checksum of the WAL before an LSN as 32 hexadecimal digits. Returns undefined if pg_wal lacks a part of that WAL, or if that
  * WAL is all zeroes. A promotion copies the last segment to the new timeline, so the function can read the file of either timeline.
  */
-export function calculateWalChecksumBefore(data: string, lineage: TimelineHistory, at: Lsn): string | undefined {
-  const bytes = readBytesBefore(join(data, 'pg_wal'), lineage, at);
+export function calculateWalChecksumBefore(data: string, history: TimelineHistory, at: Lsn): string | undefined {
+  const bytes = readBytesBefore(join(data, 'pg_wal'), history, at);
   return bytes === undefined || bytes.equals(Buffer.alloc(bytes.length))
     ? undefined
     : createHash('sha256').update(bytes).digest('hex').slice(0, 32);
 }
 
-function readBytesBefore(folder: string, lineage: TimelineHistory, at: Lsn): Buffer | undefined {
+function readBytesBefore(folder: string, history: TimelineHistory, at: Lsn): Buffer | undefined {
   const first = listDirectory(folder).find(isSegmentName);
   const segmentBytes = first === undefined ? undefined : readFileSize(join(folder, first));
   if (segmentBytes === undefined || segmentBytes < minBytes || at <= 0n) return undefined;
-  const read = (to: Lsn): Buffer | undefined => readWalBeforeLsn(folder, lineage, { to, segmentBytes });
+  const read = (to: Lsn): Buffer | undefined => readWalBeforeLsn(folder, history, { to, segmentBytes });
   const inLast = Number((at - 1n) % BigInt(segmentBytes)) + 1;
   const isShort = inLast < minBytes && at > BigInt(inLast);
   const parts = isShort ? [read(at - BigInt(inLast)), read(at)] : [read(at)];
@@ -44,16 +44,16 @@ type SegmentReadLimit = { readonly to: Lsn; readonly segmentBytes: number };
 /** Reads the WAL of one segment up to an LSN. */
 function readWalBeforeLsn(
   folder: string,
-  lineage: TimelineHistory,
+  history: TimelineHistory,
   { to: at, segmentBytes }: SegmentReadLimit,
 ): Buffer | undefined {
   const begin = at - 1n - ((at - 1n) % BigInt(segmentBytes));
   const to = Number(at - begin);
   const range = { from: Math.max(0, to - checksumRangeBytes), to };
   const timelines = [
-    findTimelineAt(lineage, at - 1n),
-    ...lineage.ancestors.map(({ timeline }) => timeline),
-    lineage.timeline,
+    findTimelineAt(history, at - 1n),
+    ...history.ancestors.map(({ timeline }) => timeline),
+    history.timeline,
   ];
   for (const timeline of new Set(timelines)) {
     const bytes = readByteRange(join(folder, buildSegmentName(timeline, begin, segmentBytes)), range);

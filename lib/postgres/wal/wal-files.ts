@@ -21,8 +21,8 @@ export function selectSegments(names: readonly string[], { from, to, segmentByte
 
 /**
  * Returns true if the LSN in the header of a segment's first page matches the segment's name. The result is false for a recycled segment,
- * which still has its old content, and for a new file, which is all zeroes. The timeline is not compared: the page may have an earlier
- * timeline than the name, because a promotion copies the last segment.
+ * which still has its old content, and for a new file, which is all zeroes. The timeline in the header is not compared: the page may have
+ * an earlier timeline than the name, because a promotion copies the last segment.
  */
 export function matchesSegmentName(name: string, beginning: Buffer | undefined): boolean {
   const header = beginning === undefined ? undefined : parseWalHeader(beginning);

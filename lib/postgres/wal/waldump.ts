@@ -42,17 +42,17 @@ function buildScanResult(at: Lsn | undefined): ScanResult {
 }
 
 /**
- * Returns the command that prints the record at an LSN. If `only` is set, the command prints all records of the segment that contains the
- * LSN.
+ * Returns the command that prints the record at an LSN. With `wholeSegment`, the command prints all records of the segment that contains
+ * the LSN.
  */
 export function printRecordsArgv(
   wal: WalSource,
   { timeline, from }: ScanStart,
-  only?: { readonly segmentBytes: number },
+  wholeSegment?: { readonly segmentBytes: number },
 ): Argv {
-  return only === undefined
+  return wholeSegment === undefined
     ? [...buildWaldumpArgv(wal), `--timeline=${timeline}`, `--start=${formatLsn(from)}`, '--limit=1']
-    : [...buildWaldumpArgv(wal), buildSegmentName(timeline, from, only.segmentBytes)];
+    : [...buildWaldumpArgv(wal), buildSegmentName(timeline, from, wholeSegment.segmentBytes)];
 }
 
 /** Returns the LSN after the last record that pg_waldump has printed. */

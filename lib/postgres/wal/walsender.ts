@@ -8,7 +8,9 @@ import type { ServiceClient } from '../client/libpq/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { parseLsn } from './lsn.ts';
 
-/** `answers`: the timeline history that the server has sent. `silent`: why the server did not answer. */
+/**
+ * The result of `queryTimelineHistory`. `answers`: the timeline history that the server has sent. `silent`: why the server did not answer.
+ */
 export type HistoryAnswer =
   { readonly answers: TimelineHistory; readonly inRecovery: boolean } | { readonly silent: string };
 

@@ -64,7 +64,7 @@ async function serve({ folder, user }: HostileDatabase, mayWrite = true): Promis
       gate: () => Promise.resolve(true),
       limitMs: 10_000,
       freshMs: 0,
-      proofMs: 0,
+      testWriteValidMs: 0,
     });
     const { failure, written, state } = await watched.find();
     watched.end();

@@ -180,7 +180,7 @@ const clients: readonly Client[] = [
         gate: () => Promise.resolve(true),
         limitMs: 3000,
         freshMs: 0,
-        proofMs: 0,
+        testWriteValidMs: 0,
       });
       return watched.find().finally(watched.end);
     },

@@ -3,7 +3,7 @@ import { formatBacklogPage } from '../../../feed/picture/page.ts';
 import { parseSamples } from '../../../feed/picture/samples.ts';
 import { findPendingError } from '../../../feed/rules/apply-error.ts';
 import {
-  findFeedGap,
+  findMissingRowsCause,
   findAutomaticRepairObstacle,
   parseFeedRecord,
   type ContinuityFacts,
@@ -14,8 +14,8 @@ import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const region = { system: '7001', timeline: 3 };
 const record = { ...region, globalTimeline: 1, isCompared: true };
-const slot = { walStatus: 'reserved', isCarried: false };
-const carried = { ...slot, isCarried: true };
+const slot = { walStatus: 'reserved', isCopiedToStandbys: false };
+const carried = { ...slot, isCopiedToStandbys: true };
 const whole: ContinuityFacts = { record, region, slot, globalTimeline: 1 };
 const promoted = { ...region, timeline: 5 };
 
@@ -29,7 +29,7 @@ describe('a gap in a feed', () => {
     ['another system answers', { region: { ...region, system: '7002' }, slot: carried }, 'lost'],
     ['an asynchronous global standby is promoted', { globalTimeline: 2 }, 'incomplete'],
     ['a synchronous one is promoted', { globalTimeline: 2, record: { ...region, isCompared: true } }, undefined],
-  ])('if %s', (_, changes, state) => expect(findFeedGap({ ...whole, ...changes })?.state).toBe(state));
+  ])('if %s', (_, changes, state) => expect(findMissingRowsCause({ ...whole, ...changes })?.state).toBe(state));
 
   it.each<[Partial<ContinuityFacts>, boolean, string | undefined]>([
     [{ region: promoted }, true, undefined],

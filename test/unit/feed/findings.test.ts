@@ -10,7 +10,7 @@ const codes = (...given: Parameters<typeof findRegionProblems>): readonly string
 
 const keyless: Table = { ...vms, hasIdentity: false };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
-const slot = { name: aSubscription.name, isActive: true, walStatus: 'reserved', isCarried: false };
+const slot = { name: aSubscription.name, isActive: true, walStatus: 'reserved', isCopiedToStandbys: false };
 
 describe('the checks before a feed is created', () => {
   it('find nothing in a region that fits', () => expect(codes(aCandidate(), aGlobal)).toEqual([]));
@@ -87,7 +87,7 @@ describe('an existing subscription', () => {
 
   it.each([
     ['is missing', []],
-    ['has lost WAL', [{ ...slot, walStatus: 'lost', isCarried: false }]],
+    ['has lost WAL', [{ ...slot, walStatus: 'lost', isCopiedToStandbys: false }]],
   ])('gets no new slot if its slot %s, because rows would be missing without a sign', (_, slots) =>
     expect(codes(aCandidate({ facts: { slots } }), existing)).toEqual(['error SLOT_LOST']),
   );

@@ -6,7 +6,7 @@ import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
 
 const secrets = { conninfo: 'host=db password=geheim', verifier: 'SCRAM-SHA-256$…' };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
-const slots = [{ name: aSubscription.name, isActive: true, walStatus: 'reserved', isCarried: false }];
+const slots = [{ name: aSubscription.name, isActive: true, walStatus: 'reserved', isCopiedToStandbys: false }];
 const statements = (steps: ReturnType<typeof planFeedSetup>): string =>
   steps.flatMap((step) => [...step.statements, ...(step.lastly ?? [])]).join('\n');
 
@@ -85,8 +85,8 @@ describe('cfha feed skip', () => {
 });
 
 describe('cfha feed remove', () => {
-  const login = { canLogin: true, canReplicate: true, isOurs: true };
-  const publication = { tables: ['vms'], isOurs: true };
+  const login = { canLogin: true, canReplicate: true, isCreatedByCfha: true };
+  const publication = { tables: ['vms'], isCreatedByCfha: true };
 
   it('drops what cfha has created', () =>
     expect(
@@ -99,7 +99,11 @@ describe('cfha feed remove', () => {
     ]));
 
   it('leaves the publication and the role of others', () => {
-    const facts = { slots, login: { ...login, isOurs: false }, publication: { ...publication, isOurs: false } };
+    const facts = {
+      slots,
+      login: { ...login, isCreatedByCfha: false },
+      publication: { ...publication, isCreatedByCfha: false },
+    };
     expect(statements(planFeedRemoval(aCandidate({ facts }), existing))).toBe(
       'drop subscription "region_10_subscription"',
     );
@@ -107,7 +111,7 @@ describe('cfha feed remove', () => {
 
   it('leaves the publication if another slot may read it', () => {
     const facts = {
-      slots: [...slots, { name: 'other', isActive: false, walStatus: 'reserved', isCarried: false }],
+      slots: [...slots, { name: 'other', isActive: false, walStatus: 'reserved', isCopiedToStandbys: false }],
       login,
       publication,
     };

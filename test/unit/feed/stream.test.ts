@@ -9,7 +9,7 @@ import { formatFeedStatus, formatReplicationStatus } from '../../../feed/rules/s
 
 const slot = {
   isActive: true,
-  isCarried: true,
+  isCopiedToStandbys: true,
   backlogTransactions: 12,
   walStatus: 'reserved',
   writtenBytes: 5e9,
@@ -92,8 +92,8 @@ describe('a feed is ready for a failover', () => {
     [false, { slot: undefined }],
     [false, { readError: 'timeout expired' }],
     // before PostgreSQL 17
-    [false, { slot: { ...synced, isSynced: undefined }, hasCarrier: false }],
-    [true, { slot: { ...synced, isSynced: undefined }, hasCarrier: true }],
+    [false, { slot: { ...synced, isSynced: undefined }, hasFailoverSlotsExtension: false }],
+    [true, { slot: { ...synced, isSynced: undefined }, hasFailoverSlotsExtension: true }],
   ])('%s: %j', (ready, standby) => expect(computeFeedStatus(withStandby(standby)).failover.isReady).toBe(ready));
 
   it('never without a standby', () =>

@@ -4,7 +4,7 @@ import { planTableChanges } from '../../../feed/rules/steps/table-changes.ts';
 import { aCandidate, aSubscription, vms } from './pretend-feed.ts';
 
 const hosts = { ...vms, name: 'hosts' };
-const publication = { tables: ['vms', 'metrics'], isOurs: true };
+const publication = { tables: ['vms', 'metrics'], isCreatedByCfha: true };
 
 it('an existing publication is compared with the feed file', () => {
   const { added, removed } = findTableChanges({ tables: [vms, hosts], publication }, new Set(['metrics']));

@@ -113,7 +113,7 @@ describe('status', () => {
     [{ ...aPrimary, reports: allSay(undefined) }, seen, 3, 'here', 'the witnesses do not answer'],
     [{ ...aPrimary, gate: 'closed' as const, reports: allSay({ epoch: 2, holder: 'second', waitMs: 0 }) }, seen, 4, 'nowhere', 'cfha sites switchover on db2'], // prettier-ignore
     [aPrimary, { ...seen, outside: { reached: 0, tried: 3 } }, 0, 'here', 'check the other firewalls'],
-    [{ ...aPrimary, gate: 'closed' as const }, seen, 4, 'nowhere', 'the gate of the primary is closed'],
+    [{ ...aPrimary, gate: 'closed' as const }, seen, 4, 'nowhere', 'the port of the primary is closed to clients'],
     [{ ...aPrimary, server: 'hung' as const }, seen, 4, 'nowhere', 'does not answer: check its log'],
     [{ ...aPrimary, server: 'starting' as const }, seen, 4, 'nowhere', 'run cfha sites status again'],
     [{ ...aPrimary, server: 'stopped' as const }, { ...seen, lag: undefined }, 4, 'nowhere', 'start the database here'],

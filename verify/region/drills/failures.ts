@@ -14,7 +14,8 @@ export function buildKillPostmasterStep(s: RegionBaseline): RegionStep {
   };
 }
 
-// The watcher answers most monitors, so the agent of a healthy server runs only once a minute.
+// The script waits up to 150 s for a process of the agent. cfha-watcher.service answers most monitor operations in the agent's place, so
+// the agent of a healthy server runs only once a minute.
 const killAgentScript = `end=$(($(date +%s) + 150))
 while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; sleep 0.01; done
 echo 'no agent ran within 150 s'`;
@@ -27,7 +28,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'pg_ctl stop on the primary',
     clients: 'ten to twenty seconds',
     undone: 'the cluster starts the server again',
-    source: 'SAPHanaSR-tester (kill instance); fault 6',
+    source: 'SUSE’s cluster test suite SAPHanaSR-tester (kill instance); fault 6 in docs/faults.md',
     faults: [6],
     steps: (s) => [
       { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
@@ -41,9 +42,9 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     name: 'crash',
     says: 'the primary’s postmaster is killed, and the standby is promoted',
     breaks: 'kill -9 to the primary’s postmaster',
-    clients: 'about two seconds; up to fifteen without the watcher',
+    clients: 'about two seconds; up to fifteen without cfha-watcher.service',
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
-    source: 'SAPHanaSR-tester; fault 1; measured upstream: 16.1 s',
+    source: 'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/faults.md; measured with the pgsql agent: 16.1 s',
     faults: [1],
     steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: () => [],
@@ -53,9 +54,9 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     name: 'freeze',
     says: 'the primary’s server hangs, and the standby is promoted',
     breaks: 'SIGSTOP to all processes of the primary’s server',
-    clients: 'about twelve seconds; up to three minutes with `failover: safe` or without the watcher',
+    clients: 'about twelve seconds; up to three minutes with `failover: safe` or without cfha-watcher.service',
     undone: 'SIGCONT to the processes that the cluster has not killed',
-    source: 'fault 3; Jepsen’s process pause',
+    source: 'the process pauses in Jepsen’s tests; fault 3 in docs/faults.md',
     faults: [3, 14],
     losesNode: true,
     steps: (s) => [
@@ -73,7 +74,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'SIGKILL to the agent on the primary’s node during a monitor',
     clients: 'not at all, or as in a failover',
     undone: 'nothing to undo',
-    source: 'fault 13; pcmk cts ComponentFail',
+    source: 'the test ComponentFail of Pacemaker’s test suite; fault 13 in docs/faults.md',
     faults: [13],
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the agent on ${s.primary} is killed`, breaks: true, seconds: 160, script: killAgentScript, expects: /^killed$/m },

@@ -27,7 +27,7 @@ function buildFencingSteps(from: string, target: string): readonly RegionStep[] 
 /**
  * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
  * node’s machine as off. If the map swapped two machines, a node that tries to fence its peer would power itself off. The surviving node
- * would then do the same.
+ * would then try to fence the lost node, and power itself off too.
  */
 function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly RegionStep[] {
   const [status, ownStatus, on] = [
@@ -102,7 +102,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'each standby shuts down, and the device switches it on; then Pacemaker fences every node, one after the other',
     clients: 'not at all for a standby; ten to twenty seconds for the primary',
     undone: 'the device starts the node again',
-    source: 'reference architecture, 4.4: on both systems, verify that fencing works; OpenShift fencing_validator',
+    source: 'CloudForms reference architecture, 4.4: on both systems, verify that fencing works; OpenShift’s fencing test, fencing_validator',
     faults: [33],
     losesNode: true,
     steps: (s) => [
@@ -125,7 +125,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'the fence device switches the machine off, without Pacemaker',
     clients: 'ten to twenty seconds; not at all for the standby (in synchronous mode until it is fenced)',
     undone: 'the cluster’s fencing starts the machine, or else the fence device does',
-    source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16',
+    source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16 in docs/faults.md',
     faults: [15, 16],
     losesNode: true,
     refuse: describeMissingFencing,
@@ -148,7 +148,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'echo c >/proc/sysrq-trigger on the primary',
     clients: 'ten to thirty seconds',
     undone: 'fencing starts the node again',
-    source: 'reference architecture, C.5',
+    source: 'CloudForms reference architecture, C.5',
     faults: [18],
     losesNode: true,
     refuse: ({ containers, primary }) => (containers[primary] === undefined ? undefined : `${primary} is a container without its own kernel (${containers[primary] ?? ''}): a panic would stop its host`),
@@ -167,7 +167,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     breaks: 'systemctl reboot on the primary',
     clients: 'two to ten seconds',
     undone: 'the node boots by itself',
-    source: 'faults 20 and 22',
+    source: 'faults 20 and 22 in docs/faults.md',
     faults: [20, 22],
     losesNode: true,
     steps: (s) => [
@@ -182,11 +182,11 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
   },
   {
     name: 'restart',
-    says: 'the whole cluster stops and starts, and no administrator has to remove a lock',
+    says: 'the whole cluster stops and starts, and no administrator has to remove the agent’s lock file PGSQL.lock',
     breaks: 'pcs cluster stop --all',
     clients: 'until the cluster has started: about a minute',
     undone: 'pcs cluster start --all',
-    source: 'SAPHanaSR-tester (restart cluster); RA#699',
+    source: 'SUSE’s cluster test suite SAPHanaSR-tester (restart cluster); ClusterLabs/resource-agents#699',
     faults: [17, 46],
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'the cluster stops on all nodes', breaks: true, seconds: 180, script: 'pcs cluster stop --all 2>&1' },

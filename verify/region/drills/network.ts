@@ -50,7 +50,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'the standby’s cluster traffic (UDP 5405-5412) is dropped; PostgreSQL’s is not',
     clients: 'not at all, since the primary fences first (priority-fencing-delay); in synchronous mode until the standby is fenced',
     undone: 'the firewall rule is removed, by cfha or by the reboot of the fenced node',
-    source: 'crmsh crash_test --split-brain-iptables (which does not fail on its timeout); faults 25 and 27',
+    source: 'crmsh’s test crash_test --split-brain-iptables; faults 25 and 27 in docs/faults.md',
     faults: [25, 27, 34],
     losesNode: true,
     steps: (s) => [
@@ -68,7 +68,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'the route to the fence device is blocked on all nodes, and the standby’s cluster traffic is dropped',
     clients: 'in synchronous mode until the device answers; in asynchronous mode not at all, or as in a failover if the standby fences first',
     undone: 'the blocking routes and the firewall rule are removed',
-    source: 'faults 31 and 32',
+    source: 'faults 31 and 32 in docs/faults.md',
     faults: [31, 32],
     losesNode: true,
     refuse: (s) => (listFenceDeviceAddresses(s).length === 0 ? 'no fence device is configured with an IP address, and the drill cannot block a host name' : undefined),
@@ -92,7 +92,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'a file fills the file system of pg_wal',
     clients: 'ten to sixty seconds',
     undone: 'the file is removed, and the failure cleaned up',
-    source: 'PAF#205; patroni#2997; fault 38',
+    source: 'ClusterLabs/PAF#205; patroni#2997; fault 38 in docs/faults.md',
     faults: [38],
     refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
     steps: (s) => [
@@ -111,7 +111,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'the same as the drills switchover and crash',
     clients: 'for the same time as in the drills "switchover" and "crash"',
     undone: 'the load stops, and its rows are dropped with the schema',
-    source: 'GitLab infrastructure#7790; PAF#107; fault 47',
+    source: 'GitLab infrastructure#7790; ClusterLabs/PAF#107; fault 47 in docs/faults.md',
     faults: [47],
     steps: (s) => [
       { do: 'load', turn: 'on' },

@@ -20,6 +20,7 @@ export function buildSwitchoverStep(node: string): RegionStep {
   };
 }
 
+/** Returns for each node a script that deletes the location constraints that an interrupted `cfha switchover` leaves behind. */
 export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
   const commands = [targetConstraintId, constraintId].map((id) => formatCommandLine(deleteConstraintArgv(id)));
   const script = commands.map((command) => `${command} >/dev/null 2>&1 || true`).join('; ');
@@ -58,7 +59,7 @@ export const plannedDrills: readonly RegionDrill[] = [
     breaks: 'nothing',
     clients: 'not at all',
     undone: 'the table is dropped',
-    source: 'reference architecture, C.1',
+    source: 'CloudForms reference architecture, C.1',
     faults: [56],
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'the primary accepts a row', script: buildPsqlCommand(s, 'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)') },
@@ -77,7 +78,7 @@ export const plannedDrills: readonly RegionDrill[] = [
     breaks: 'nothing: one WAL segment is completed early',
     clients: 'not at all',
     undone: 'nothing to undo',
-    source: 'reference architecture, C.1 and C.4',
+    source: 'CloudForms reference architecture, C.1 and C.4',
     faults: [39, 45],
     refuse: ({ archive }) => (archive.configured ? (archive.restoreCommand === '' ? 'the standbys have no restore_command' : undefined) : 'no archive is configured: archive_mode is off, or archive_command and archive_library are empty'),
     steps: (s) => [
@@ -113,7 +114,7 @@ echo "$wal is not archived after 60 s"`,
     breaks: 'the address is deleted from its network device outside Pacemaker; then a switchover',
     clients: 'up to one monitor interval (10 s), then about two seconds',
     undone: 'the cluster adds the address again',
-    source: 'keepalived#166; reference architecture, 4.2',
+    source: 'keepalived#166; CloudForms reference architecture, 4.2',
     faults: [35],
     refuse: ({ cib }) => (cib.view.vip === undefined ? 'there is no virtual IP in the cluster' : undefined),
     steps: (s) => {
@@ -133,11 +134,11 @@ echo "$wal is not archived after 60 s"`,
   },
   {
     name: 'standby',
-    says: 'the primary’s node goes into standby for maintenance, and comes back',
-    breaks: 'the primary’s node is put into Pacemaker’s standby',
+    says: 'the primary’s node goes into Pacemaker’s standby mode for maintenance, and comes back',
+    breaks: 'the primary’s node is put into Pacemaker’s standby mode',
     clients: 'about two seconds',
-    undone: 'the node leaves standby',
-    source: 'reference architecture, maintenance; fault 21',
+    undone: 'the node leaves standby mode',
+    source: 'CloudForms reference architecture, maintenance; fault 21 in docs/faults.md',
     faults: [21],
     steps: (s) => [
       { do: 'run', on: s.standby, says: `${s.primary} goes into standby`, breaks: true, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --update=on` },

@@ -8,6 +8,7 @@ import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fence-device.ts';
 import { buildFenceAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
 
+/** Returns a step that waits until the nodes agree on a primary other than `primary`. */
 export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120): RegionStep {
   return {
     do: 'wait',
@@ -17,6 +18,7 @@ export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120
   };
 }
 
+/** Returns a step that waits until the drill's client gets its writes acknowledged again. */
 export function buildWriteWaitStep(seconds = 120): RegionStep {
   return { do: 'wait', says: 'clients write', seconds, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs < 500 };
 }

@@ -13,7 +13,7 @@ import {
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { readMigrationThreshold, parseScore } from '../../../lib/pacemaker/cib/values.ts';
 
-const clusterSetupCitation = 'reference architecture, cluster setup; docs/bootstrap.md';
+const clusterSetupCitation = 'CloudForms reference architecture, cluster setup; docs/bootstrap.md';
 
 /** Calls `judge` with the IDs of the virtual IP's resource and of its group. Without a virtual IP, the check does not apply. */
 function judgeVip(cib: CibFacts, judge: (names: readonly string[]) => CheckVerdict): CheckVerdict {
@@ -108,7 +108,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'Pacemaker restarts a failed virtual IP on the primary’s node, the only node where it is allowed to run',
-    source: 'Pacemaker Explained, migration-threshold; the drill vip',
+    source: 'Pacemaker Explained, migration-threshold; the drill "vip"',
     judge: ({ cib }) =>
       judgeVip(cib, () => {
         const limit = readMigrationThreshold({ ...cib.defaults, ...findVip(cib)?.meta });
@@ -156,7 +156,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'no location constraint is left over from a move, a switchover or a rejoin',
-    source: 'Trento (cli- constraints); docs/day-two.md',
+    source: 'SUSE’s cluster checker Trento (constraints that a move leaves behind); docs/day-two.md',
     judge: ({ cib }) => {
       const found = cib.constraints.filter((one) => temporaryConstraintPattern.test(one['id'] ?? ''));
       return failIfProblems(found.map((one) => `${one['id'] ?? ''}: ${describeConstraint(one)}`), 'no such constraint');
@@ -168,7 +168,7 @@ export const constraintChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'no constraint prefers a node with a score above the stickiness: such a constraint would move the primary back',
-    source: 'Red Hat’s reference architecture: no automatic failback',
+    source: 'CloudForms reference architecture: the primary does not move back automatically',
     judge: ({ cib }) => {
       const stickiness = parseScore(cib.defaults['resource-stickiness']) ?? 0;
       const preferences = cib.constraints.filter(

@@ -47,7 +47,7 @@ export const corosyncChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'corosync runs with the values of corosync.conf',
-    source: 'Trento: separate checks of the file and of the running value',
+    source: 'SUSE’s cluster checker Trento checks both the file and the running value',
     judge: ({ nodes }) =>
       failIfProblems(nodes.flatMap(findTotemDifferences), 'running and configured values are the same'),
     remedy: 'pcs cluster reload corosync; a change of token or transport needs a restart of corosync',
@@ -57,7 +57,7 @@ export const corosyncChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'corosync’s token timeout is between 1 s and 300 s',
-    source: 'Red Hat solutions/300953 (300 s at most)',
+    source: 'access.redhat.com/solutions/300953 (300 s at most)',
     judge: ({ nodes }) => {
       const tokens = nodes.flatMap((node) => readTokenTimeout(node) ?? []);
       return tokens.length === 0
@@ -74,7 +74,7 @@ export const corosyncChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'all links between the nodes are connected',
-    source: 'Trento; fencing_validator (transport)',
+    source: 'SUSE’s cluster checker Trento; OpenShift’s fencing test, fencing_validator',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, links }) => links.map((link) => ({ node, ...link })));
       return all.length === 0

@@ -79,7 +79,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'every fence device is monitored',
-    source: 'Pacemaker Explained, Fencing; Trento',
+    source: 'Pacemaker Explained, Fencing; SUSE’s cluster checker Trento',
     judge: ({ cib }) =>
       failIfProblems(
         listFenceDevices(cib)
@@ -113,7 +113,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'after a partition, two nodes do not fence each other at the same moment',
-    source: 'Red Hat solutions/91653; Trento (priority-fencing-delay on two nodes)',
+    source: 'access.redhat.com/solutions/91653; SUSE’s cluster checker Trento (priority-fencing-delay)',
     judge: ({ cib }) => {
       if (cib.view.nodes.length !== 2)
         return createInapplicableVerdict(
@@ -132,7 +132,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'the fencing timeout is at least 40 s',
-    source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: 6 s with vSphere’s protocol',
+    source: 'Pacemaker Explained, stonith-timeout (default 60 s); a fencing over vSphere’s protocol took 6 s',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
       return passIf((parseDurationSeconds(value) ?? 0) >= 40, `stonith-timeout is ${value}`);
@@ -157,7 +157,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'fencing reboots a node instead of leaving it powered off',
-    source: 'the region recovers without an administrator',
+    source: 'a node that stays off cannot rejoin without an administrator',
     judge: ({ cib }) => {
       const action = readFencingProperty(cib, 'action') ?? 'reboot';
       return passIf(action === 'reboot', `stonith-action is ${action}`);
@@ -169,7 +169,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'the cluster’s last operation on every fence device succeeded',
-    source: 'OpenShift fencing_validator: valid credentials are necessary, though not sufficient',
+    source: 'OpenShift’s fencing test, fencing_validator: valid credentials are necessary, though not sufficient',
     judge: ({ cib }) =>
       failIfProblems(
         cib.view.devices.filter(({ failed }) => failed).map(({ id }) => `${id} has failed`),

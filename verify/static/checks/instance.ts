@@ -43,7 +43,7 @@ export const instanceChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'no two PostgreSQL resources have the same tmpdir or data directory',
-    source: 'RA#591: one resource would use the other one’s lock, and continue its unfinished rewind',
+    source: 'ClusterLabs/resource-agents#591: one resource would use the other one’s PGSQL.lock, and continue its unfinished rewind',
     judge: ({ cib }) =>
       failIfProblems(
         [...findSharedValues(cib, 'tmpdir', (one) => readParameter(one, 'rep_mode') !== 'none'), ...findSharedValues(cib, 'pgdata', () => true)],

@@ -12,8 +12,8 @@ import {
   type Check,
 } from '../check.ts';
 
-/** The `source` of the checks that compare the nodes. Trento is SUSE's tool that checks Pacemaker clusters against best practices. */
-export const equalNodesCitation = 'Trento: identical versions and files on all nodes';
+/** The `source` of the checks that compare the nodes. Trento checks Pacemaker clusters against best practices. */
+export const equalNodesCitation = 'SUSE’s cluster checker Trento: identical versions and files on all nodes';
 
 export function listValuesByNode(
   nodes: readonly NodeFacts[],
@@ -89,7 +89,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the nodes’ clocks differ by less than a second',
-    source: 'faults 53 and 54: logs of nodes with different clocks cannot be compared',
+    source: 'faults 53 and 54 in docs/faults.md: logs of nodes with different clocks cannot be compared',
     judge: ({ nodes }) => {
       const [first] = nodes;
       if (first === undefined || nodes.length < 2) return createInapplicableVerdict('only one node answers');
@@ -105,7 +105,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'advice',
     asks: 'nodes',
     says: 'a time service synchronises the clock of every node',
-    source: 'Trento',
+    source: 'SUSE’s cluster checker Trento',
     judge: ({ nodes }) => {
       const known = nodes.filter(({ synchronised }) => synchronised !== undefined);
       return known.length === 0
@@ -119,7 +119,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'a node’s name resolves to the same address on every node',
-    source: 'docs/bootstrap.md; fault 55',
+    source: 'docs/bootstrap.md; fault 55 in docs/faults.md',
     judge: ({ nodes, cib }) => {
       const bad = cib.view.nodes.flatMap(({ name }) => {
         const addresses = nodes.map(({ node, names }) => [node, (names[name] ?? []).join(' ')] as const);
@@ -135,7 +135,7 @@ export const nodeChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'exactly one node has the virtual IP',
-    source: 'fault 35',
+    source: 'fault 35 in docs/faults.md',
     judge: ({ nodes, cib }) => {
       const address = cib.view.vip?.address;
       if (address === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
@@ -165,8 +165,8 @@ export const nodeChecks: readonly Check[] = [
     code: 'LOCK',
     severity: 'critical',
     asks: 'nodes',
-    says: 'only the primary’s node has PGSQL.lock',
-    source: 'RA#699; docs/operations.md, "A former primary does not start"',
+    says: 'only the primary’s node has PGSQL.lock, the file that blocks the start of a former primary',
+    source: 'ClusterLabs/resource-agents#699; docs/operations.md, "A former primary does not start"',
     judge: ({ nodes, cib }) => {
       const stray = nodes.filter(({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted');
       return failIfProblems(stray.map(({ node }) => `${node} has ${readParameter(cib.postgres, 'tmpdir')}/PGSQL.lock`), 'no other node has PGSQL.lock');

@@ -31,7 +31,7 @@ export const quorumChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'a partition without quorum stops its resources',
-    source: 'Red Hat articles/2881341; Pacemaker Explained, no-quorum-policy',
+    source: 'access.redhat.com/articles/2881341; Pacemaker Explained, no-quorum-policy',
     judge: ({ cib }) => {
       const value = cib.properties['no-quorum-policy'];
       const bad = ['ignore', 'freeze'].includes(value ?? 'stop');
@@ -45,7 +45,7 @@ export const quorumChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'the cluster has quorum',
-    source: 'Trento',
+    source: 'SUSE’s cluster checker Trento',
     judge: ({ cib }) => passIf(cib.view.quorate, cib.view.quorate ? 'yes' : 'no'),
     remedy: 'run pcs status nodes, and start the nodes that are offline',
   },
@@ -54,7 +54,7 @@ export const quorumChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'corosync expects one vote for each node, and a two-node cluster has two_node and wait_for_all',
-    source: 'votequorum(5); Trento checks the running value too',
+    source: 'votequorum(5); SUSE’s cluster checker Trento checks the running value too',
     judge: ({ nodes, cib }) => {
       const count = cib.view.nodes.length;
       return failIfProblems(

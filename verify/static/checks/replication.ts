@@ -45,7 +45,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node reaches PostgreSQL’s port on every other node, as it must after a failover',
-    source: 'C.3 of the reference architecture: check the firewalls of both systems',
+    source: 'C.3 of the CloudForms reference architecture: check the firewalls of both systems',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ ports }) => ports),
     remedy: 'open PostgreSQL’s port (TCP) in the firewall of the unreachable node',
   },
@@ -54,7 +54,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node can log in for replication on every other node, with its own password',
-    source: 'fault 51; GitLab production#1865',
+    source: 'fault 51 in docs/faults.md; GitLab production#1865',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
     remedy: 'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },
@@ -81,7 +81,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'the primary archives its WAL',
-    source: 'PostgreSQL manual, pg_stat_archiver; C.1 of the reference architecture',
+    source: 'PostgreSQL manual, pg_stat_archiver; C.1 of the CloudForms reference architecture',
     judge: ({ nodes }) => {
       const primary = listNodesWithServer(nodes).find(({ server }) => !server.standby);
       if (primary === undefined) return createUnknownVerdict('the primary does not answer');
@@ -96,7 +96,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every standby can restore the last archived WAL segment with its restore_command',
-    source: 'C.1 and C.4 of the reference architecture; fault 45',
+    source: 'C.1 and C.4 of the CloudForms reference architecture; fault 45 in docs/faults.md',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, restored }) => (restored === undefined ? [] : [{ node, ...restored }]));
       if (all.length === 0) return createInapplicableVerdict('no archive is configured, or the archive is still empty');
@@ -109,7 +109,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'no certificate of PostgreSQL or pcsd expires within 30 days',
-    source: 'fault 52; patroni#2272',
+    source: 'fault 52 in docs/faults.md; patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
       if (all.length === 0) return createInapplicableVerdict('no certificate was found');
@@ -122,7 +122,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size',
-    source: 'fault 38',
+    source: 'fault 38 in docs/faults.md',
     judge: ({ nodes }) => {
       const bad = nodes.flatMap(({ node, disks, server }) => {
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;

@@ -9,7 +9,7 @@ import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 
 const promotableCloneCitation =
-  'Pacemaker Explained, promotable clones; the agents elect a primary in their notifications';
+  'Pacemaker Explained, promotable clones; the agents rely on Pacemaker’s notify actions to elect a primary';
 
 const checkedOperations = ['start', 'stop', 'promote', 'demote', 'notify', 'monitor'];
 
@@ -30,6 +30,7 @@ function findTimeoutProblems(cib: CibFacts): readonly string[] {
   });
 }
 
+/** Returns the recurring monitor operations: those of the promoted role, and the others. */
 function findMonitors({ postgres }: CibFacts) {
   const monitors = postgres.operations.filter(
     ({ name, interval }) => name === 'monitor' && (parseDurationSeconds(interval) ?? 0) > 0,
@@ -98,7 +99,7 @@ export const resourceChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'the timeout of every operation is at least 60 s, or the agent’s advertised timeout if that is less',
-    source: 'the agent’s metadata; the reference architecture (60 s); Trento',
+    source: 'the agent’s metadata; the CloudForms reference architecture (60 s); SUSE’s cluster checker Trento',
     judge: ({ cib }) => failIfProblems(findTimeoutProblems(cib), ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`)),
     remedy: 'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
   },
@@ -149,7 +150,7 @@ export const resourceChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'node_list names every node of the cluster',
-    source: 'a node that is not in node_list takes no part in elections',
+    source: 'a node that is not in node_list takes no part in the election of a new primary',
     judge: ({ cib }) => {
       const listed = (cib.postgres.attributes['node_list'] ?? '').toLowerCase().split(/\s+/);
       const missing = cib.view.nodes.filter(({ name }) => !listed.includes(name.toLowerCase()));
@@ -178,7 +179,7 @@ export const resourceChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'a promotion starts a new timeline, so that the LSN at which two servers diverged is known',
-    source: 'decision 0004; observed: after a partition both servers had new rows, and the LSN of the divergence was unknown',
+    source: 'docs/decisions/0004; observed: after a partition both servers had new rows, and the LSN of the divergence was unknown',
     judge: ({ cib }) => {
       const value = cib.postgres.attributes['restart_on_promote'];
       return passIf(parameterTypes.boolean.read(value ?? 'false') !== true, `restart_on_promote is ${value ?? 'not set, which means false'}`);
@@ -190,7 +191,7 @@ export const resourceChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'the primary does not move back when its former node returns',
-    source: 'Red Hat’s reference architecture; Pacemaker Explained, resource-stickiness',
+    source: 'CloudForms reference architecture; Pacemaker Explained, resource-stickiness',
     judge: ({ cib }) => {
       const value = cib.postgres.meta['resource-stickiness'] ?? cib.cloneMeta['resource-stickiness'] ?? cib.defaults['resource-stickiness'];
       return passIf((parseScore(value) ?? 0) > 0, `resource-stickiness is ${value ?? 'not set'}`);

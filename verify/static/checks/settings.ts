@@ -104,7 +104,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'every slot of the primary is active, and none is lost',
-    source: 'faults 58 and 59',
+    source: 'faults 58 and 59 in docs/faults.md',
     judge: ({ nodes }) =>
       judgeEachServer(
         nodes.filter(({ server }) => server?.standby === false),
@@ -137,7 +137,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'advice',
     asks: 'nodes',
     says: 'a standby can stream again after an interruption, because a slot, an archive, or a wal_keep_size of at least 512 MB retains the WAL',
-    source: 'C.1 of the reference architecture: requested WAL segment has already been removed',
+    source: 'C.1 of the CloudForms reference architecture, on the error "requested WAL segment has already been removed"',
     judge: ({ nodes }) =>
       judgeEachServer(nodes, (server) => (server.slots.length > 0 || readSetting(server, 'restore_command') !== '' || Number(readSetting(server, 'wal_keep_size')) >= 512 ? undefined : `wal_keep_size is ${readSetting(server, 'wal_keep_size')} MB, and there is no slot and no archive`), 'a slot, an archive or wal_keep_size retains WAL'),
     remedy: "set wal_keep_size = '1GB' or replication_slot_name, or configure an archive",
@@ -173,7 +173,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'every PostgreSQL server runs with the values of its configuration files',
-    source: 'Trento: separate checks of the file and of the running value',
+    source: 'SUSE’s cluster checker Trento checks both the file and the running value',
     judge: ({ nodes }) =>
       judgeEachServer(nodes, ({ pendingRestart, fileErrors }) => {
         const bad = [...(pendingRestart.length > 0 ? [`${pendingRestart.join(', ')} need a restart`] : []), ...fileErrors];

@@ -4,7 +4,7 @@ import { passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
 import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 
-const statusCitation = 'Trento; cfha status';
+const statusCitation = 'SUSE’s cluster checker Trento; cfha status';
 
 // prettier-ignore
 export const statusChecks: readonly Check[] = [
@@ -32,7 +32,7 @@ export const statusChecks: readonly Check[] = [
     code: 'NODES_ONLINE',
     severity: 'critical',
     asks: 'status',
-    says: 'every node is online and not in standby',
+    says: 'every node is online and not in Pacemaker’s standby mode',
     source: statusCitation,
     judge: ({ cib }) =>
       failIfProblems(
@@ -59,14 +59,14 @@ export const statusChecks: readonly Check[] = [
     code: 'TIMELINE_RECORDS',
     severity: 'critical',
     asks: 'status',
-    says: 'no recorded promotion has a higher timeline than the primary',
-    source: 'decision 0013; such a record remains after an older backup was restored or a node was renamed, and the next probe stops the primary',
+    says: 'no promotion that the agent has recorded in the CIB has a higher timeline than the primary',
+    source: 'docs/decisions/0013; such a record remains after an older backup was restored or a node was renamed, and the agent then stops the primary at Pacemaker’s next probe',
     judge: ({ cib: { view }, nodes }) => {
       const server = nodes.find(({ node }) => node === findPrimaryNode(view)?.name)?.server;
       const timeline = server === undefined || server.standby ? undefined : { timeline: server.timeline, system: server.systemId };
       return failIfProblems(findStalePromotions(view, timeline).map(({ says, todo }) => `${says}: ${todo}`), 'no record is newer than the primary');
     },
-    remedy: 'run the command at the end of each line, if you accept losing the data that exist only on the recorded timeline',
+    remedy: 'run the command at the end of each reported problem, if you accept losing the data that exist only on the recorded timeline',
   },
   {
     code: 'STANDBYS_STREAM',
@@ -110,7 +110,7 @@ export const statusChecks: readonly Check[] = [
     code: 'WORDS_LEFT_OVER',
     severity: 'warning',
     asks: 'status',
-    says: 'no unused consent to data loss or to a rejoin (--accept-loss) is left in the node attributes',
+    says: 'the node attributes hold no unused permission for a data loss or a rejoin, which an administrator gives with --accept-loss',
     source: 'docs/day-two.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(

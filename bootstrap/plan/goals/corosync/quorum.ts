@@ -56,7 +56,7 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
       id: 'cluster/quorum-host',
       title: `pcs on ${first} is authenticated with ${host}`,
       lacks: (facts) =>
-        getHostFacts(facts, first).authenticated.includes(host) ? [] : [`${first} has no token for ${host}`],
+        getHostFacts(facts, first).authenticated.includes(host) ? [] : [`${first} has no pcs token for ${host}`],
       commands: () => [
         {
           on: first,

@@ -26,7 +26,7 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const findDisk = (facts: Facts, node: string, disk: string) => getHostFacts(facts, node).sbd?.disks[disk];
   const listProblems = (facts: Facts, disk: string): string[] => {
     const written = findDisk(facts, first, disk);
-    if (written?.state !== 'made') return [`${first}: ${disk} has no header of sbd`];
+    if (written?.state !== 'made') return [`${first}: ${disk} has no sbd header`];
     return listMissingOnNodes(listNodeNames(context), facts, (_, node) => {
       const read = findDisk(facts, node, disk);
       return read?.state === 'made' && read.uuid === written.uuid ? [] : [`${disk} is another disk than on ${first}`];
@@ -34,14 +34,14 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   };
   return {
     id: 'fencing/sbd-disks',
-    title: `all nodes read the same header of sbd on ${sbd.disks.join(', ')}`,
+    title: `all nodes read the same sbd header on ${sbd.disks.join(', ')}`,
     lacks: (facts) => sbd.disks.flatMap((disk) => listProblems(facts, disk)),
     commands: (facts) =>
       sbd.disks
         .filter((disk) => findDisk(facts, first, disk)?.state === 'blank')
         .map((disk) => ({
           on: first,
-          summary: `write the header of sbd to ${disk}`,
+          summary: `write the sbd header to ${disk}`,
           run: createSbdDiskArgv(sbd, disk),
         })),
   };

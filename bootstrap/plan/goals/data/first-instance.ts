@@ -64,8 +64,8 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
 }
 
 /**
- * Returns the commands that take over an existing data directory. cfha.conf marks the takeover as complete, so the file is written last.
- * After an interruption, the next run finds no cfha.conf and repeats all commands.
+ * Returns the commands that take over an existing data directory. Bootstrap takes a directory with cfha.conf as complete, so the file is
+ * written last. After an interruption, the next run finds no cfha.conf and repeats all commands.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
@@ -109,8 +109,8 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
     ];
   }
   if (source?.upgrade !== undefined) {
-    // The collation versions are read from the old server, because pg_upgrade replaces most recorded versions by those of this node's
-    // libraries.
+    // The collation versions are read from the old server. pg_upgrade replaces most recorded versions by those of this node's libraries,
+    // which would hide the indexes that need a rebuild.
     const argv = upgradeArgv(source.upgrade, { bindir, data: building, inspection: describeDatabasesArgv(bindir) });
     const summary = `check ${source.upgrade.data} with pg_upgrade, and upgrade a copy`;
     return [buildCollationCommand(context, summary, argv)];
@@ -218,6 +218,7 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   };
 }
 
+/** For each key of `postgres.source`: the verb that describes in the output how the instance is created. */
 const pastTenseBySourceKey = [
   ['tar', 'unpacked'],
   ['dump_file', 'restored'],

@@ -106,8 +106,8 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
 
 export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  // Pacemaker might be running although it did not answer the last query. In that case Pacemaker might manage a primary with clients, so
-  // the server is not stopped.
+  // Pacemaker may be active although it did not answer the last query of the CIB. The running server could then be Pacemaker's primary with
+  // clients, so bootstrap does not stop it.
   const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&

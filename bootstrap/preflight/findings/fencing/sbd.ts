@@ -36,15 +36,15 @@ function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefin
   const [found, wanted] = [disk.timeouts, [sbd.watchdog_timeout, calculateMessageWait(sbd)]].map((all) =>
     all.join(' and '),
   );
-  return found === wanted ? undefined : `has a header of sbd with the timeouts ${found ?? ''} s, not ${wanted ?? ''} s`;
+  return found === wanted ? undefined : `has an sbd header with the timeouts ${found ?? ''} s, not ${wanted ?? ''} s`;
 }
 
 const getUnitState = ({ units }: HostFacts, unit: string) => units[unit] ?? { active: false, enabled: false };
 
 /**
  * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue. Bootstrap refuses
- * such a change, because sbd reads its settings only at its start. After the change, Pacemaker would write to disks that no node reads, and
- * report a running node as fenced.
+ * such a change, because sbd reads its settings only at its start. After a change of the disks, Pacemaker would write its reset message to
+ * disks that no node reads. Pacemaker would then report a running node as fenced.
  */
 function describeClusterChange(
   context: RegionContext,

@@ -46,6 +46,7 @@ function findSettingAfterRestart(
 
 const failedStartConsequence = 'PostgreSQL would not start again';
 
+/** Parts of the message SETTING_TOO_LOW. `used`: what exceeds the setting. `needed`: the lowest sufficient value. `or`: another remedy. */
 type TooLowDetails = {
   readonly used: string;
   readonly needed: string;

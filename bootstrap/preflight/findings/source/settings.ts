@@ -22,7 +22,10 @@ const successorsByRemovedSetting = new Map([
 const findSettingOwner = (name: string): string | undefined =>
   /^ssl(_\w+_file)?$/.test(name) ? 'tls' : new Map(Object.entries(reservedSettings)).get(name)?.split(':')[0];
 
-/** Whether a setting may be printed, and passed on a command line. Settings of extensions often hold passwords. */
+/**
+ * Whether a setting may be printed, and passed on a command line. False if its name or value suggests a secret: settings of extensions
+ * often hold passwords.
+ */
 const isPrintable = (name: string, value: string): boolean =>
   settingsSchema.safeParse({ [name]: value }).success &&
   !/passphrase|conninfo|\..*(pass|secret|token|key|dsn|ur[il])/.test(name) &&

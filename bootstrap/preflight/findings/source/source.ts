@@ -1,5 +1,5 @@
-// Findings about what the databases of `postgres.source` need from the nodes. With --plan, an administrator gets these findings before
-// stopping the application for the migration.
+// Findings about the extensions, locales and libraries that the existing databases of `postgres.source` need on the nodes. With --plan, an
+// administrator gets these findings before stopping the application for the migration.
 import type { RegionContext } from '../../../context.ts';
 import type { NodeSourceSupport, SourceFacts } from '../../../look/source-facts.ts';
 import type { Message } from '../../../messages/messages.ts';
@@ -10,6 +10,7 @@ import { listSourceSettingNotes } from './settings.ts';
 
 export type SourceInspection = {
   readonly source: SourceFacts;
+  /** For each node: its locales, and the source's extensions that it lacks. */
   readonly offers: Readonly<Record<string, NodeSourceSupport>>;
   /** The results of the test of the source's settings. */
   readonly checks: SettingChecksByHost;

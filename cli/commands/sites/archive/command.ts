@@ -7,7 +7,7 @@ import { getConfigOption } from '../config-option.ts';
 export function addSiteArchiveCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'archive',
-    'Show this site’s WAL archive and the mirror of the other site’s archive',
+    'Show this site’s WAL archive and its copy (mirror) of the other site’s archive',
     (command) =>
       command
         .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object' })

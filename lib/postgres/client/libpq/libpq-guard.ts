@@ -97,6 +97,7 @@ function expectPermittedMethod(result: Result, { services, passwords }: AuthRest
 /** The running relays, and the libpq service file whose entries point to them. */
 type RelayedServices = { readonly file: string; readonly relays: readonly Relay[] };
 
+/** Starts a relay for each libpq service whose password needs protection, and writes a second service file that points to the relays. */
 async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServices> {
   const { folder, user, passwords, services } = options;
   const relays: Relay[] = [];
@@ -105,7 +106,7 @@ async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServi
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
       // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no password was found,
-      // an empty passfile ensures that libpq finds no password either.
+      // passfile=/dev/null ensures that libpq cannot find one elsewhere and send it unchecked.
       changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
       continue;
     }
@@ -164,6 +165,7 @@ function isServerVerified(pairs: Conninfo, user: User): boolean {
   );
 }
 
+/** Returns the address and the TLS options with which a relay connects to the real server. */
 function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
   const { sslmode = 'prefer' } = pairs;
   const cert = readOptionalFile(pairs['sslcert'] ?? buildLibpqFilePath(user, 'postgresql.crt'));
@@ -206,8 +208,8 @@ function removeDirectConnectionParameters(pairs: Conninfo): Conninfo {
  * The memory limit of psql in bytes. psql holds the whole result in memory, and a server may send a column of 1 GB.
  * https://man7.org/linux/man-pages/man1/prlimit.1.html
  */
-const maxMemoryBytes = 512 * 1024 * 1024;
+const maxPsqlMemoryBytes = 512 * 1024 * 1024;
 
 export function addPsqlMemoryLimit(argv: Argv): Argv {
-  return basename(argv[0]) === 'psql' ? ['prlimit', `--as=${String(maxMemoryBytes)}`, ...argv] : argv;
+  return basename(argv[0]) === 'psql' ? ['prlimit', `--as=${String(maxPsqlMemoryBytes)}`, ...argv] : argv;
 }

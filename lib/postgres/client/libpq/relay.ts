@@ -13,8 +13,8 @@ export type UpstreamServer = {
   readonly host: string;
   readonly port: number;
   /**
-   * `possible`: the relay uses TLS if the server supports it. The relay does not verify the certificate, because a connection that requires
-   * verification never uses a relay.
+   * `possible`: the relay uses TLS if the server supports it. The relay does not verify the certificate, because a program that requires
+   * verification connects to the server directly.
    */
   readonly tls: 'never' | 'possible' | 'required';
   /** The client's certificate and key. */

@@ -14,7 +14,7 @@ import { addFixedSettings } from '../session-settings.ts';
 
 /** Runs PostgreSQL's client programs with a temporary libpq service file. */
 export type ServiceClient = {
-  /** A temporary directory that belongs to the user. */
+  /** A temporary directory that belongs to the user who runs the programs. */
   readonly folder: string;
   readonly run: (argv: Argv, options?: Pick<Command, 'input' | 'timeoutMs' | 'onErrorOutput'>) => Promise<Result>;
 };

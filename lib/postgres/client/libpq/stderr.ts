@@ -6,7 +6,8 @@ import { OperationalError, type Result } from '../../../host/processes/exec.ts';
 /** Returns the error messages of a program with their details, at most 300 characters. */
 export function extractErrors(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => line.includes('error:') || line.includes('DETAIL:'));
-  // The text before `error:`, such as a progress report, is removed, because Pacemaker truncates a long exit reason.
+  // The text before `error:`, such as a progress report, is removed. The result may become part of the agent's exit reason, which Pacemaker
+  // truncates.
   const errors = lines.map(removeErrorPrefix);
   return (errors.length > 0 ? errors : stderr.trim().split('\n').slice(-1)).join(' ').slice(0, 300);
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { takeSnapshot, calculateWaitDeadline, type ActionCache } from '../../../../agent/look/look.ts';
 import type { NodeInterface } from '../../../../agent/loop.ts';
 import type { Snapshot } from '../../../../agent/snapshot.ts';
-import { startFirstLook } from '../../../../agent/node-interface.ts';
+import { startFirstSnapshot } from '../../../../agent/node-interface.ts';
 import { monotonicMs } from '../../../../lib/host/clock.ts';
 import type { Exec, Result } from '../../../../lib/host/processes/exec.ts';
 import type { ActionContext } from '../../../../agent/context.ts';
@@ -77,7 +77,7 @@ describe('the query of the CIB', () => {
 
 describe('a world whose first look has started', () => {
   const world = (look: NodeInterface['look']) =>
-    startFirstLook({ look, act: () => Promise.resolve(undefined), report: () => undefined });
+    startFirstSnapshot({ look, act: () => Promise.resolve(undefined), report: () => undefined });
 
   it('returns the first look once', async () => {
     let looks = 0;

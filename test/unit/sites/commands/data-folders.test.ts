@@ -16,7 +16,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { maintainArchive } from '../../../../sites/archive/upkeep.ts';
 import { aPrimary } from '../archive/pretend-archives.ts';
 import { readLivePidFile } from '../../../../sites/site/local-server.ts';
-import { checkPassfilePrivacy } from '../../../../sites/config/passfile.ts';
+import { readPassfilePrivacy } from '../../../../sites/config/passfile.ts';
 import { removeDirectoryTree } from '../../../../lib/host/files/directories.ts';
 import { buildDataPaths } from '../../../../lib/postgres/data/data-directory.ts';
 import { markCopyComplete } from '../../../../lib/postgres/data/replace-data.ts';
@@ -107,7 +107,7 @@ const shapes: readonly [string, (path: string) => void][] = [
       shape(join(theirs, 'postmaster.pid'));
       shape(join(theirs, '.pgpass'));
       expect(readLivePidFile(siteOf(theirs))).toBeUndefined();
-      expect(['missing', 'open to others']).toContain(checkPassfilePrivacy(join(theirs, '.pgpass'), user));
+      expect(['missing', 'open to others']).toContain(readPassfilePrivacy(join(theirs, '.pgpass'), user));
     });
 
     it('the archive is maintained with that user’s rights', () => {

@@ -40,14 +40,14 @@ describe('the host’s own firewall', () => {
     const { calls, exec } = answering(1);
     expect(await openFirewallPort(spec('iptables'), exec)).toEqual([
       'INFO',
-      'Port 5432 is now open in iptables: only the gate controls the access of clients',
+      'Port 5432 is now open in iptables: only cfha’s packet filter controls the access of clients',
     ]);
     expect(calls.at(-1)).toBe('iptables -w -I INPUT -p tcp --dport 5432 -m comment --comment cfha global -j ACCEPT');
   });
 
   it('firewalld opens the port for now and for every boot', async () => {
     const { calls, exec } = answering(1);
-    expect(await openFirewallPort(spec('firewalld'), exec)).toEqual(['INFO', 'Port 5432 is now open in firewalld: only the gate controls the access of clients']);
+    expect(await openFirewallPort(spec('firewalld'), exec)).toEqual(['INFO', 'Port 5432 is now open in firewalld: only cfha’s packet filter controls the access of clients']);
     expect(calls.slice(1)).toEqual(['firewall-cmd -q --add-port=5432/tcp', 'firewall-cmd -q --permanent --add-port=5432/tcp']);
   }); // prettier-ignore
 

@@ -28,7 +28,7 @@ it.each<[string, Change, Change, unknown]>([
   ['a migrated pair', migrated, migrated, ''],
   ['a migrated pair after a switchover', { ...migrated, server: 'standby' }, { ...migrated, server: 'primary' }, ''],
   ['scripts beside cfha', migrated, { cfha: 'ready' }, 'retire second, install second'],
-  ['no scripts', { toRetire: [] }, { toRetire: [] }, refused('second: neither site has the scripts')],
+  ['no scripts', { toRetire: [] }, { toRetire: [] }, refused('second: neither site has Red Hat’s pgsql-* scripts')],
   ['a stopped first site', { server: 'stopped' }, {}, refused('first: PostgreSQL is not the primary')],
   ['two primaries', {}, { server: 'primary' }, refused('second: PostgreSQL does not stream')],
   ['a standby without a stream', {}, { streams: false }, refused('second: PostgreSQL does not stream')],

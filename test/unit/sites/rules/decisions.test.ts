@@ -47,7 +47,7 @@ const atLimit = (text: string): readonly LogLine[] => [isDown, ['INFO', `2 failu
 type Row = readonly [title: string, facts: Facts, log: readonly LogLine[], steps: readonly Step[]];
 
 const rows: readonly Row[] = [
-  ['makes a gate that is not there', { ...aPrimary, gate: 'absent' }, [['WARNING', 'The gate is missing: creating it, closed']], [{ do: 'make gate' }]],
+  ['makes a gate that is not there', { ...aPrimary, gate: 'absent' }, [['WARNING', 'The gate (packet filter) is missing: creating it, closed']], [{ do: 'make gate' }]],
   ['closes an open gate before a stopped server', { ...aPrimary, server: 'stopped' }, [['DEBUG', 'PostgreSQL is not running locally.']], closing],
   ['closes no gate twice', { ...aPrimary, server: 'starting', gate: 'closed' }, [['DEBUG', 'PostgreSQL is not running locally.']], []],
   ['lets the lease of a hung server expire', { ...aPrimary, server: 'hung' }, [['WARNING', 'The local database does not answer: its lease is not renewed.']], []],
@@ -166,7 +166,7 @@ describe('the jobs', () => {
     ['check-start with an open password file', () => decideCheckStart({ ...stopped, passfile: 'open to others' }, '/p'), refused(['ERROR', expect.stringMatching(/^\/p must belong .*\(chmod 600\)$/) as unknown as string])],
     ['check-start of a running server', () => decideCheckStart(aPrimary, '/p'), refused(['WARNING', 'PostgreSQL is already running locally, exiting'])],
     ['check-start without data', () => decideCheckStart({ ...stopped, startsAs: 'nothing' }, '/p'), refused(['ERROR', 'This site has no data directory. If the other site is the primary, run cfha sites rejoin --clone'])],
-    ['check-start beside a primary that no witness confirms', () => decideCheckStart({ ...stopped, other: there }, '/p'), done(['WARNING', 'db2 is running as primary, and no majority of the witnesses confirms it: starting local database; its gate stays closed until the lease is renewed'], start)],
+    ['check-start beside a primary that no witness confirms', () => decideCheckStart({ ...stopped, other: there }, '/p'), done(['WARNING', 'db2 is running as primary, and no majority of the witnesses confirms it: starting local database; its port stays closed to clients until the lease is renewed'], start)],
     ['check-access on the first site', () => decideCheckAccess(aPrimary, 5432), done(['INFO', 'Not on db2, exiting'])],
     ['check-access on a standby', () => decideCheckAccess(aStandby, 5432), done(['INFO', 'Running as standby, not opening port 5432'])],
     ['check-access without a server', () => decideCheckAccess({ ...second, server: 'hung' }, 5432), refused(notRunning)],

@@ -56,7 +56,7 @@ describe('rejoin', () => {
       {},
       {
         refused:
-          'this site is the primary, and its gate is open: to exchange the roles, run cfha sites switchover on db2',
+          'this site is the primary, and accepts clients: to exchange the roles, run cfha sites switchover on db2',
       },
     ],
   ])('%s', (...[, facts, more, expected]) =>

@@ -25,9 +25,9 @@ describe('a standby that was promoted by hand', () => {
   });
   it('is reported on both sites, with the remedy', () => {
     expect(said(holder)).toEqual([expect.stringContaining('db2 runs as a primary too')]);
-    expect(said(rogue)).toEqual([expect.stringContaining('promoted without an epoch')]);
+    expect(said(rogue)).toEqual([expect.stringContaining('promoted outside cfha')]);
     expect(todo(holder)).toBe(
-      'cfha sites rejoin on db2: its database was promoted without an epoch, and db1 holds the last epoch',
+      'cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary',
     );
     expect(todo(rogue)).toContain('cfha sites rejoin on db2');
     expect(todo({ ...rogue, other: silent })).toContain('if db1 is lost, run cfha sites failover here');

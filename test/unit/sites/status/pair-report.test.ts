@@ -36,7 +36,7 @@ to do   nothing
     ['only the standby knows of a problem', [reportOf(aPrimary), reportOf(aStandby, { watch: 'stopped' })], 3, true],
     ['the standby does not report', [reportOf(aPrimary), mute('db2')], 3, true],
     ['both gates are open', [reportOf(aPrimary), reportOf(promoted)], 3, true],
-    ['the gate of the primary is closed', [reportOf({ ...aPrimary, gate: 'closed' }), reportOf(aStandby)], 4, false],
+    ['the port of the primary is closed to clients', [reportOf({ ...aPrimary, gate: 'closed' }), reportOf(aStandby)], 4, false],
     ['the holder does not report', [mute('db1'), reportOf({ ...aStandby, other: silent })], 1, null],
     ['the primary does not report, and its lease has expired', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: expired })], 4, false],
     ['the standby reaches no host', [mute('db1'), reportOf({ ...aStandby, other: silent, reports: allSay(undefined) })], 1, null],
@@ -48,7 +48,7 @@ to do   nothing
   it('names the site of each action', () => {
     expect(combineSiteReports([mute('db1'), reportOf(aStandby, { watch: 'stopped' })]).todo).toEqual([
       'find out why db1 reports no status: run cfha sites status there',
-      'on db2: the watch does not run here: systemctl start cfha-global-watch',
+      'on db2: the failover service does not run here: systemctl start cfha-global-watch',
     ]);
     expect(combineSiteReports([reportOf(aPrimary), reportOf(promoted)]).todo[0]).toContain('db1 and db2 both accept clients');
   });

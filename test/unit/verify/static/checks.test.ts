@@ -248,6 +248,6 @@ describe('the static checks', () => {
     expect(text).toContain('FAIL VIP_COLOCATION (critical)');
     expect(text).toContain('found: the colocation is not with the promoted role');
     expect(text).toContain('remedy: pcs constraint colocation add pgvip with Promoted');
-    expect(text).toContain('source: reference architecture');
+    expect(text).toContain('source: CloudForms reference architecture');
   });
 });

@@ -4,7 +4,7 @@ import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
   findIneligibility,
   findMissingHandover,
-  findMissingVoters,
+  findMissingNodesReason,
 } from '../../../../../agent/rules/election/eligibility.ts';
 import { formatPublishedHistory } from '../../../../../agent/rules/election/wal-completeness.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
@@ -58,7 +58,7 @@ describe('an election with synchronous_standbys', () => {
   const present = { xlogLoc: position, history };
   const voter = (name: string, values = {}) => aNode(name, { dataStatus: 'STREAMING|QUORUM', ...values });
   const missing = (nodes: readonly ClusterNode[], parameters: Record<string, string> = counted) =>
-    findMissingVoters(aContext(nodes, parameters));
+    findMissingNodesReason(aContext(nodes, parameters));
   const waitsFor = (nodes: string) => ({ code: 'VOTERS_MISSING', nodes });
 
   it('of two voters and one confirmation waits for both', () => {
@@ -93,8 +93,8 @@ describe('an election with synchronous_standbys', () => {
   it('waits for no node where this node has the WAL of all', () => {
     const nodes = [voter('db1'), voter('db2', { promoting: 'yes' })] as const;
     const pair = { ...counted, node_list: 'db1 db2' };
-    expect(findMissingVoters(complete([nodes[0], nodes[1]], pair))).toBeUndefined();
-    expect(findMissingVoters(aContext(nodes, pair))).toEqual(waitsFor('db2'));
+    expect(findMissingNodesReason(complete([nodes[0], nodes[1]], pair))).toBeUndefined();
+    expect(findMissingNodesReason(aContext(nodes, pair))).toEqual(waitsFor('db2'));
   });
 });
 

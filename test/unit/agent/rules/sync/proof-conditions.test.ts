@@ -14,7 +14,7 @@ import {
   needsFreshMembership,
   needsPeerRecords,
   needsRecordProof,
-  listOtherMembers,
+  listOnlinePeers,
   needsPromotionProof,
   recordCommitWait,
 } from '../../../../../agent/rules/sync/record-proof.ts';
@@ -197,8 +197,8 @@ describe('a node', () => {
 describe('the other members', () => {
   it('are the online nodes except this one', () => {
     const { snapshot, call } = aContext({ nodes: { db3: aNode('db3', {}, fenced) } });
-    expect(listOtherMembers(snapshot, call)).toEqual(['db2']);
-    expect(listOtherMembers({ ...snapshot, cluster: undefined }, call)).toEqual([]);
+    expect(listOnlinePeers(snapshot, call)).toEqual(['db2']);
+    expect(listOnlinePeers({ ...snapshot, cluster: undefined }, call)).toEqual([]);
   });
 
   it('are searched for one whose copy lacks the record of a voter', () => {
