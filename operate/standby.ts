@@ -22,6 +22,13 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
+import { findMaintenanceObjection } from './status/pause-text.ts';
+
+/** Returns a refusal in maintenance mode, because Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps unattended. */
+function refuseInMaintenance(view: View): CommandPlan | undefined {
+  const objection = findMaintenanceObjection(view);
+  return objection && buildRefusal(objection.says, objection.todo);
+}
 
 function findSuccessor(view: View, without: string): NodeView | undefined {
   return view.nodes.find((node) => node.name !== without && isStreaming(view, node));
@@ -41,6 +48,8 @@ export function putIntoStandby(name: string): RegionCommand {
 function planStandby(view: View, node: NodeView | undefined, name: string): CommandPlan {
   if (node === undefined) return refuseUnknownNode(view, name);
   if (node.standby && !isPostgresRunning(node)) return { nothing: `${node.name} is in standby already` };
+  const refusal = refuseInMaintenance(view);
+  if (refusal !== undefined) return refusal;
   const stops = `PostgreSQL stops on ${node.name} until cfha unstandby ${node.name}`;
   if (findPrimaryNode(view) !== node) return { plan: [stops], wait: describeStandbyStopWait(view, node.name) };
   const next = findSuccessor(view, node.name);
@@ -83,6 +92,8 @@ export function endStandby(name: string): RegionCommand {
 function planStandbyEnd(view: View, node: NodeView | undefined, name: string): CommandPlan {
   if (node === undefined) return refuseUnknownNode(view, name);
   if (!node.standby && isPostgresRunning(node)) return { nothing: `${node.name} is not in standby` };
+  const refusal = refuseInMaintenance(view);
+  if (refusal !== undefined) return refusal;
   return { plan: [`PostgreSQL starts on ${node.name}, as a standby if there is a primary`], wait: 'not at all' };
 }
 

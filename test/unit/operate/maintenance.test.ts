@@ -19,6 +19,12 @@ describe('cfha standby and unstandby', () => {
     expect(intoStandby('db1').plan(aView({ nodes: [primary('db1'), aNodeView('db2', { role: undefined })] }))).toHaveProperty('refused');
   });
 
+  it('are refused in maintenance mode, whose end would carry them out', () => {
+    const refusal = { refused: 'the cluster is in maintenance mode', todo: 'pcs property set maintenance-mode=false' };
+    for (const node of ['db1', 'db2']) expect(intoStandby(node).plan(aView({ maintenance: true }))).toEqual(refusal);
+    expect(endStandby('db1').plan(aView({ maintenance: true, nodes: [resting, primary('db2')] }))).toEqual(refusal);
+  });
+
   it('of the standby costs clients nothing', () => {
     expect(intoStandby('db2').plan(aView())).toMatchObject({ wait: 'not at all' });
     expect(intoStandby('db2').plan(aView({ parameters: { rep_mode: 'sync' } }))).toMatchObject({ wait: expect.stringContaining('commits wait') });
