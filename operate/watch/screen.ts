@@ -1,5 +1,6 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
 import { wrapWords } from '../../lib/host/text-box.ts';
+import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
 import { describeVerdict, type StatusObject } from '../observation/status-object.ts';
 
@@ -99,14 +100,22 @@ export function formatRegion(region: WatchedRegion, columns: number, nowMs: numb
 
 type Row = readonly [label: string, text: string];
 
-function listRows({ loss_bytes: loss, problems, warnings, todo, ...report }: StatusObject): readonly Row[] {
+function listRows({ problems, warnings, todo, ...report }: StatusObject): readonly Row[] {
   return [
     ['Writable', describeWritability(report)],
-    ['Would lose', loss === null ? 'unknown' : `${formatBytes(loss)} and the writes during the failure itself`],
+    ['Would lose', describeLoss(report)],
     ...problems.map(({ code, says }): Row => ['Problem', `${says.replace(/^(no|not yet|unsure): /, '')} (${code})`]),
     ...warnings.map(({ code, says }): Row => ['Warning', `${says} (${code})`]),
     ['To do', todo],
   ];
+}
+
+function describeLoss({ loss_bytes: loss, nodes }: Pick<StatusObject, 'loss_bytes' | 'nodes'>): string {
+  if (
+    nodes.some((node) => node.online && node.role === 'standby' && isSynchronousStatus(node.data_status ?? undefined))
+  )
+    return 'nothing acknowledged';
+  return loss === null ? 'unknown' : `${formatBytes(loss)} and the writes during the failure itself`;
 }
 
 type Writability = Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'address'>;

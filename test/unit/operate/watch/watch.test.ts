@@ -38,6 +38,13 @@ const draw = (
 ) => formatScreen(regions, events, { columns: 80, rows, nowMs });
 
 describe('cfha status --watch', () => {
+  it('reports no possible loss while a synchronous standby streams', () => {
+    const nodes = healthy.nodes.map((one) =>
+      one.role === 'standby' ? { ...one, data_status: 'STREAMING|SYNC' } : one,
+    );
+    expect(draw([watched({ report: { ...healthy, nodes } })])).toContain('Would lose  nothing acknowledged');
+  });
+
   it('names what has changed since the last report', () => {
     expect(describeChanges(undefined, failing)).toEqual([]);
     expect(describeChanges(failing, failing)).toEqual([]);
