@@ -1,4 +1,5 @@
 // Writes a tar archive of texts (POSIX ustar). https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html#tag_20_94_13_06
+import { posix } from 'node:path';
 
 /** One file in the tar file that `cfha report` writes. */
 export type BundleFile = { readonly name: string; readonly text: string };
@@ -6,7 +7,8 @@ export type BundleFile = { readonly name: string; readonly text: string };
 const blockBytes = 512;
 
 /**
- * Returns the files as a tar archive. Throws if a file name is longer than 100 bytes. `time` becomes the modification time of every file.
+ * Returns the files as a tar archive. Throws if a file's name exceeds 100 bytes, or its directory 155.
+ * `time` becomes the modification time of every file.
  */
 export function formatTar(files: readonly BundleFile[], time: Date): Buffer {
   const blocks = files.flatMap(({ name, text }) => {
@@ -16,12 +18,14 @@ export function formatTar(files: readonly BundleFile[], time: Date): Buffer {
   return Buffer.concat([...blocks, Buffer.alloc(2 * blockBytes)]);
 }
 
-function formatHeader(name: string, size: number, time: Date): Buffer {
+function formatHeader(path: string, size: number, time: Date): Buffer {
   const header = Buffer.alloc(blockBytes);
   const octal = (value: number, digits: number) => value.toString(8).padStart(digits, '0');
   const write = (text: string, offset: number) => header.write(text, offset);
-  if (Buffer.byteLength(name) > 100) throw new Error(`${name} is too long for an archive`);
-  write(name, 0);
+  const { dir, base } = posix.parse(path);
+  if (Buffer.byteLength(base) > 100 || Buffer.byteLength(dir) > 155)
+    throw new Error(`${path} is too long for an archive`);
+  write(base, 0);
   write(octal(0o600, 7), 100); // mode, owner and group
   write(octal(0, 7), 108);
   write(octal(0, 7), 116);
@@ -30,6 +34,7 @@ function formatHeader(name: string, size: number, time: Date): Buffer {
   write(' '.repeat(8), 148); // the checksum is computed with blanks in its own field
   write('0', 156);
   write('ustar\0' + '00', 257);
+  write(dir, 345);
   write(
     `${octal(
       header.reduce((sum, byte) => sum + byte, 0),

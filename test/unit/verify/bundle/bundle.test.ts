@@ -67,6 +67,12 @@ describe('a report', () => {
     expect(redactSecrets(text, []) === text).toBe(true);
   });
 
+  it('holds the files of a region and a node with the longest names', () => {
+    const name = `cfha-report-${'r'.repeat(15)}-20261224T120000Z/${'n'.repeat(63)}/pacemaker-failure.log`;
+    const input = formatTar([{ name, text: '' }], new Date(0));
+    expect(spawnSync('tar', ['-tf', '-'], { input, encoding: 'utf8' }).stdout).toBe(`${name}\n`);
+  });
+
   it('is an archive that tar reads', () => {
     const archive = formatTar(
       [
