@@ -49,7 +49,7 @@ export async function probeAndCheckPorts(
 /** Tests the virtual IPs that the region file adds to a running cluster, and returns the findings. */
 export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const addresses = listNewVirtualIps(context.spec, facts);
-  if (addresses.length === 0 || context.adoption !== undefined || !isRegionBuilt(context, facts)) return [];
+  if (addresses.length === 0 || context.adoption === 'release' || !isRegionBuilt(context, facts)) return [];
   const script = formatVirtualIpScript(addresses);
   const probe = async (host: string) =>
     listVirtualIpFindings(host, addresses, parseProbeOutput(await runScript(hosts, host, script)));

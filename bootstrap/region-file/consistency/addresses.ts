@@ -32,7 +32,11 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and only the
     // problems for the better fitting ring are reported.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
-    ...more.flatMap(([path, one]) => findVirtualIpProblems(path, one, [])),
+    // An address of `vip.more` may be in any network, so it is compared only with a node that has the same address.
+    ...more.flatMap(([path, one]) => {
+      const owners = nodes.filter(({ address }) => isSameKnownAddress(address, one['address']));
+      return findVirtualIpProblems(path, one, owners);
+    }),
     ...virtuals.flatMap(([path, one], i) =>
       findUsedAddressProblems(path, one['address'], { before: virtuals.slice(0, i), nodes }),
     ),

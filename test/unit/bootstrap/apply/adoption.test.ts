@@ -2,10 +2,12 @@ import { describe, expect, it } from '@jest/globals';
 import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
+import type { Hosts } from '../../../../bootstrap/hosts/connections.ts';
 import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listAdoptionFindings } from '../../../../bootstrap/preflight/findings/adoption.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
+import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 
@@ -48,6 +50,15 @@ describe('a cluster that was built by hand', () => {
     expect(findUnreachedGoals(listGoals(context), hosts.facts)).toEqual([]);
     expect(hosts.host('db2').access).toContain('host reports reader 10.9.0.0/24 md5');
     expect(hosts.story.filter((line) => /initdb|base backup|stop PostgreSQL|restart/.test(line))).toEqual([]);
+  });
+
+  it('gets no further virtual IP without a test of that address', async () => {
+    const { facts } = await builtByHand();
+    const spec = { ...context.spec, vip: { ...context.spec.vip, more: [{ address: '10.77.0.101', prefix: 24 }] } };
+    // These hosts return an empty answer, in which no link has the address.
+    const hosts = { run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }) } as unknown as Hosts;
+    expect(await probeNewVirtualIps({ ...adopting, spec }, hosts, facts)).toHaveLength(2);
+    expect(await probeNewVirtualIps({ ...releasing, spec }, hosts, facts)).toEqual([]);
   });
 
   it('gives its roles SCRAM verifiers before pg_hba.conf demands them', () => {

@@ -57,6 +57,7 @@ describe('a region file', () => {
     ['an address with a prefix', inIpv6, 'vip.address', 'fd00:77::100/64', 'vip.address', 'an address without a prefix'],
     ['another spelling of an address', inIpv6, 'nodes.1.address', 'FD00:77:0::0011', 'nodes[1].address', 'a unique address: nodes[0] has the same'],
     ['another spelling of a node’s address', inIpv6, 'vip.address', 'FD00:77:0::0011', 'vip.address', 'an address other than that of db1 (fd00:77::11)'],
+    ['a further virtual IP that a node has', aFile, 'vip.more', [{ address: '10.77.0.12', prefix: 24 }], 'vip.more[0].address', 'an address other than that of db2 (10.77.0.12)'],
     ['nodes of both families', aFile, 'nodes.1.address', 'fd00:77::12', 'nodes[1].address', 'an IPv4 address, as nodes[0] has'],
     ['a virtual IP of the other family', aFile, 'vip', inIpv6.vip, 'vip.address', 'an IPv4 address, as db1 (10.77.0.11) has; vip.more accepts IPv4 and IPv6'],
     ['a virtual IP in another network', inIpv6, 'vip.address', 'fd00:78::100', 'vip.address', 'an address in the same /64 network as db1 (fd00:77::11) and db2 (fd00:77::12)'],
