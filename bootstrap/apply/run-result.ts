@@ -68,7 +68,11 @@ export function printDrift(
   request.printer.drift(open);
   const drifted = open.length > 0 || findings.length > 0;
   const file = context.spec.pair === undefined ? 'region file' : 'sites file';
-  const says = drifted ? `${String(open.length)} goals are not reached` : `no drift from the ${file}`;
+  const drift =
+    open.length > 0
+      ? `${String(open.length)} goals are not reached`
+      : 'all goals are reached, but the findings above remain';
+  const says = drifted ? drift : `no drift from the ${file}`;
   request.printer.end(drifted ? 'drift' : 'done', `${describeRegion(context.spec)}: ${says}; nothing was changed`, {
     goals: open.length,
     findings: findings.length,
