@@ -8,7 +8,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { selectRegionDrills, regionDrills } from './drills/order.ts';
+import { selectRegionDrills, regionDrills, warnOfUntestedFencing } from './drills/order.ts';
 import type { RegionDrill } from './drill.ts';
 import type { GapAndLossLimits } from '../drills/result.ts';
 import type { DrillContext } from '../drills/system.ts';
@@ -81,6 +81,8 @@ async function verifyWithDrills(
     limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
     confirm: ({ primary }) => {
+      const warning = warnOfUntestedFencing(selected);
+      if (warning !== undefined) terminal.err(`cfha: warning: ${warning}\n`);
       const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
       const prompt = 'Type the name of the region to start: ';
       return confirmDrills(selected, { heading, prompt, name: spec.region, yes: options.yes }, terminal);

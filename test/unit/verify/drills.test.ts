@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
-import { selectRegionDrills, regionDrills } from '../../../verify/region/drills/order.ts';
+import { selectRegionDrills, regionDrills, warnOfUntestedFencing } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
 import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
@@ -39,6 +39,14 @@ describe('the drills of a region', () => {
     expect(new Set(names).size).toBe(18);
     for (const later of ['crash', 'freeze', 'power', 'partition', 'panic', 'disk'])
       expect(names.indexOf(later)).toBeGreaterThan(names.indexOf('fence'));
+  });
+
+  it('come with a warning if they lose a node, and the drill fence is not selected', () => {
+    const warn = (...names: string[]) => warnOfUntestedFencing(regionDrills.filter(({ name }) => names.includes(name)));
+    expect(warn('switchover', 'power', 'partition')).toMatch(
+      /^power, partition will use fencing .* Add fence to --only/,
+    );
+    expect([warn('fence', 'power'), warn('switchover', 'crash')]).toEqual([undefined, undefined]);
   });
 
   it('are selected by name, in that order; an unknown name is returned', () => {
