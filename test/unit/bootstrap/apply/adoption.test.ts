@@ -9,7 +9,7 @@ import { listAdoptionFindings } from '../../../../bootstrap/preflight/findings/a
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
-import { aContext, PretendHosts } from '../pretend-hosts.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const context = aContext();
 const adopting: RegionContext = { ...context, adoption: 'adopt' };
@@ -54,9 +54,9 @@ describe('a cluster that was built by hand', () => {
 
   it('gets no further virtual IP without a test of that address', async () => {
     const { facts } = await builtByHand();
-    const spec = { ...context.spec, vip: { ...context.spec.vip, more: [{ address: '10.77.0.101', prefix: 24 }] } };
+    const spec = aSpec({ ...aFile, vip: { ...aFile.vip, more: [{ address: '10.77.0.101', prefix: 24 }] } });
     // These hosts return an empty answer, in which no link has the address.
-    const hosts = { run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }) } as unknown as Hosts;
+    const hosts = { run: () => Promise.resolve({ code: 0, stdout: 'end\n', stderr: '' }) } as unknown as Hosts;
     expect(await probeNewVirtualIps({ ...adopting, spec }, hosts, facts)).toHaveLength(2);
     expect(await probeNewVirtualIps({ ...releasing, spec }, hosts, facts)).toEqual([]);
   });
