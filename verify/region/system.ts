@@ -1,7 +1,6 @@
 // Lets the drills observe a region, and judge whether it is healthy.
-import { setTimeout as sleep } from 'node:timers/promises';
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
 import { collectFacts } from '../static/facts-collection.ts';
@@ -44,11 +43,12 @@ export function createRegionSystem(options: RegionSystemOptions, { view }: CibFa
 
 const maxHealthWaitSeconds = 90;
 
-async function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionBaseline | string> {
-  for (const end = monotonicMs() + maxHealthWaitSeconds * 1000; ; await sleep(1000)) {
-    const baseline = await readDrillBaseline(options).catch(describeOperationalError);
-    if (typeof baseline !== 'string' || monotonicMs() > end) return baseline;
-  }
+function waitUntilHealthy(options: RegionSystemOptions): Promise<RegionBaseline | string> {
+  return pollUntilGood({
+    read: () => readDrillBaseline(options).catch(describeOperationalError),
+    isGood: (baseline) => typeof baseline !== 'string',
+    seconds: maxHealthWaitSeconds,
+  });
 }
 
 function describeOperationalError(error: unknown): string {

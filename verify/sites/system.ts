@@ -1,11 +1,10 @@
 // Lets the drills observe a pair of sites, judge whether it is healthy, and fail back.
 import { remoteCommand } from '../../sites/paths.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostStates } from '../drills/drill.ts';
+import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillResult } from '../drills/result.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { runScript } from '../hosts.ts';
-import { monotonicMs } from '../../lib/host/clock.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import type { PairBaseline } from './drill-parts.ts';
@@ -41,11 +40,12 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
 const maxHealthWaitSeconds = 60;
 
 async function waitUntilHealthy({ hosts }: DrillContext, baseline: PairBaseline): Promise<PairBaseline | string> {
-  for (const end = monotonicMs() + maxHealthWaitSeconds * 1000; ; await sleep(1000)) {
-    const problems = findPairProblems(await readSiteStatuses(hosts), baseline);
-    if (problems.length === 0) return baseline;
-    if (monotonicMs() > end) return `the pair is not healthy: ${problems.join(', ')}`;
-  }
+  const problems = await pollUntilGood({
+    read: async () => findPairProblems(await readSiteStatuses(hosts), baseline),
+    isGood: (found) => found.length === 0,
+    seconds: maxHealthWaitSeconds,
+  });
+  return problems.length === 0 ? baseline : `the pair is not healthy: ${problems.join(', ')}`;
 }
 
 /**
