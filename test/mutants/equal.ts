@@ -112,6 +112,18 @@ export const equal: readonly Equal[] = [
     change: '0 -> 1',
     why: 'the same line is logged once, half a second later',
   },
+  {
+    file: 'sites/lease/lease.ts',
+    code: "const answers = await askVoters(site, { operation: 'read', epoch: 0 });",
+    change: '0 -> 1',
+    why: 'a voter ignores the epoch of a read',
+  },
+  {
+    file: 'sites/lease/connections.ts',
+    code: 'export const defaultConnectionLimits: ConnectionLimits = { total: 256, ofPair: 32, ofOther: 4, deadlineMs: 3000 };',
+    change: '3000 -> 3001',
+    why: 'the limit only bounds an idle connection',
+  },
 ];
 
 /** Returns why the mutant changes nothing; undefined if a test should find it. */

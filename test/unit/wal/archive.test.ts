@@ -210,6 +210,16 @@ describe('the history of a promoted standby', () => {
     expect(listQueued(at.directory)).toEqual([name(1, 2), name(3, 3), name(3, 4)]);
   });
 
+  it('is not archived if a segment cannot be queued', () => {
+    const history2 = '00000002.history';
+    mkdirSync(join(at.data, 'archive_status'));
+    put(at.data, first, segment('a'));
+    put(at.data, `archive_status/${first}.done`, '');
+    mkdirSync(join(at.data, `archive_status/${first}.ready`)); // makes the rename fail
+    put(at.data, history2, '1\t0/300100\tpromoted\n');
+    expect(archived(history2).code).toBe(1);
+  });
+
   it('queues all of them while the archive is away, so that no checkpoint removes them', () => {
     expect(listQueued(join(at.root, 'away'))).toEqual([first, name(1, 2), name(3, 3), name(3, 4)]);
   });

@@ -53,6 +53,29 @@ describe('the commands of PostgreSQL', () => {
     expect(runWalFileCommand(restore('/nowhere'), withFiles('postmaster.pid', 'recovery.signal'))).toBe(255);
   });
 
+  /** A data directory with a signal file, and the control file of another system. */
+  const recovering = (signal: string, work: () => void): void => {
+    const before = process.cwd();
+    mkdirSync(join(at.data, 'global'));
+    for (const [name, content] of [[signal, ''], ['global/pg_control', Buffer.alloc(8, 1)]] as const) writeFileSync(join(at.data, name), content);
+    process.chdir(at.data);
+    try { work(); } finally { process.seteuid?.(process.getuid?.() ?? 0); process.chdir(before); }
+  };
+
+  it.each([['standby.signal', 1], ['recovery.signal', 255]])('with a mirror and %s, restore no WAL of another system', (signal, code) => {
+    runWalFileCommand(archive(at.directory), configured());
+    recovering(signal, () => expect(runWalFileCommand({ ...restore(at.directory), mirror: at.directory }, nodeFileSystem)).toBe(code));
+  });
+
+  it.each([['standby.signal', 1], ['recovery.signal', 0]])('with %s, restore an invalid history with exit code %i', (signal, code) => {
+    const history = '00000002.history';
+    runWalFileCommand(archive(at.directory), configured());
+    writeFileSync(join(at.directory, history), 'garbage\n');
+    writeFileSync(join(at.data, 'postmaster.pid'), `99\n${at.data}\n1\n5432\n/tmp\n*\n1 1\nstarting\n`);
+    const call = { ...restore(at.directory), arguments: [history, join(at.data, 'copy')] } as const;
+    recovering(signal, () => expect(runWalFileCommand(call, nodeFileSystem)).toBe(code));
+  });
+
   it('fail without one: a recovery stops, and a standby asks again', () => {
     expect([runWalFileCommand(archive(), configured()), runWalFileCommand(restore(), configured())]).toEqual([1, 255]);
     expect([runWalFileCommand(archive(), standby(configured())), runWalFileCommand(restore(), standby(configured()))]).toEqual([1, 1]);

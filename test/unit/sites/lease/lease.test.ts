@@ -17,6 +17,7 @@ import {
   renewLease,
   waitForEnoughAnswers,
 } from '../../../../sites/lease/lease.ts';
+import { calculateRequestLifetimeMs } from '../../../../sites/lease/majority.ts';
 import { serveVoter } from '../../../../sites/lease/voter-service.ts';
 import { emptyVoterRecord } from '../../../../sites/lease/voter.ts';
 import type { LogLine } from '../../../../sites/rules/facts.ts';
@@ -98,6 +99,14 @@ describe('the lease of a site, with five voters of its own', () => {
     await releaseLease(aSite('first'), 1);
     expect(await acquireLease(aSite('second'), 2)).toBe(true);
     expect(await renewLease(aSite('first'), 1)).toBeUndefined();
+  });
+
+  it('is released only when the request is too old for a voter of the other site that has not answered', async () => {
+    await stop(second);
+    const began = monotonicMs();
+    await releaseLease(aSite('first'), 1);
+    // A timer may fire a millisecond early.
+    expect(monotonicMs() - began).toBeGreaterThan(calculateRequestLifetimeMs(3000) - 10);
   });
 
   it('leaves no epoch behind that too few voters have granted', async () => {

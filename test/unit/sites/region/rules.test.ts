@@ -4,7 +4,7 @@ import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRe
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { selectRepresentativeAnswer } from '../../../../sites/rules/region.ts';
+import { selectRegionAction, selectRepresentativeAnswer, useRegionEpoch } from '../../../../sites/rules/region.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
@@ -138,6 +138,7 @@ describe('a primary without an epoch, beside a region with a standby on a later 
   it('is the only case in which consent overrides a later timeline', () => {
     const standby: Facts = { ...blocked, server: 'standby', startsAs: 'standby' };
     expect(refuse(standby, true)).toContain('stop PostgreSQL on all nodes there');
+    expect(refuse({ ...standby, isOtherRegion: false }, true)).toContain('run cfha sites failover there');
   });
 });
 
@@ -161,5 +162,29 @@ describe('the commands on a standby within the primary site', () => {
   it('do not report an outage if only the primary’s status is missing', () => {
     const { writable } = combineSiteReports([{ host: 'db5', region: 'db1', silent: 'no ssh' }, { host: 'db4', status: summarize(node) }]); // prettier-ignore
     expect(writable).toBeNull();
+  });
+});
+
+describe('a region that does not follow the primary site', () => {
+  const waiting = aStandbyNode('second', 'waiting');
+  const rejoin = 'cfha sites rejoin on db4';
+
+  it('is advised to rejoin', () => expect(selectRegionAction(waiting, false)).toBe(rejoin));
+
+  it.each<[string, Partial<Facts>]>([
+    ['the other site is a standby', { other: aServer }],
+    ['the other site does not answer', { other: silent }],
+    ['the other site has no lease', { reports: allSay(undefined) }],
+    ['this node is a primary', { server: 'primary' }],
+    ['the region follows already', aStandbyNode('second', 'following')],
+  ])('is not advised to rejoin if %s', (_name, change) => {
+    expect(selectRegionAction({ ...waiting, ...change }, false)).not.toBe(rejoin);
+  });
+});
+
+it('a promoted node without voters continues with epoch 0', () => {
+  expect(useRegionEpoch({ ...aPromotedNode, reports: undefined }).steps).toContainEqual({
+    do: 'renew lease',
+    epoch: 0,
   });
 });

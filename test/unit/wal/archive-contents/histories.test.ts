@@ -77,6 +77,15 @@ describe('a standby that starts', () => {
     expect([against(2), against(3)]).toEqual([undefined, undefined]);
   });
 
+  it('reads at most 1000 histories in search of one that fits', () => {
+    for (let timeline = 2; timeline <= 1002; timeline++) {
+      const name = `${timeline.toString(16).toUpperCase().padStart(8, '0')}.history`;
+      writeFileSync(join(at.directory, name), timeline === 1002 ? '1\t0/4000000\tx\n' : '1\t0/2000000\tx\n');
+    }
+    expect(against(2)).toContain('forked from');
+    expect(against(3)).toBeUndefined();
+  });
+
   it('gets none that its primary did not come through, wherever it left', () => {
     archived(2, '1\t0/5000000\tx\n');
     const words = 'its timeline is not in the history of the primary, which is on timeline 1 at 0/5000000';
