@@ -26,7 +26,7 @@ export type CommandStep =
 export type CommandProgress = {
   /** The region before the first step. */
   readonly before: View;
-  /** The `mark` of each finished `run` step. */
+  /** The labels (`mark`) of the finished `run` steps. A command reads them to decide its next step. */
   readonly done: readonly string[];
   /** Milliseconds since the last `run` step. */
   readonly sinceMs: number;

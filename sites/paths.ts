@@ -3,7 +3,7 @@
 export const stateFolder = '/var/lib/cfha';
 /** The file with this site's `SiteState`: when it was the primary or a standby, and its count of failed checks of the other site. */
 export const stateFile = `${stateFolder}/global.json`;
-/** The only configuration of a witness that `cfha sites witness install` has set up. */
+/** `cfha sites witness install` writes this file. Such a witness needs no other configuration file. */
 export const witnessFile = '/etc/cfha/witness.json';
 /** The file in which this host's voter records which site it has last allowed to be the primary: a `VoterRecord`. */
 export const voterFile = `${stateFolder}/global-keeper.json`;

@@ -5,7 +5,7 @@ import { exists, listDirectory, readText, renameFile } from '../../lib/host/file
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import {
-  formatTimelineHistory,
+  formatTimelineSummary,
   primaryHistoryVariable,
   findTimelineMismatch,
 } from '../../lib/postgres/wal/timeline-fit.ts';
@@ -26,7 +26,7 @@ export async function buildRestoreCommandEnvironment(context: ActionContext): Pr
   return readOrDefault(async () => {
     const other = await withPrimaryClient(where, (primary) => queryPrimaryHistory(where, primary));
     return 'answers' in other && !other.inRecovery
-      ? { [primaryHistoryVariable]: formatTimelineHistory(other.answers) }
+      ? { [primaryHistoryVariable]: formatTimelineSummary(other.answers) }
       : {};
   }, {});
 }

@@ -118,14 +118,18 @@ export const passwordSourceSchema = mapping({
   file: key(
     filePath.optional(),
     'file that holds the password alone on one line; only its owner may read it',
-    'one of the other two keys is required',
+    'exactly one of `file`, `env` and `prompt` is required',
   ),
   env: key(
     text('the name of an environment variable', /^[A-Za-z_][A-Za-z0-9_]*$/).optional(),
     'environment variable from which cfha reads the password',
-    'one of the other two keys is required',
+    'exactly one of `file`, `env` and `prompt` is required',
   ),
-  prompt: key(flag.optional(), 'cfha asks for the password at the terminal', 'one of the other two keys is required'),
+  prompt: key(
+    flag.optional(),
+    'cfha asks for the password at the terminal',
+    'exactly one of `file`, `env` and `prompt` is required',
+  ),
 });
 /** The Zod type of a one-line text, a number or a boolean. The parsed value is always a text. */
 export const scalar = z

@@ -97,7 +97,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
     loss: describePossibleLoss(view, facts),
-    failover: problems.length === 0 ? [describeFailoverReadiness(view, facts)] : problems.map(({ says }) => says),
+    failover: problems.length === 0 ? [describeWhyFailoverIsReady(view, facts)] : problems.map(({ says }) => says),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
     todo: write.todo ?? selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
@@ -159,7 +159,7 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
   return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }
 
-function describeFailoverReadiness(view: View, { fencing }: FactsOutsideCib): string {
+function describeWhyFailoverIsReady(view: View, { fencing }: FactsOutsideCib): string {
   const names = listStreamingStandbys(view).map(({ name }) => name);
   const last = findLastFencing(fencing);
   return `yes: ${names.join(', ')} streams; fencing is on and its devices answer${last === undefined ? ' (never used)' : ` (last: ${describeFencing(last)})`}; the cluster has quorum`;

@@ -32,7 +32,7 @@ export function maintainArchive(site: SiteArchive, server: SiteServer): void {
   // Only a streaming standby certainly has the current primary's timeline history. A server that runs as a primary may have been replaced
   // in a failover, and then has an outdated history.
   if (server.isStreaming) setFormerWalAside(site, server);
-  const { mark } = accessArchives(site, () => initArchive(site.archive.write, site.data));
+  const { mark } = runAsArchiveUser(site, () => initArchive(site.archive.write, site.data));
   // If both sites share the directory, only the primary prunes it, because a standby cannot determine which WAL the primary needs.
   if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
 }
@@ -41,16 +41,16 @@ export function maintainArchive(site: SiteArchive, server: SiteServer): void {
  * Whether both sites use the same directory: the other site has archived into `archive.write`, or `archive.read` has the same archive ID.
  */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
-  if (accessArchives(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
+  if (runAsArchiveUser(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
   try {
-    return accessArchives(site, () => readArchiveMark(nodeFileSystem, site.archive.read)).id === id;
+    return runAsArchiveUser(site, () => readArchiveMark(nodeFileSystem, site.archive.read)).id === id;
   } catch {
     return false;
   }
 }
 
 function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
-  const folder = accessArchives(site, () => {
+  const folder = runAsArchiveUser(site, () => {
     // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would look abandoned.
     const own = readArchiveContents(site.archive.write);
     const history = readServerHistory(nodeFileSystem, site.data);
@@ -71,10 +71,10 @@ function requireNoMirroredBackups(mirror: string, problem: string): void {
 
 function pruneArchive(site: SiteArchive, server: SiteServer): void {
   const { write, read, days } = site.archive;
-  const mirror = accessArchives(site, () => readArchiveContents(read));
+  const mirror = runAsArchiveUser(site, () => readArchiveContents(read));
   if ('problem' in mirror) requireNoMirroredBackups(read, mirror.problem);
   else if (mirror.catalog.backups.length > 0) recordMirroredBackups();
-  const { remove, holds } = accessArchives(site, () => {
+  const { remove, holds } = runAsArchiveUser(site, () => {
     const own = readArchiveContents(write);
     if ('problem' in own) throw new OperationalError(`${write}: ${own.problem}`);
     const mirrored = 'problem' in mirror || mirror.systemId !== own.systemId ? [] : mirror.catalog.backups;
@@ -90,7 +90,7 @@ function pruneArchive(site: SiteArchive, server: SiteServer): void {
 
 export function inspectArchives(site: SiteArchive, server: SiteServer | undefined): ArchiveReport {
   const { archive, data, isWritable } = site;
-  return accessArchives(site, () => {
+  return runAsArchiveUser(site, () => {
     const space = isWritable ? statfsSync(archive.write) : undefined;
     const former = listDirectory(archive.write).filter((name) => name.startsWith(formerFolderPrefix));
     return buildArchiveReport({
@@ -103,7 +103,7 @@ export function inspectArchives(site: SiteArchive, server: SiteServer | undefine
 }
 
 /** Calls `work` as the service user. Throws every error as `OperationalError`, which the command logs. */
-function accessArchives<T>({ user }: SiteArchive, work: () => T): T {
+function runAsArchiveUser<T>({ user }: SiteArchive, work: () => T): T {
   try {
     return asServiceUser(user, work);
   } catch (error) {

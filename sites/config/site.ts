@@ -52,16 +52,16 @@ export function readHostConfig(
 export function findOwnSite(spec: PairSpec): SiteName | undefined {
   const has = (matches: (host: SiteHost) => boolean) =>
     siteNames.find((site) => listSiteHosts(spec[site]).some(matches));
-  return has(hasOwnAddress) ?? has(hasOwnName);
+  return has(hasOwnAddress) ?? has(matchesLocalHostname);
 }
 
 const hasOwnAddress = ({ address }: SiteHost): boolean => isOwnAddress(address);
-const hasOwnName = ({ host }: SiteHost): boolean => host === hostname().toLowerCase();
+const matchesLocalHostname = ({ host }: SiteHost): boolean => host === hostname().toLowerCase();
 
 /** Returns the name and address of this host: the site's own, or those of this node of a region. */
 export function findOwnHost({ spec, site }: Pick<Site, 'spec' | 'site'>): SiteHost {
   const { nodes = [] } = spec[site];
-  return nodes.find(hasOwnAddress) ?? nodes.find(hasOwnName) ?? spec[site];
+  return nodes.find(hasOwnAddress) ?? nodes.find(matchesLocalHostname) ?? spec[site];
 }
 
 /** Returns the other nodes of this host's region; none for a single server. */

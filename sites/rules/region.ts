@@ -187,7 +187,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
   return [
     [
       isBehindRegionFailover(facts),
-      `cfha sites rejoin on ${hosts[site]}, if this lasts: ${there} has failed over locally, and this site does not follow its new primary`,
+      `cfha sites rejoin on ${hosts[site]}, unless streaming resumes soon: another node of ${there} is the primary now, and this site does not follow that node`,
     ],
     [
       other.answers && other.inRecovery && hasOtherSiteRenewedLease(site, reports),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import {
   describeBypassedTimeline,
   describeForeignTimeline,
-  parseTimelineHistory,
+  parseTimelineSummary,
   findTimelineMismatch,
   type HistoryFile,
 } from '../../lib/postgres/wal/timeline-fit.ts';
@@ -44,7 +44,7 @@ export function readRequestingServer(disk: FileSystem, line: string | undefined)
   return {
     controlPositions: parseControlPositions(readOptionalBytes(disk, 'global/pg_control')),
     hasStarted: parsePidFile(pidFile ?? '')?.status !== 'starting',
-    primary: line === undefined ? undefined : parseTimelineHistory(line),
+    primary: line === undefined ? undefined : parseTimelineSummary(line),
   };
 }
 

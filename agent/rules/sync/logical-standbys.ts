@@ -26,7 +26,7 @@ type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
  * The steps that make logical replication wait for a standby, and when to take the next snapshot. `settling` means after a short wait,
  * because the standby is catching up.
  */
-type AdmissionResult = { readonly steps: readonly Step[]; readonly again: 'at once' | 'settling' };
+type LogicalWaitPlan = { readonly steps: readonly Step[]; readonly again: 'at once' | 'settling' };
 
 /**
  * Returns the steps that are needed before a streaming standby is recorded as promotable. Logical replication must wait for the standby,
@@ -37,7 +37,7 @@ export function admitToLogicalWait(
   peer: string,
   sender: StandbySender | undefined,
   seen: PrimaryContext,
-): AdmissionResult | undefined {
+): LogicalWaitPlan | undefined {
   if (sender?.state !== 'STREAMING' || !canAwaitStandby(peer, seen)) return undefined;
   const slots = getAwaitedSlots(seen.snapshot);
   const slot = buildSlotName(peer, seen.call);
@@ -66,7 +66,7 @@ function isRecordedPromotable(peer: string, { snapshot, call }: RuleArguments): 
  * Returns the steps that wait until the standby has all WAL that subscribers may have received before the wait started. Returns undefined
  * if the standby has that WAL.
  */
-function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): AdmissionResult | undefined {
+function awaitEarlierWal(peer: string, { flushed }: StandbySender, seen: PrimaryContext): LogicalWaitPlan | undefined {
   if (hasUnloadedAwaitedSlots(seen.answer, seen.snapshot)) return { steps: reloadAwaitedSlotsSteps, again: 'settling' };
   // In synchronous mode no wait is needed here. Before the standby is recorded as synchronous, it must flush all WAL written before commits
   // started to wait for it. Commits start to wait later than subscribers, so that WAL includes what subscribers have received.

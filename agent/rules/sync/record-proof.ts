@@ -137,7 +137,7 @@ export function findPossiblePrimary({ snapshot, call }: RuleArguments): Blocking
 }
 
 /** Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` lasts, or if no such proof is required. */
-export function canProveRecord(peer: string, { snapshot, call }: RuleArguments): boolean {
+export function canRelyOnDataStatusChange(peer: string, { snapshot, call }: RuleArguments): boolean {
   return !needsRecordProof(call) || findRecordProofObstacle(peer, snapshot) === undefined;
 }
 

@@ -38,7 +38,7 @@ import {
   findWhyCommitsMustWait,
   isKnownDown,
   isLostAndNotFenced,
-  canProveRecord,
+  canRelyOnDataStatusChange,
   needsRecordProof,
   recordCommitWait,
   findMemberWithoutRecord,
@@ -227,7 +227,7 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
 
 /** Records a standby as synchronous, and adds it to synchronous_standby_names when every online node's CIB has that record. */
 function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], context: RuleArguments): StandbyUpdate {
-  if (!canProveRecord(peer, context)) return { steps: [] };
+  if (!canRelyOnDataStatusChange(peer, context)) return { steps: [] };
   const recording = [...recordStandby(peer, 'STREAMING|QUORUM', context), ...updateQuorumScores(peer, context)];
   if (recording.length > 0 && needsRecordProof(context.call)) return { steps: recording, again: 'at once' };
   return {
@@ -261,7 +261,7 @@ function recordCaughtUpStandby(
   const waitSteps = awaitCatchUp(peer, { flushed: [flushed], needed: 1 }, seen);
   if (waitSteps !== undefined) return { steps: waitSteps, again: 'settling' };
   const syncPointDeletion = deleteSyncPoint(peer, { snapshot, call });
-  return canProveRecord(peer, seen)
+  return canRelyOnDataStatusChange(peer, seen)
     ? { steps: [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] }
     : { steps: [] };
 }
@@ -299,7 +299,7 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
   const flushed = answer.senders.filter((row) => others.includes(row.applicationName)).map((row) => row.flushed);
   const waitSteps = awaitCatchUp(peer, { flushed, needed: countNeededConfirmations(others.length, call) }, seen);
   if (waitSteps !== undefined) return { steps: waitSteps, again: 'settling' };
-  return canProveRecord(peer, seen) ? { steps: recordStandby(peer, dataStatus, seen) } : { steps: [] };
+  return canRelyOnDataStatusChange(peer, seen) ? { steps: recordStandby(peer, dataStatus, seen) } : { steps: [] };
 }
 
 /**
@@ -316,7 +316,9 @@ function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContex
   const counted = listPeers(call).find((node) => !names.includes(node) && isSynchronousNode(node, seen));
   if (counted !== undefined)
     return { steps: [], waits: { peer, why: `${counted} may have what no other standby has` } };
-  const recording = canProveRecord(peer, seen) ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion] : [];
+  const recording = canRelyOnDataStatusChange(peer, seen)
+    ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion]
+    : [];
   const why = findWhyCommitsMustWait(peer, { snapshot: simulateSteps(recording, seen), call });
   if (why === undefined)
     return { steps: [...recording, ...(hasExternalStandbys(call) ? [] : changeSyncNames(others, call))] };

@@ -7,7 +7,10 @@ import type { Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
 
 type InstalledExecutable = {
-  /** The version and state format; undefined if the executable reports no version. Any cfha may replace such a broken file. */
+  /**
+   * The executable's version, and the format number of the records that it writes. Undefined if the executable reports no version: any
+   * cfha may replace such a broken file.
+   */
   readonly build: Build | undefined;
   /** The command that installs a package, such as `dpkg -i`; undefined if the executable belongs to no package. */
   readonly installer: string | undefined;

@@ -54,13 +54,13 @@ export function describeBypassedTimeline(primary: TimelineHistory, history: Hist
 export const primaryHistoryVariable = 'CFHA_PRIMARY';
 
 /** Formats a timeline history as `SYSTEM_ID TIMELINE END_LSN`, followed by `TIMELINE@END_LSN` for each earlier timeline. */
-export function formatTimelineHistory({ systemId, timeline, end, ancestors }: TimelineHistory): string {
+export function formatTimelineSummary({ systemId, timeline, end, ancestors }: TimelineHistory): string {
   const before = ancestors.map((branch) => `${branch.timeline}@${formatLsn(branch.until)}`);
   return [systemId, timeline, formatLsn(end), ...before].join(' ');
 }
 
-/** Returns the timeline history from a text that `formatTimelineHistory` has built; undefined for any other text. */
-export function parseTimelineHistory(text: string): TimelineHistory | undefined {
+/** Returns the timeline history from a text that `formatTimelineSummary` has built; undefined for any other text. */
+export function parseTimelineSummary(text: string): TimelineHistory | undefined {
   const [, systemId, id, at, rest = ''] = /^(\d{1,20}) (\d{1,10}) (\S+)((?: \d{1,10}@\S+)*)$/.exec(text) ?? [];
   const end = parseLsn(at ?? '');
   const ancestors = rest.trim().split(' ').filter(Boolean).map(parseEarlierTimeline);

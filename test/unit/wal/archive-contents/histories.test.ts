@@ -3,9 +3,9 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import {
-  formatTimelineHistory,
+  formatTimelineSummary,
   describeBypassedTimeline,
-  parseTimelineHistory,
+  parseTimelineSummary,
   findTimelineMismatch,
 } from '../../../../lib/postgres/wal/timeline-fit.ts';
 import { parseHistoryFile } from '../../../../lib/postgres/wal/timeline-history.ts';
@@ -150,9 +150,9 @@ it('the primary’s line goes through a variable unchanged, and garbage is none'
     end: 0x5000000n,
     ancestors: parseHistoryFile('1\t0/3000000\tx\n2\t0/4000000\tx\n'),
   };
-  expect(formatTimelineHistory(line)).toBe('7 3 0/5000000 1@0/3000000 2@0/4000000');
-  expect(parseTimelineHistory(formatTimelineHistory(line))).toEqual(line);
-  for (const text of ['', 'x', '7 3', '7 3 0/5 1@x', '7 3 0/5 1']) expect(parseTimelineHistory(text)).toBeUndefined();
+  expect(formatTimelineSummary(line)).toBe('7 3 0/5000000 1@0/3000000 2@0/4000000');
+  expect(parseTimelineSummary(formatTimelineSummary(line))).toEqual(line);
+  for (const text of ['', 'x', '7 3', '7 3 0/5 1@x', '7 3 0/5 1']) expect(parseTimelineSummary(text)).toBeUndefined();
   expect(findTimelineMismatch({ timeline: 2, ancestors: [] }, { ...controlPositions, minRecovery: undefined })).toMatch(
     /does not descend from timeline 1/,
   );

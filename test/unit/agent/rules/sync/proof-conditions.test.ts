@@ -10,7 +10,7 @@ import {
   isKnownDown,
   isLostAndNotFenced,
   isProbeWithoutQuorum,
-  canProveRecord,
+  canRelyOnDataStatusChange,
   needsFreshMembership,
   needsPeerRecords,
   needsRecordProof,
@@ -188,9 +188,11 @@ describe('a node', () => {
   });
 
   it('may be recorded if the record can be proven, or needs no proof', () => {
-    expect(canProveRecord('db2', aContext())).toBe(true);
-    expect(canProveRecord('db2', aContext({ cluster: { quorate: false } }))).toBe(false);
-    expect(canProveRecord('db2', aContext({ cluster: { quorate: false }, parameters: unproven }))).toBe(true);
+    expect(canRelyOnDataStatusChange('db2', aContext())).toBe(true);
+    expect(canRelyOnDataStatusChange('db2', aContext({ cluster: { quorate: false } }))).toBe(false);
+    expect(canRelyOnDataStatusChange('db2', aContext({ cluster: { quorate: false }, parameters: unproven }))).toBe(
+      true,
+    );
   });
 });
 
