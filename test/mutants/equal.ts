@@ -124,6 +124,12 @@ export const equal: readonly Equal[] = [
     change: '3000 -> 3001',
     why: 'the limit only bounds an idle connection',
   },
+  {
+    file: 'sites/lease/voter.ts',
+    code: 'function cancelGrant({ previous, previousUntilMs = 0 }: Voter, nowMs: number): Voter | undefined {',
+    change: '0 -> 1',
+    why: 'both times lie in the past, so the present time is returned',
+  },
 ];
 
 /** Returns why the mutant changes nothing; undefined if a test should find it. */

@@ -44,7 +44,7 @@ describe('confirm-off', () => {
     ['a hung primary', alone, { isPostgresPortOpen: true, reportsStopped: true }, 'port accepts connections'],
     ['a host that runs', alone, { isSshPortOpen: true }, 'db1 runs'],
     ['a voter that answers', withWitnesses(0, { other: aStandby.reports?.other }), {}, 'db1 runs'],
-    ['a lease', withWitnesses(2100), {}, 'holds the lease for another 3 s'],
+    ['a lease', withWitnesses(2001), {}, 'holds the lease for another 3 s'],
     ['lost witnesses', withWitnesses(0, { witnesses: [undefined, undefined, undefined] }), {}, 'too few witnesses'],
     ['a pair that fails over by itself', { ...alone, needsConfirmation: false }, {}, 'when it returns'],
     ['on a stopped server', { ...alone, server: 'stopped' }, {}, 'start it first'],

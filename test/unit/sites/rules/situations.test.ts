@@ -88,6 +88,14 @@ describe('the words of the reference', () => {
   ])('%#', (facts, words) => expect(decideSiteSteps(facts).log.map(([, text]) => text)).toEqual(words));
 });
 
+it.each([
+  [silent, 'db2 is down, and'],
+  [aStandby.other, 'db2 is not the standby of this site, and'],
+])('a primary that waits for confirmation logs the state of the other site', (other, text) => {
+  const { log } = rulesBySituation['waiting for confirmation']({ ...aPrimary, other });
+  expect(log.join()).toContain(text);
+});
+
 describe('nothing is promoted', () => {
   const promotes = (facts: Facts) => steps(facts).includes('promote');
   it('on the first site', () => expect(promotes({ ...down, site: 'first' })).toBe(false));
