@@ -94,6 +94,12 @@ async function correctDrift(stage: Stage): Promise<void> {
   expect((await sql(stage, machine, 'show work_mem')).trim() !== '7MB', `PostgreSQL has not read ${file} again`);
 }
 
+/** logrotate does not create Corosync's log, so the file exists only if Corosync has opened it again. systemd-run confines logrotate. */
+async function rotateLogs(stage: Stage): Promise<void> {
+  await stage.must(machine, ['systemd-run', '--wait', '/usr/sbin/logrotate', '--force', '/etc/logrotate.conf']);
+  await stage.must(machine, ['test', '-e', '/var/log/corosync/corosync.log']);
+}
+
 /** Also proves that the cut loses what the kernel has not flushed. */
 async function cutPower(stage: Stage, nodes: readonly string[]): Promise<void> {
   await expectReboot(stage, machine, async () => {
@@ -158,6 +164,7 @@ export const kernelFaults: readonly Fault[] = [
   { name: 'lost cache: both nodes lose power', primary: machine, disrupt: (stage) => cutPower(stage, stage.nodes) },
   { name: 'reboot: the primary stops in order, and is not fenced', primary: machine, disrupt: reboot },
   { name: 'SELinux: bootstrap corrects drift on the enforcing node', disrupt: correctDrift },
+  { name: 'SELinux: Corosync opens a new log after a rotation', disrupt: rotateLogs },
   { name: 'panic: the drill of cfha verify', primary: machine, disrupt: runPanicDrill },
   { name: 'panic: kdump is on', primary: machine, disrupt: panicWithKdump },
   { name: 'panic: a watchdog sends an NMI', primary: machine, disrupt: panicByNmi },
