@@ -9,11 +9,10 @@ function poll(readingSeconds: number, goodFromSecond: number): Promise<number> {
   return pollUntilGood({ read, isGood: (began) => began >= goodFromSecond, seconds: 90 }, clock);
 }
 
-test.each([
-  ['ends with the first good reading', 1, 10, 10],
-  ['ends with the first reading after the time limit', 1, Infinity, 92],
-  ['repeats a reading that began in time, and lasted longer than the limit', 100, 15, 101],
-  ['repeats such a reading only once', 100, Infinity, 101],
-])('polling %s', async (_name, readingSeconds, goodFromSecond, lastBegan) => {
-  expect(await poll(readingSeconds, goodFromSecond)).toBe(lastBegan);
+test('polling ends with the first good reading', async () => expect(await poll(1, 10)).toBe(10));
+
+test('polling ends with the first reading after the time limit', async () => expect(await poll(1, Infinity)).toBe(92));
+
+test('a reading that lasted longer than the limit is repeated once', async () => {
+  expect([await poll(100, 15), await poll(100, Infinity)]).toEqual([101, 101]);
 });
