@@ -5,7 +5,13 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
-import { clockScript, createNodeScript, createWalRestoreTestScript, createTablespacesScript } from './node-script.ts';
+import {
+  calculateNodeScriptSeconds,
+  clockScript,
+  createNodeScript,
+  createWalRestoreTestScript,
+  createTablespacesScript,
+} from './node-script.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
 import { parseCibFacts } from './cib-facts.ts';
@@ -36,7 +42,8 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
     // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
     await queryClock(hosts, name);
     const clock = await queryClock(hosts, name);
-    return { node: parseNodeFacts(name, await runScript(hosts, name, { text: createNodeScript(cib) }), clock) };
+    const script = { text: createNodeScript(cib), seconds: calculateNodeScriptSeconds(cib) };
+    return { node: parseNodeFacts(name, await runScript(hosts, name, script), clock) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { name, silent: error.message };

@@ -117,9 +117,11 @@ ${collationScript}
 fi
 `;
 
+const powerStatusSeconds = 60;
+
 const powerStatusShellFunction = `
 fence() {
-  said=$(printf "%s" "$4" | timeout 60 "$2" 2>&1); code=$?
+  said=$(printf "%s" "$4" | timeout ${String(powerStatusSeconds)} "$2" 2>&1); code=$?
   if [ $code = 0 ]; then echo "fence $1 yes"; elif [ $code = 2 ]; then echo "fence $1 the device reports $3 as off"
   else echo "fence $1 $2 exited with code $code: $(printf '%s' "$said" | tail -n 1 | tr '\\n' ' ')"; fi
 }
@@ -182,6 +184,14 @@ export function createNodeScript(cib: CibFacts): string {
     }),
   );
   return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${powerStatusShellFunction}${statusQueries.join('')}echo end\n`;
+}
+
+/**
+ * Returns the time limit of the node's script, in seconds. The limit includes each query of a fence device. Otherwise a device that hangs
+ * would be reported as a node that does not answer.
+ */
+export function calculateNodeScriptSeconds(cib: CibFacts): number {
+  return 120 + powerStatusSeconds * listFenceDevices(cib).length * cib.view.nodes.length;
 }
 
 /** Returns the script that restores a WAL segment into a temporary directory, as a standby would. */

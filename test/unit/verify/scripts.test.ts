@@ -4,7 +4,11 @@ import { unitName } from '../../../health/systemd-unit.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
 import { listFenceDevices } from '../../../verify/static/cib-queries.ts';
-import { createNodeScript, createWalRestoreTestScript } from '../../../verify/static/node-script.ts';
+import {
+  calculateNodeScriptSeconds,
+  createNodeScript,
+  createWalRestoreTestScript,
+} from '../../../verify/static/node-script.ts';
 import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node-facts.ts';
 import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
@@ -32,6 +36,13 @@ test.each([
   ],
 ])('the script %s has valid shell syntax', (_, text) => {
   expect(spawnSync('sh', ['-n'], { input: text, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
+});
+
+test('the node’s script has time left if every query of a fence device hangs', () => {
+  const script = createNodeScript(cib);
+  const [queries, each] = [script.match(/^fence /gm)?.length ?? 0, Number(/timeout (\d+) "\$2"/.exec(script)?.[1])];
+  expect(queries).toBe(2);
+  expect(calculateNodeScriptSeconds(cib)).toBeGreaterThan(queries * each);
 });
 
 test('the node’s facts include the user of the unit that cfha serve installs', () => {
