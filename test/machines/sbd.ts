@@ -42,11 +42,14 @@ async function expectRefusals(stage: Stage): Promise<void> {
   for (const code of ['SBD_DISK', 'SBD_WATCHDOG', 'SBD_LATE']) expect(output.includes(code), `no finding ${code}`);
 }
 
-/** A step of bootstrap may time out on these machines (exit code 1). Each further run continues where the last one has stopped. */
+/** Matches the end of a run in which a command, the wait for a goal, or the login by ssh has timed out. */
+const timeoutReport = /(COMMAND_FAILED|UNREACHABLE):.*(timeout|timed out)|NOT_REACHED:/s;
+
+/** Runs bootstrap again after a timeout, which is common on these machines. Each run continues where the last one has stopped. */
 async function repeatBootstrap(stage: Stage, runs: number): Promise<void> {
   const { code, stdout, stderr } = await stage.bootstrap();
   stage.say(stdout + stderr);
-  if (code === 1 && runs > 1) return repeatBootstrap(stage, runs - 1);
+  if (code !== 0 && runs > 1 && timeoutReport.test(stdout + stderr)) return repeatBootstrap(stage, runs - 1);
   expect(code === 0, `bootstrap: exit code ${code}`);
 }
 
