@@ -9,22 +9,26 @@ import { ask, createSource, describeContent, stopSource, type Move } from './sou
 
 const tables = ['metrics_1', 'metrics_2', 'metrics_3', 'metrics_4'];
 
-/** Seven rows fill a page, so each table has 2.5 GB. */
-async function growSource({ from }: Move): Promise<void> {
-  for (const table of tables)
-    await ask(
-      from,
-      'vmdb_production',
+/** Creates the large tables. Seven rows fill a page, so each table has 2.5 GB. */
+export const largeTablesSql = tables
+  .map(
+    (table) =>
       `CREATE TABLE ${table} AS SELECT id, repeat(md5('${table}' || id), 33) AS body FROM generate_series(1, 2300000) id;
-       ALTER TABLE ${table} ADD PRIMARY KEY (id)`,
-    );
-  const isLarge = await ask(from, 'vmdb_production', "SELECT pg_database_size(current_database()) > pg_size_bytes('10 GB')"); // prettier-ignore
-  expectEqual(isLarge, 't', 'the source has 10 GB');
+       ALTER TABLE ${table} ADD PRIMARY KEY (id);`,
+  )
+  .join('\n');
+export const isLargeSql = "SELECT pg_database_size(current_database()) > pg_size_bytes('10 GB')";
+export const checksumsSql = tables
+  .map((table) => `SELECT count(*), sum(hashtextextended(body, id)) FROM ${table};`)
+  .join('\n');
+
+async function growSource({ from }: Move): Promise<void> {
+  await ask(from, 'vmdb_production', largeTablesSql);
+  expectEqual(await ask(from, 'vmdb_production', isLargeSql), 't', 'the source has 10 GB');
 }
 
 async function describeLargeContent(server: Move['from']): Promise<readonly string[]> {
-  const sums = tables.map((table) => `SELECT count(*), sum(hashtextextended(body, id)) FROM ${table};`);
-  return [...(await describeContent(server)), await ask(server, 'vmdb_production', sums.join('\n'))];
+  return [...(await describeContent(server)), await ask(server, 'vmdb_production', checksumsSql)];
 }
 
 /** Returns the content of the region, and prints how long the run took. */

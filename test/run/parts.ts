@@ -181,6 +181,11 @@ export const parts: readonly Part[] = [
     shared: true,
   }),
   suite('bring', 'databases of other major versions become those of a region', { minutes: [20, 30] }),
+  suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
+    minutes: [0, 90],
+    nodes: true,
+    program: ['test/bring/regions/run.ts'],
+  }),
   suite('versions', 'the suites on real servers with PostgreSQL 13 to 18', { minutes: [30, 120] }),
   suite('feed', 'cfha feed with real servers: two regions, a global database, a failover', { minutes: [20, 90] }),
   suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
