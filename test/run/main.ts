@@ -1,5 +1,5 @@
 // scripts/test: selects the parts and their extent, and counts the results. Runs the quick checks two at a time, then the other fast parts
-// one after the other. Last, the suites on the testbed run beside those on local servers.
+// one after the other. Then the suites on the testbed run beside those on local servers. Last come the suites that need the host alone.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { countsLine, sum, type Counts } from './counts.ts';
@@ -10,7 +10,7 @@ import { recordRun } from './report.ts';
 const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list] [--record]
 scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
-  (nothing)    every fast part, and the core of every other part that has one: 30 to 40 minutes on two cores
+  (nothing)    every fast part, and the core of every other part that has one: 35 to 55 minutes on two cores
   --fast       the parts that need no testbed: three to eight minutes
   --only NAME  one part, whole, with the parts NAME-…; may be given more than once
   --matrix     every platform of docs/support.md; the same as --only matrix
@@ -145,7 +145,11 @@ async function runAll({ chosen, whole }: Choice): Promise<Counts> {
       whole,
     )),
     ...(await runSuites(
-      chosen.filter(({ fast }) => !fast),
+      chosen.filter(({ fast, alone }) => !fast && !alone),
+      whole,
+    )),
+    ...(await runInOrder(
+      chosen.filter(({ alone }) => alone),
       whole,
     )),
   ];

@@ -24,6 +24,8 @@ export type Part = Readonly<{
   needsRoot?: true;
   /** The testbed on which it boots nodes: that of all parts, or one of its own. Other suites use PostgreSQL servers on this machine. */
   testbed?: 'shared' | 'own';
+  /** No other suite runs beside it: it emulates processors, or needs most of the disk. */
+  alone?: true;
   /** Of a suite: the command without options. */
   program?: Command;
   /** A part that takes longer than this is stopped, and has failed: [core, whole]. Generous, because two suites run at a time. */
@@ -68,15 +70,16 @@ type SuiteSpec = Readonly<{
   shared?: true;
   /** Boots nodes of a testbed of its own. */
   nodes?: true;
+  alone?: true;
 }>;
 
 /** A suite. `--core` limits it to the tests that are played by default; 0 minutes for them: there are none. */
-function suite(name: string, title: string, { minutes, program: words, shared, nodes }: SuiteSpec): Part {
+function suite(name: string, title: string, { program: words, shared, nodes, ...limits }: SuiteSpec): Part {
   const program: Command = ['node', ...(words ?? [`test/${name}/run.ts`])];
   const whole: Command = [...program, ...(shared ? ['--name', testbedName, '--keep'] : [])];
   const testbed = shared ? { testbed: 'shared' as const } : nodes ? { testbed: 'own' as const } : {};
-  const commands = minutes[0] === 0 ? { whole } : { core: [...whole, '--core'] as const, whole };
-  return { ...asRoot, name, title, minutes, program, ...testbed, ...commands };
+  const commands = limits.minutes[0] === 0 ? { whole } : { core: [...whole, '--core'] as const, whole };
+  return { ...asRoot, name, title, program, ...limits, ...testbed, ...commands };
 }
 
 /** What `--only` still accepts for a part that has another name now. */
@@ -184,6 +187,7 @@ export const parts: readonly Part[] = [
   suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
     minutes: [0, 90],
     nodes: true,
+    alone: true,
     program: ['test/bring/regions/run.ts'],
   }),
   suite('versions', 'the suites on real servers with PostgreSQL 13 to 18', { minutes: [30, 120] }),
@@ -215,10 +219,12 @@ export const parts: readonly Part[] = [
   }),
   suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
     minutes: [0, 180],
+    alone: true,
     nodes: true,
   }),
   suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux, LVM', {
     minutes: [0, 120],
+    alone: true,
     nodes: true,
   }),
   suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
