@@ -16,8 +16,25 @@ export function stageOfRegion({ testbed, say }: Stage, n: number, { name, change
   return { ...withRegionFile(stage, `${name}.yaml`, change?.(text) ?? text), name, vip };
 }
 
+/** A database on a node. The defaults are the port and the database of the tests' region. */
+export type SqlTarget = Readonly<{ node: string; port?: number; database?: string; timeoutMs?: number }>;
+
 /** Runs SQL as the superuser on a node, and returns its output. */
-export async function sqlOn(stage: Stage, node: string, sql: string): Promise<string> {
-  const argv = ['runuser', '-u', 'postgres', '--', 'psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', 'vmdb_production'];
-  return (await stage.must(node, ['env', '-C', '/', ...argv], { input: sql })).trim();
+export async function sqlOn(stage: Stage, target: string | SqlTarget, sql: string): Promise<string> {
+  const {
+    node,
+    port,
+    database = 'vmdb_production',
+    ...limits
+  }: SqlTarget = typeof target === 'string' ? { node: target } : target;
+  const psql = [
+    'psql',
+    '-XAtq',
+    '-v',
+    'ON_ERROR_STOP=1',
+    ...(port === undefined ? [] : ['-p', String(port)]),
+    database,
+  ];
+  const argv = ['env', '-C', '/', 'runuser', '-u', 'postgres', '--', ...psql];
+  return (await stage.must(node, argv, { ...limits, input: sql })).trim();
 }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installVersion } from '../../postgres/node-installation.ts';
+import { sqlOn, type SqlTarget } from '../../scenarios/several.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../scenarios/stage.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { onTestbed, type RegionCase } from '../../suite/on-testbed.ts';
@@ -12,17 +13,10 @@ import { checksumsSql, isLargeSql, largeTablesSql } from '../large.ts';
 import { asService } from '../source.ts';
 
 const old = { programs: '/opt/postgresql-13/bin', data: '/var/lib/postgresql/old', port: 5440 };
-const regionPort = 5432;
 const timeoutMs = 40 * 60_000;
 const contentSql = `${checksumsSql}\nSELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'`;
 
-/** Returns a function that runs SQL as the superuser of one server, and returns the output. */
-const connect =
-  (stage: Stage, node: string, port: number) =>
-  async (input: string, database = 'vmdb_production'): Promise<string> => {
-    const psql = asService('psql', '-XAtq', '-v', 'ON_ERROR_STOP=1', '-p', String(port), '-d', database);
-    return (await stage.must(node, psql, { input, timeoutMs })).trim();
-  };
+const locateSource = (stage: Stage): SqlTarget => ({ node: stage.nodes[0], port: old.port, timeoutMs });
 
 async function controlSource(stage: Stage, action: 'start' | 'stop'): Promise<void> {
   const pgCtl = asService(`${old.programs}/pg_ctl`, '-D', old.data, '-w', '-t', '600', '-l', `${old.data}.log`, action);
@@ -42,13 +36,14 @@ async function createLargeSource(stage: Stage): Promise<void> {
   await controlSource(stage, 'start');
   const password = randomBytes(18).toString('base64url');
   writeFileSync(join(stage.region.folder, 'source.password'), `${password}\n`, { mode: 0o600 });
-  const query = connect(stage, first, old.port);
-  await query(
+  const source = locateSource(stage);
+  await sqlOn(
+    stage,
+    { ...source, database: 'postgres' },
     `ALTER ROLE postgres PASSWORD '${password}'; CREATE ROLE root LOGIN; CREATE DATABASE vmdb_production OWNER root`,
-    'postgres',
   );
-  await query(`SET ROLE root;\n${largeTablesSql}`);
-  expectEqual(await query(isLargeSql), 't', 'the source has 10 GB');
+  await sqlOn(stage, source, `SET ROLE root;\n${largeTablesSql}`);
+  expectEqual(await sqlOn(stage, source, isLargeSql), 't', 'the source has 10 GB');
 }
 
 /** `source` is the value of `postgres.source`. */
@@ -85,11 +80,11 @@ const buildCase = ({ name, source, needsStoppedSource }: Way): RegionCase => ({
   ends: 'otherwise',
   play: async (stage) => {
     await createLargeSource(stage);
-    const before = await connect(stage, stage.nodes[0], old.port)(contentSql);
+    const before = await sqlOn(stage, locateSource(stage), contentSql);
     if (needsStoppedSource) await controlSource(stage, 'stop');
     await bootstrapFromSource(stage, source);
     for (const node of stage.nodes) {
-      const query = connect(stage, node, regionPort);
+      const query = (sql: string) => sqlOn(stage, { node, timeoutMs }, sql);
       expectEqual(await query("SELECT current_setting('server_version_num')::int / 10000"), '17', `${node}: version`);
       expectEqual(await query(contentSql), before, `${node}: rows, checksums and owner`);
     }

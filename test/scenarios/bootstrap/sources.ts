@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionCase } from '../../suite/on-testbed.ts';
+import { sqlOn } from '../several.ts';
 import { untilHealthy, type Stage } from '../stage.ts';
 import { expect } from '../waiting.ts';
 
@@ -74,13 +75,6 @@ const ways: readonly Way[] = [
   },
 ];
 
-type At = Readonly<{ node: string; port: number }>;
-
-async function asked(stage: Stage, { node, port }: At, query: string): Promise<string> {
-  const psql = ['psql', '-XAtq', '-p', String(port), '-d', 'vmdb_production', '-c', query];
-  return (await stage.must(node, ['runuser', '-u', 'postgres', '--', ...psql])).trim();
-}
-
 function brought({ name, prepare, source, settings = '', note = '' }: Way): RegionCase {
   return {
     name: `a database brought along ${name} is the region’s, row by row`,
@@ -91,8 +85,8 @@ function brought({ name, prepare, source, settings = '', note = '' }: Way): Regi
       const [first] = stage.nodes;
       await stage.must(first, ['sh', '-euc', someonesServer], { input: `${copier}\n` });
       const theirs = { node: first, port: 5440 };
-      const before = await asked(stage, theirs, question);
-      const bytes = Number(await asked(stage, theirs, 'SELECT pg_database_size(current_database())'));
+      const before = await sqlOn(stage, theirs, question);
+      const bytes = Number(await sqlOn(stage, theirs, 'SELECT pg_database_size(current_database())'));
       expect(bytes >= gigabyte, `the database has only ${bytes} bytes`);
       await stage.must(first, ['sh', '-euc', prepare]);
       const path = join(stage.region.folder, 'bring.yaml');
@@ -105,7 +99,7 @@ function brought({ name, prepare, source, settings = '', note = '' }: Way): Regi
       expect(made.stderr.includes(note), `the note is missing: ${note}\n${made.stderr}`);
       await untilHealthy(stage, 30);
       for (const node of stage.nodes) {
-        const after = await asked(stage, { node, port: 5432 }, question);
+        const after = await sqlOn(stage, node, question);
         expect(after === before, `${node}: ${after}, and it was ${before}`);
       }
       stage.say(
