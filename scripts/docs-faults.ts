@@ -16,20 +16,24 @@ function replaceSection(page: string, name: string, text: string): string {
   return `${before}${begin}\n${text}\n${end}${after}`;
 }
 
-const checkInputLabels = {
-  configuration: 'a CIB',
-  status: 'a CIB with status',
-  nodes: 'the nodes',
-  region: 'the region file',
+const checkHeadings: Readonly<Record<(typeof staticChecks)[number]['asks'], string>> = {
+  configuration: 'Checks that need only a CIB',
+  status: 'Checks that need a CIB with its status section',
+  nodes: 'Checks that need the nodes',
+  region: 'Checks that need the region file',
 };
 
-function formatChecksTable(table: FormatTable): string {
-  const rows = staticChecks.map(({ code, severity, asks, says, source, remedy }) => [
-    ...[formatAnchor(code), severity, checkInputLabels[asks], says, source, remedy].map((cell) =>
-      cell.replaceAll('|', '\\|'),
-    ),
-  ]);
-  return table(['code', 'severity', 'needs', 'condition', 'source', 'remedy'], rows);
+/** Returns one section for each kind of input that the checks need. */
+function formatChecksTables(table: FormatTable): string {
+  const sections = Object.entries(checkHeadings).map(([input, heading]) => {
+    const rows = staticChecks
+      .filter(({ asks }) => asks === input)
+      .map(({ code, severity, says, source, remedy }) =>
+        [formatAnchor(code), severity, says, source, remedy].map((cell) => cell.replaceAll('|', '\\|')),
+      );
+    return `### ${heading}\n\n${table(['code', 'severity', 'condition', 'source', 'remedy'], rows)}`;
+  });
+  return sections.join('\n');
 }
 
 function formatDrillsTable(table: FormatTable): string {
@@ -46,7 +50,7 @@ function formatDrillsTable(table: FormatTable): string {
 
 export function formatVerifyPage(table: FormatTable): string {
   const page = readFileSync(join(import.meta.dirname, '../docs/verify.md'), 'utf8');
-  return replaceSection(replaceSection(page, 'checks', formatChecksTable(table)), 'drills', formatDrillsTable(table));
+  return replaceSection(replaceSection(page, 'checks', formatChecksTables(table)), 'drills', formatDrillsTable(table));
 }
 
 function formatFaultCoverage(answer: FaultCoverage): string {

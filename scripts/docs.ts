@@ -15,7 +15,6 @@ import {
   preflightWarnings,
 } from '../bootstrap/messages/messages.ts';
 import { formatJsonSchema } from '../bootstrap/region-file/json-schema.ts';
-import { listRegionFileKeys } from '../bootstrap/region-file/key-list.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import { attributes } from '../meta/attributes.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
@@ -26,6 +25,7 @@ import { siteProblems } from '../meta/site-problems.ts';
 import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
+import { formatRegionFilePage } from './docs-region-file.ts';
 import { formatSituationsPage } from './site-situations.ts';
 import { drawAgentDiagram } from './state-diagrams.ts';
 
@@ -189,29 +189,11 @@ ${formatMessageTable(runFailures)}
 ${formatMessageTable(pairErrors)}`;
 }
 
-export function formatRegionFilePage(): string {
-  const rows = listRegionFileKeys().map(({ path, is = '', must = '', without = '' }) => [
-    `\`${path}\``,
-    is,
-    must,
-    without,
-  ]);
-  return `${generatedFileNotice}
-# The region file
-
-YAML, one mapping. \`cfha init\` writes a file with comments. \`cfha schema\` prints its JSON Schema for editors ([region.schema.json](region.schema.json); first line of the file:
-\`# yaml-language-server: $schema=PATH\`). \`cfha bootstrap\` reports all errors of the file at once, with line, column and the probably intended key. [bootstrap](bootstrap.md) explains how the file is used.
-
-Paths may start with \`~/\`; relative paths start at the file’s directory.
-
-${formatTable(['key', 'meaning', 'value', 'default'], rows)}`;
-}
-
 export const generatedPages = {
   'behaviour.md': formatBehaviourPage,
   'parameters.md': formatParametersPage,
   'messages.md': formatMessagesPage,
-  'region-file.md': formatRegionFilePage,
+  'region-file.md': () => formatRegionFilePage(formatTable),
   'region.schema.json': formatJsonSchema,
   'verify.md': () => formatVerifyPage(formatTable),
   'faults.md': () => formatFaultsPage(formatTable),
