@@ -70,7 +70,7 @@ export async function readActionCall(
   const { parameters, problems } = readParameters(env);
   const node = await readNodeName(env, { parameters }, exec);
   const call = readAgentCall(env, parameters, selectDefaultTimeoutMs(action));
-  // Only a monitor without an interval is a probe, although other actions have no interval either.
+  // `call.probe` so far means only that the call has no interval. Start, stop and other actions have none either, but are not probes.
   const probe = call.probe && action === 'monitor';
   return { call: { ...call, node, probe, serverMajor: readServerMajorVersion(parameters.pgdata) }, problems };
 }
@@ -148,7 +148,7 @@ const unknownFileFacts: FileFacts = { configText: undefined, dataWritable: false
 function readFileFacts({ config, pgdata }: AgentCall['parameters'], user: User): FileFacts {
   return {
     // The configuration file may exist although the service user cannot read it. The likely cause is then a wrong pgdba or pgdata. So an
-    // unreadable file counts as empty, not as missing, and the check of pgdata reports the error.
+    // unreadable file counts as empty, not as missing. Validation then reports that pgdata is not writable, which is closer to the cause.
     configText: readText(config) ?? (isMissing(config) ? undefined : ''),
     dataWritable: canWriteDirectory(pgdata, { uid: user.uid, groups: listGroups(user) }),
     dataVersion: readFirstLine(`${pgdata}/PG_VERSION`, 16),

@@ -10,8 +10,8 @@ export type Decision = {
   readonly steps: readonly Step[];
   readonly then: 'look again' | ExitCodeName;
   /**
-   * How the action ends if the steps have no effect, so that the next snapshot leads to the same steps. Without this field, such a
-   * repetition fails the action.
+   * How the action ends if the steps have no effect, which shows when the next decision has the same steps. Without this field, such a
+   * repetition fails the action with NO_PROGRESS.
    */
   readonly otherwise?: { readonly exit: ExitCodeName; readonly because: Reason };
   /** The reason for the exit code. After a failure Pacemaker shows this text as the exit reason. */
@@ -24,7 +24,7 @@ export type RuleArguments = { readonly snapshot: Snapshot; readonly call: AgentC
 /** A function that decides the agent's steps for one state and one action. */
 export type Rule = (snapshot: Snapshot, call: AgentCall) => Decision;
 
-/** Decides to end the action without a step. */
+/** Returns the decision to end the action with this exit code, without a step. The function itself does not end the process. */
 export function exit(then: ExitCodeName, because?: Reason): Decision {
   return { steps: [], then, ...(because === undefined ? {} : { because }) };
 }

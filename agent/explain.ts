@@ -107,7 +107,7 @@ function findPromotionObjections(snapshot: Snapshot, call: AgentCall): readonly 
       [isBanned({ snapshot, call }), 'the promotion score of this node is -INFINITY'],
       [
         readOwnScore({ snapshot, call }) === undefined,
-        'this node has no promotion score: no primary has seen its standby, and no election was held',
+        'this node has no promotion score: no primary has recorded it as a standby, and no election was held',
       ],
       [primary !== undefined && primary !== call.node, `${primary ?? ''} is promoted, and only one node can be`],
     ]),
@@ -122,11 +122,8 @@ function findServerStateObjections(snapshot: Snapshot): readonly string[] {
   ]);
 }
 
-/**
- * The maximum number of snapshots (looks) in a simulated promotion. A real promotion needs fewer snapshots to reach the step
- * `promote server`.
- */
-const maxSimulatedLooks = 5;
+/** The maximum number of snapshots in a simulated promotion. A real promotion needs fewer snapshots to reach the step `promote server`. */
+const maxSimulatedSnapshots = 5;
 
 /**
  * Returns why the agent would refuse a promotion now; undefined if it would promote. The function applies the rule for `promote` to
@@ -134,7 +131,7 @@ const maxSimulatedLooks = 5;
  */
 function simulatePromotionRefusal(before: Snapshot, call: AgentCall): string | undefined {
   let snapshot = before;
-  for (let look = 0; look < maxSimulatedLooks; look++) {
+  for (let look = 0; look < maxSimulatedSnapshots; look++) {
     const decision = decideAtDeadline(
       'promote',
       { ...snapshot, peerRecords: simulatePeerRecords(snapshot, before, call) },
@@ -160,8 +157,9 @@ function simulateStep(snapshot: Snapshot, step: Step, call: AgentCall): Snapshot
 }
 
 /**
- * Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. If a copy was not queried,
- * or the simulation has changed the value, the function uses this node's CIB.
+ * Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. `before` is the real
+ * snapshot, and `now` the simulated one. If a copy was not queried, or the simulation has changed the value, the function uses the value in
+ * this node's CIB.
  */
 function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): NonNullable<Snapshot['peerRecords']> {
   const recorded = (snapshot: Snapshot, node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' });

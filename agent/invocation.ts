@@ -99,15 +99,18 @@ export function readAgentCall(
   };
 }
 
-/** Returns how many ms before Pacemaker's time-out the agent ends. After a time-out Pacemaker shows no exit reason. */
+/**
+ * Returns how many ms before Pacemaker's time-out the agent ends. The agent ends early because Pacemaker shows no exit reason for an action
+ * that has timed out.
+ */
 export function calculateTimeoutMarginMs({ timeoutMs }: Pick<AgentCall, 'timeoutMs'>): number {
   return Math.min(3000, timeoutMs / 10);
 }
 
 /**
  * Subtracts the age of this process (`startupMs`, rounded down to seconds) from the call's time-out. Pacemaker's time-out runs from the
- * start of the process, and an overloaded node needs seconds to load the executable. At most half of the time-out is subtracted: if a
- * long-running shell starts the agent by `exec`, the age is that of the shell.
+ * start of the process, and an overloaded node needs seconds to load the executable. At most half of the time-out is subtracted, because
+ * the age can be too high. A long-running shell that starts the agent by `exec` passes its own age on.
  */
 export function deductStartup<Call extends Pick<AgentCall, 'timeoutMs'>>(call: Call, startupMs: number): Call {
   const seconds = Math.floor(Math.min(startupMs, call.timeoutMs / 2) / 1000);

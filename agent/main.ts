@@ -82,7 +82,10 @@ function findDataOwner({ pgdata, pgdba: name }: AgentCall['parameters']): User {
   return owner === undefined || owner.uid === 0 ? rootUser : { name, home: '/', ...owner };
 }
 
-/** The time limit of the background job. 14 days is longer than any base backup, and below the limit of setTimeout (24.8 days). */
+/**
+ * The time limit of the background job that rewinds or clones this node. 14 days is longer than any base backup, and below the limit of
+ * setTimeout (24.8 days).
+ */
 const maxRejoinMs = 14 * 86_400_000;
 
 /**

@@ -139,7 +139,7 @@ export const reasons = {
   COMPLETE: (r: { position: string; nodes: string }) =>
     `no primary, and by its data status this node may not be promoted. But this node has all WAL of ${r.nodes}, compared byte for byte: ready for promotion at ${r.position}`,
   INCOMPLETE: (r: { losses: string }) =>
-    `decide with cfha failover. Lost if this node is promoted: ${r.losses}. There is no primary, and the records allow no automatic promotion`,
+    `decide with cfha failover. Lost if this node is promoted: ${r.losses}. There is no primary, and the node attributes allow no automatic promotion`,
   TAKEN_BACK: (r: { peers: string }) =>
     `the promotion of this node did not happen: the data status of ${r.peers} is restored`,
   TOO_FAR_BEHIND: (r: { bytes: number; limit: number }) =>

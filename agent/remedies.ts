@@ -17,7 +17,7 @@ const serverFailureRemedy =
   "Read the server's own log (`PGDATA/log`). The usual causes are a full disk and a wrong setting.";
 const pacemakerFailureRemedy =
   'Run `crm_mon -1` and read the log of pacemaker-based: Pacemaker did not answer the agent.';
-const runningElectionRemedy = 'Nothing: an election takes up to three monitors of the standby.';
+const runningElectionRemedy = 'Nothing: the election ends by itself, within three monitor operations on the standby.';
 const runningRejoinRemedy =
   'Nothing: `cfha status` shows the progress, and `journalctl -u cfpgsql-rejoin-postgresql` shows the log.';
 const failedStepRemedy = 'Run the step in the message by hand, to see why it fails.';
@@ -93,7 +93,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
   FULL: 'Find the client that leaks connections, or raise max_connections. The agent does not touch the server.',
   RUNS_AS_PRIMARY:
-    "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `ROGUE_PRIMARY`. Pacemaker considers the resource stopped, and `start` does not change a running server.",
+    "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `ROGUE_PRIMARY`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
   SYNC_NAMES_SET: 'Remove synchronous_standby_names from the configuration: the agent sets it.',
   SYNC_NAMES_PLACED:
     'Delete synchronous_standby_names at the file and line in the message, then `cfha cleanup`. If the server runs: `alter system reset synchronous_standby_names`.',
@@ -126,7 +126,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   OUTVOTED:
     "Nothing if the other node is promoted. If the other node cannot be promoted, decide whether to use this node's older data.",
   OUT_OF_DATE:
-    'Nothing while there is a primary. If there is no primary, bring the other node back: this node lacks acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
+    'Nothing while there is a primary. If there is no primary, bring the last primary back: this node may lack acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
   PROMOTING:
     'Nothing: the message states the possible loss. In asynchronous mode the loss in bytes is known only with `maximum_lag_on_failover`, because only then does the primary record its position.',
   SETTLING:
@@ -136,14 +136,14 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   CLONE_REFUSED:
     'Remove the obstacle in the message (make room on the file system of PGDATA, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
   DATA_MISSING:
-    'Find the data: is a volume not mounted? To clone the node from the primary, set `rejoin=rewind,clone`, or clone it by hand as for `DIVERGED`.',
+    'Check that the volume with the data directory is mounted. To clone the node from the primary, set `rejoin=rewind,clone`, or clone it by hand as for `DIVERGED`.',
   CANNOT_FOLLOW: 'Nothing: the node restarts, and is rewound or cloned. `cfha status` shows the progress.',
   WAL_GONE:
     'Give the standby an archive (restore_command), or run `cfha rejoin NODE --clone`. Until then the standby runs but does not replicate.',
   LOGICAL_SLOTS_DROPPED:
     'Create new slots on the primary for the subscribers of the dropped slots ([why](decisions/0018-logical-slots.md)). Make room for WAL, or set `max_slot_wal_keep_size`.',
   UNPROVEN:
-    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `pcs stonith confirm NODE`. If a node “has not confirmed the record”, its copy of the CIB is outdated or does not answer: restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
+    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `pcs stonith confirm NODE`. “The record” is the `data-status` that forbids the promotion of the node in the message. If a node “has not confirmed the record”, its copy of the CIB lacks that value or does not answer: restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
   BEHIND_TIMELINE:
     'Start the node in the message, which was promoted last: this node has not replicated from it since. If that node is lost permanently, delete its attribute `RESOURCE-timeline`. The commits that only that node had are then lost.',
   FOREIGN_SYSTEM:

@@ -65,7 +65,10 @@ export type BaseBackupFacts =
 export type ConfiguredSettings =
   | {
       readonly settings: Settings;
-      /** The primary's limits, such as max_connections, from pg_control; undefined if unknown. */
+      /**
+       * The primary's values of settings that a standby must at least match, such as max_connections. Read from pg_control; undefined if
+       * unknown.
+       */
       readonly limits: StandbyLimits | undefined;
       /** The names of the settings on the running server's command line. */
       readonly given?: readonly string[] | undefined;
@@ -106,11 +109,11 @@ export type Snapshot = {
   readonly rogueLock?: boolean;
   /** True if tmpdir has recovery.conf, which the agent writes whenever it starts a standby. */
   readonly ranAsStandby?: boolean;
-  /** Set during an unfinished rewind: the name of the folder with the preserved WAL. */
+  /** Set during an unfinished rewind: the name of the folder with the copy of the diverged WAL. */
   readonly rewinding?: string | undefined;
   /** The comparison of this node's data with the primary's. Undefined: not compared. */
   readonly evidence?: DivergenceEvidence | undefined;
-  /** The preserved WAL of the unfinished rewind, or of the data that have diverged. */
+  /** The state of the copy of diverged WAL that the agent saves before a rewind or clone. */
   readonly preservedWal?: PreservedWal | undefined;
   /** The settings with which the server would start now. Undefined: not queried. */
   readonly configured?: ConfiguredSettings | undefined;

@@ -1,5 +1,5 @@
-// Lets the watcher, a service on each node, answer a recurring monitor without starting the agent, if that monitor would change nothing.
-// The watcher takes the same snapshot as the agent, and applies the same rules. docs/decisions/0030.
+// Lets the watcher (the service cfha-watcher on each node) answer a recurring monitor without starting the agent, if that monitor would
+// change nothing. The watcher takes the same snapshot as the agent, and applies the same rules. docs/decisions/0030.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
@@ -39,8 +39,8 @@ export async function findHealthyMonitorExit(
 }
 
 /**
- * Returns true for a recurring monitor in a replication mode with the default monitor_sql. A custom monitor_sql might write data, and would
- * run twice if the agent had to repeat the watcher's queries.
+ * Returns true for a recurring monitor in a replication mode with the default monitor_sql. A custom monitor_sql might write data, and must
+ * not run twice. The agent repeats the watcher's queries whenever the watcher cannot answer the monitor.
  */
 function canRepeatMonitorQueries(call: AgentCall): boolean {
   return !call.probe && isReplicated(call) && call.parameters.monitor_sql === declared.monitor_sql.default;

@@ -20,8 +20,8 @@ export type SettingOverride = { readonly name: string; readonly value: string; r
 
 export type Step =
   /**
-   * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, the next monitor writes a
-   * missing attribute.
+   * `must`: the action fails if the attribute cannot be written, because later steps rely on it. Without `must`, a failed write is only
+   * logged, and the next monitor tries again.
    */
   | {
       readonly do: 'set attribute';

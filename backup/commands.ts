@@ -10,7 +10,7 @@ import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { findNewestJobResult, maxJobAgeSeconds, type JobName } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { writeMarker } from './markers.ts';
-import { planTrialRestore, proveRestore } from './proof.ts';
+import { planTrialRestore, runTrialRestore } from './proof.ts';
 import { dayMs, selectParentBackup } from './rules/retention.ts';
 import { findDueWork } from './rules/schedule.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
@@ -28,6 +28,7 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
   }
 }
 
+/** Takes a base backup of this node's server. `isFull`: take a full backup even if an incremental one is possible. */
 export async function takeBackup(job: Job, isFull = false): Promise<0> {
   const { full_days: fullDays } = getBackupSettings(job);
   await expectPrimaryOrStreamingStandby(job);
@@ -47,14 +48,14 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
   });
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
-    job.progress(`could not write a marker after the backup: ${describeError(error)}`),
+    job.progress(`could not write the marker row for the next trial restore: ${describeError(error)}`),
   );
   return 0;
 }
 
 /**
  * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary that the cluster has
- * not promoted, has old data. Such a backup would count as new, and make good backups expire.
+ * not promoted, has old data. Such a backup would still count as the newest one, so older backups with better data could expire.
  */
 async function expectPrimaryOrStreamingStandby({ settings, cluster }: Job): Promise<void> {
   const server = await queryServerStatus(settings.data);
@@ -142,8 +143,8 @@ function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
 
 /**
  * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The trial needs a backup, and a marker row
- * that was archived after that backup. Without them the function throws, or returns 0 if cfha-backup.timer has started the run
- * (`isScheduled`).
+ * that was archived after that backup. If either is missing, the function throws; in a run of cfha-backup.timer (`isScheduled`), it returns
+ * 0 instead.
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   getBackupSettings(job);
@@ -152,9 +153,9 @@ export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
   if (plan === undefined && isScheduled) return 0;
   if (plan === undefined)
     throw new OperationalError(
-      'a restore proof needs a backup and a marker archived after that backup. On the primary: cfha backup take',
+      'a trial restore needs a backup, and a test row (marker) that was archived after it. On the primary: cfha backup take',
     );
-  await runAndPublishFailure(job, 'proof', () => proveRestore(job, plan));
+  await runAndPublishFailure(job, 'proof', () => runTrialRestore(job, plan));
   job.publish('proof', undefined);
   return 0;
 }

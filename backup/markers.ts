@@ -10,12 +10,15 @@ import { formatCreateTableSql, queryServer, queryServerStatus, readJobTable } fr
 import { readOptionalLsn, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 
-/** `archived`: an LSN after the commit of the marker's row. The archive has the WAL up to this LSN. */
+/**
+ * One row of cfha_jobs.markers. `token`: a random ID. `archived`: an LSN after the commit of that row. The archive has the WAL up to this
+ * LSN.
+ */
 export type Marker = { readonly token: string; readonly at: string; readonly archived: Lsn };
 
 const archiveTimeoutSeconds = 300;
 
-/** Writes a marker and waits until its WAL is archived. Does nothing unless this node runs the primary. */
+/** Inserts a marker row and waits until that row's WAL is archived. Does nothing unless this node runs the primary. */
 export async function writeMarker({ settings: { data }, signal }: Job): Promise<void> {
   if ((await queryServerStatus(data))?.inRecovery !== false) return;
   const token = randomUUID();

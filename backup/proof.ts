@@ -18,9 +18,9 @@ import { withWorkDirectory } from './work-directory.ts';
 export type TrialRestorePlan = { readonly store: BackupStore; readonly backup: Backup; readonly marker: Marker };
 
 /**
- * The maximum age of the marker row that a trial restore looks for. Finding an older row would not show that archiving still works. Markers
- * are hourly, but the same systemd service writes them and takes the backups. So a backup on the primary can delay the next marker for
- * hours.
+ * The maximum age of the marker row that a trial restore looks for. Finding an older row would not show that archiving still works. The
+ * primary inserts such a row each hour, but the limit is 12 hours. The reason is that one systemd service inserts the rows and takes the
+ * backups, so a long backup delays the next row.
  */
 const maxMarkerAgeMs = 12 * 3_600_000;
 
@@ -32,7 +32,7 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
   if (marker === undefined) return undefined;
   if (timeOfDayMs() - Date.parse(marker.at) > maxMarkerAgeMs)
     throw new OperationalError(
-      `the primary has archived no marker since ${marker.at}. On the primary, run journalctl -u cfha-backup`,
+      `the primary has archived no hourly test row (marker) since ${marker.at}. On the primary, run journalctl -u cfha-backup`,
     );
   const store = await openBackupStore(job);
   const backup = selectBackup(store.backups, store.lineage, { kind: 'lsn', at: marker.archived });
@@ -40,10 +40,10 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
 }
 
 /**
- * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker or have an unreadable
- * table.
+ * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker row or have an
+ * unreadable table.
  */
-export async function proveRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
+export async function runTrialRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
   const beganMs = monotonicMs();
   await withWorkDirectory(buildScratchPath(job, 'cfha-proof'), (work) => {
@@ -61,7 +61,7 @@ export async function proveRestore(job: Job, { store, backup, marker }: TrialRes
           '--file=/dev/null',
         ]);
         job.print(
-          `The restore of ${backup.id} took ${seconds} s. The restored data contain the marker of ${marker.at}, and all tables are readable.`,
+          `The restore of ${backup.id} took ${seconds} s. The restored data contain the test row (marker) of ${marker.at}, and all tables are readable.`,
           { backup: backup.id, marker: marker.at, restore_seconds: seconds },
         );
       },

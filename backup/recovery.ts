@@ -12,7 +12,7 @@ import { locateProgram, maxProgramHours, tryProgram } from '../lib/jobs/programs
 import { isServerReady } from '../lib/jobs/server.ts';
 import { controlDataArgv, parseControlData } from '../lib/postgres/data/controldata.ts';
 import { quoteConfigValue } from '../lib/postgres/settings/config-text.ts';
-import { parseRecordedLimits } from '../lib/postgres/settings/standby-limits.ts';
+import { parsePrimaryLimits } from '../lib/postgres/settings/standby-limits.ts';
 import { buildHistoryFileName } from '../lib/postgres/wal/timeline-history.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { buildTargetSetting, type RestoreTarget } from './rules/target.ts';
@@ -63,8 +63,8 @@ export async function withRestoredServer<T>(job: Job, recovery: RecoveryPlan, us
     );
     job.progress('replaying WAL');
     const stop = new AbortController();
-    // archive_mode is on without an archive_command, so the WAL files of the new timeline stay queued for archiving. If the restored data
-    // later replace the region's data, the region archives these files.
+    // The recovery ends with a promotion, which starts a new timeline. archive_mode is on without an archive_command, so the WAL files of
+    // that timeline stay queued for archiving. If the restored data later replace the region's data, the region archives these files.
     const argv = [
       locateProgram(job, 'postgres'),
       '-D',
@@ -81,7 +81,7 @@ export async function withRestoredServer<T>(job: Job, recovery: RecoveryPlan, us
       const { marker, data } = recovery;
       if (marker !== undefined && !(await hasMarker(data, marker)))
         throw new OperationalError(
-          `the restored data lack the marker of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
+          `the restored data lack the test row (marker) of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
         );
       return await use();
     } finally {
@@ -111,8 +111,8 @@ async function prepareDataDirectory(job: Job, { store: { tool, lineage }, backup
 }
 
 /**
- * Throws if the archive lacks the first segment of a timeline that started after the backup. Without that segment, PostgreSQL would
- * continue on the previous, abandoned timeline, and report no error.
+ * Throws if the archive lacks the first segment of a timeline that started after the backup. Without that segment, the recovery would
+ * replay the previous timeline beyond the fork, which is abandoned WAL, and report no error.
  */
 async function expectTimelineStartsArchived(
   job: Job,
@@ -142,7 +142,7 @@ async function buildRecoverySettings(
   { store, target, data }: RecoveryPlan,
   folder: string,
 ): Promise<Settings> {
-  const limits = parseRecordedLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
+  const limits = parsePrimaryLimits(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
   return {
     ...{ ...limits, max_replication_slots: 100, wal_log_hints: 'on', autovacuum: 'off', hot_standby: 'off' },
     ...{

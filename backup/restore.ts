@@ -22,7 +22,7 @@ export type RestoreRequest = {
   readonly timeline: number | undefined;
 };
 
-/** Restores into a work directory, and renames the data directory to `into` only after the recovery has reached the target. */
+/** Restores into the new directory `into`. The data get that name only after the recovery has reached the target. */
 export async function restoreIntoDirectory(job: Job, request: RestoreRequest, into: string): Promise<0> {
   if (!isMissing(into))
     throw new OperationalError(

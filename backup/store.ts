@@ -22,7 +22,7 @@ export type BackupStore = { readonly tool: BackupTool; readonly backups: readonl
 export function getBackupSettings({ settings: { backup } }: Job): BackupSettings {
   if (backup === undefined)
     throw new OperationalError(
-      'the region file has no key backup. Add "backup: {}", then run cfha bootstrap REGION.yaml',
+      'the region file lacks the key "backup". Add "backup: {}", then run cfha bootstrap REGION.yaml',
     );
   return backup;
 }
@@ -43,9 +43,10 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
 }
 
 /**
- * Throws if the archived history file of `timeline` differs from the one in pg_wal. The check applies only to a site with a mirror: a
- * read-only copy of the other site's archive. Both sites can choose the same timeline number at a promotion. An outdated mirror may still
- * have the history file of a server that was promoted by mistake.
+ * Throws if the archived history file of `timeline` differs from the one in pg_wal. The check applies only in a pair of sites, to a site
+ * with a mirror: a read-only copy of the other site's archive. Each site numbers a new timeline by itself, so two promotions can use the
+ * same number. An outdated mirror may then have another server's history file under the same name, for example after a promotion by
+ * mistake.
  */
 function expectSameHistoryAsServer({ settings: { archive, data } }: Job, timeline: number, archived: string): void {
   if (archive?.mirror === undefined) return;
@@ -66,6 +67,7 @@ function openTool(job: Job): BackupTool {
   return mirror === undefined ? openPgBasebackup(job, archive) : openMirroredArchive(job, { ...archive, mirror });
 }
 
+/** Returns the local server's timeline if that server is a primary or a streaming standby; otherwise undefined. */
 async function findPrimaryTimeline({ settings }: Job): Promise<number | undefined> {
   // Errors are ignored, because a restore must also work while the local PostgreSQL server is broken.
   const server = await queryServerStatus(settings.data).catch(() => undefined);

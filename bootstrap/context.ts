@@ -71,7 +71,10 @@ export type RegionContext = {
   readonly routeFiles: Readonly<Record<string, readonly WantedFile[] | undefined>>;
   /** The logrotate configuration for PostgreSQL's log; none if PostgreSQL rotates the log itself. */
   readonly logFiles: readonly WantedFile[];
-  /** The files that bootstrap writes into the data directory of every node: cfha.conf. */
+  /**
+   * The files that bootstrap writes into the data directory of every node. The only one is cfha.conf, with the region's PostgreSQL
+   * settings.
+   */
   readonly serverFiles: readonly WantedFile[];
   /** pg_hba.conf for a new PostgreSQL instance. */
   readonly accessFile: WantedFile;
@@ -93,9 +96,7 @@ export type RegionContext = {
    * file.
    */
   readonly monitoringFiles: readonly WantedFile[];
-  /**
-   * The settings and systemd units of `cfha backup`, `maintenance`, `scan` and `watcher`, and the file that lists the PgBouncer instances.
-   */
+  /** The settings and systemd units of the background jobs (see files/jobs.ts), and the file that lists the PgBouncer instances. */
   readonly jobFiles: readonly WantedFile[];
 };
 
@@ -179,6 +180,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
   };
 }
 
+/** Returns the TLS files to install, by the name of the node; none in a region without TLS. */
 export function listCertificateFiles(
   { spec, layout }: Pick<RegionContext, 'spec' | 'layout'>,
   certificates: Certificates,

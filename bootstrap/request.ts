@@ -49,6 +49,6 @@ export type BootstrapRunContext = {
   readonly context: RegionContext;
   readonly hosts: Hosts;
   /** The functions with which the run reads the nodes' state, runs commands and prints progress. */
-  readonly world: SideEffects;
+  readonly sideEffects: SideEffects;
   readonly log: Log;
 };

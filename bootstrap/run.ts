@@ -122,7 +122,7 @@ async function surveyAndBootstrap(
     request.logFile === undefined || request.mode !== 'apply'
       ? discardingLog
       : await openLogFile(request.logFile, listSecrets(context));
-  const world = createSideEffects(
+  const sideEffects = createSideEffects(
     {
       context,
       hosts,
@@ -134,7 +134,7 @@ async function surveyAndBootstrap(
     listNodesWithReplacedLast(context).flatMap(({ name }) => (usable.some(({ host }) => host === name) ? name : [])),
   );
   try {
-    const run = { request, installedPackages, locateKey, certificates, context, hosts, world, log };
+    const run = { request, installedPackages, locateKey, certificates, context, hosts, sideEffects, log };
     if (request.upgrade) return await upgradeRegion(run, findings);
     return await runPreflightAndGoals(run, buildRegionRunSteps(run), findings);
   } finally {
@@ -159,13 +159,13 @@ export function listSurveyFindings(
 
 /** The parts of a run in which a region and a pair of sites differ. */
 export type RunSteps<F extends Facts> = {
-  readonly world: SideEffects<F>;
+  readonly sideEffects: SideEffects<F>;
   /** The hosts that the run changes, and therefore locks. */
   readonly hostNames: readonly string[];
   readonly collectFindings: (facts: F) => Promise<Message[]>;
   /**
-   * Returns a finding that stops the run before the first goal; undefined if there is none. `facts` are collected after the hosts are
-   * locked.
+   * A last check before the first change. Returns a finding that stops the run; undefined if there is none. `facts`: the state of the
+   * hosts, read after they were locked.
    */
   readonly findObstacle: (facts: F) => Message | undefined;
   readonly listGoals: (context: RegionContext) => Goal<F>[];
@@ -173,11 +173,11 @@ export type RunSteps<F extends Facts> = {
 };
 
 function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
-  const { context, hosts, world } = run;
+  const { context, hosts, sideEffects } = run;
   const probe = (facts: Facts) =>
     (isRegionBuilt(context, facts) ? probeRunningCluster : probeAndCheckPorts)(context, hosts, facts);
   return {
-    world,
+    sideEffects,
     hostNames: context.spec.nodes.map(({ name }) => name),
     collectFindings: (facts) => collectFindings(run, facts, probe),
     findObstacle: (facts) => findUnapprovedRestart(run, facts),
@@ -186,7 +186,10 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
   };
 }
 
-/** Runs the preflight. If the preflight passes, prints the plan or changes the nodes; otherwise nothing is changed. */
+/**
+ * Runs the read-only checks (the preflight). If they pass, prints the plan or changes the nodes; otherwise nothing is changed. `before`:
+ * the findings that the caller has collected already.
+ */
 export async function runPreflightAndGoals<F extends Facts>(
   run: BootstrapRunContext,
   steps: RunSteps<F>,
@@ -194,7 +197,7 @@ export async function runPreflightAndGoals<F extends Facts>(
 ): Promise<ExitCode> {
   const { request, context, hosts } = run;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
-  const result = await steps.world.look();
+  const result = await steps.sideEffects.collectFacts();
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
   request.printer.hint(`${describeRegion(context.spec)}: running the preflight`);
@@ -212,8 +215,8 @@ export async function runPreflightAndGoals<F extends Facts>(
 }
 
 /**
- * Reaches the goals while all nodes are locked. Collects the facts again first, because another run may have changed the nodes before the
- * lock was taken.
+ * Brings the nodes into each desired state (goal), while all nodes are locked. Collects the facts again first, because another run may have
+ * changed the nodes before the lock was taken.
  */
 async function reachGoalsUnderLock<F extends Facts>(
   run: BootstrapRunContext,
@@ -221,7 +224,7 @@ async function reachGoalsUnderLock<F extends Facts>(
   accepted: readonly string[],
 ): Promise<ExitCode> {
   const { request, context } = run;
-  const result = await steps.world.look();
+  const result = await steps.sideEffects.collectFacts();
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([result.lost], []));
   const obstacle = steps.findObstacle(result.facts);
   if (obstacle !== undefined) return reportFailedPreflight(run, classifyFindings([obstacle], []));
@@ -229,7 +232,7 @@ async function reachGoalsUnderLock<F extends Facts>(
   if ('refused' in issued) return reportFailedPreflight(run, classifyFindings([issued.refused], []));
   run.log.write('begin', { region: context.spec.region, file: request.file.name, accepted });
   const goals = steps.listGoals({ ...context, certificateFiles: issued.files });
-  return steps.reportOutcome(await reachGoals(goals, result.facts, steps.world));
+  return steps.reportOutcome(await reachGoals(goals, result.facts, steps.sideEffects));
 }
 
 /** Issues missing or expiring certificates if the region file has `tls: { issue: internal }`. Returns the TLS files of all nodes. */

@@ -46,8 +46,8 @@ function loadCfhaBundle(): typeof cfha {
 }
 
 /**
- * Runs one monitor for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains the
- * monitor's compiled code.
+ * Runs the agent's monitor once for each node of a simulated cluster (scripts/rehearsal.ts) during the build, so that the snapshot contains
+ * the monitor's compiled code.
  */
 async function warmUpMonitors(nodes: readonly string[]): Promise<void> {
   const codes: number[] = [];

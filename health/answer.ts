@@ -121,7 +121,8 @@ function findPrimaryRejection(
 /**
  * Returns a reason for status 503 if the cluster is in maintenance mode and Pacemaker lists another node as the primary. In that mode
  * Pacemaker promotes no node, and does not stop a server that was promoted by hand. Outside maintenance mode the status file of
- * cfha-status.service is ignored. That file might be older than the latest promotion, and would then cause a 503 for the new primary.
+ * cfha-status.service is ignored. That file is written only every few seconds. After a failover, it could still name the former
+ * primary and cause a 503 for the new one.
  */
 function findManualPromotionRejection(record: StatusRecord | undefined): Rejection | undefined {
   const region = selectRegion(record);
@@ -136,7 +137,8 @@ function findManualPromotionRejection(record: StatusRecord | undefined): Rejecti
 
 function findStandbyRejection(state: HealthState, condition: StandbyCondition): Rejection | undefined {
   const { lag, streams, tag, ignoresReplay } = condition;
-  if (tag !== undefined) return buildRejection('NO_TAGS', 'the server has no tags: remove tag_… from the request');
+  if (tag !== undefined)
+    return buildRejection('NO_TAGS', 'cfha does not support Patroni’s tags: remove tag_… from the request');
   if (streams === true && state.lagBytes === undefined)
     return buildRejection('NOT_STREAMING', 'the standby does not stream from a primary');
   if (lag === undefined) return undefined;
@@ -144,13 +146,14 @@ function findStandbyRejection(state: HealthState, condition: StandbyCondition): 
   return findLagRejection(lag, lag.unit === 'bytes' ? bytes : state.lagSeconds);
 }
 
+/** Returns a reason for status 503 unless this standby has the `sync_state` that the request requires, such as `sync` for /sync. */
 function findSyncRejection({ sync }: StandbyCondition, { record }: HealthCheckResult): Rejection | undefined {
   if (sync === undefined) return undefined;
   const own = findOwnNode(selectRegion(record));
   if (own === undefined)
     return buildRejection(
       'SYNC_UNKNOWN',
-      'the status record of the cluster is not available: run cfha serve --install',
+      'cfha-status.service has saved no current status of the cluster: run cfha serve --install',
     );
   if (own.sync === sync) return undefined;
   return buildRejection('OTHER_SYNC', own.sync === null ? 'the standby does not stream' : `the standby is ${own.sync}`);

@@ -5,6 +5,7 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord, type StatusRecord } from '../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
 
+/** The sources of the answers in Patroni's format: the local server's state, and the status that cfha-status.service has saved. */
 export type ClusterFacts = {
   readonly state: HealthState | undefined;
   readonly record?: StatusRecord | undefined;

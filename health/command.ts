@@ -19,11 +19,18 @@ import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { waitForStopSignal } from '../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseAllowedNetworks } from './connection-budget.ts';
-import { healthHbaLine, healthRole, proveWriteFunction } from '../lib/postgres/server/health-role.ts';
+import { healthHbaLine, healthRole, testWriteFunction } from '../lib/postgres/server/health-role.ts';
 import { query } from '../lib/postgres/client/session.ts';
 import { createHealthServer } from './server.ts';
-import { buildServeUnit, buildStatusUnit, statusUnitFile, statusUnitName, unitFile, unitName } from './systemd-unit.ts';
-import { readOwnSiteRecord, siteRecorderUnitFile, writeSiteRecorderUnit } from './site-recorder.ts';
+import {
+  buildServeUnit,
+  buildStatusUnit,
+  statusUnitFile,
+  statusUnitName,
+  serveUnitFile,
+  serveUnitName,
+} from './systemd-unit.ts';
+import { readOwnSiteRecord, siteStatusUnitFile, writeSiteStatusUnit } from './site-recorder.ts';
 import { siteRecordFile } from '../lib/pair/site-record.ts';
 import { createServerChecker } from './watch.ts';
 import type { Output } from '../lib/host/terminal.ts';
@@ -51,7 +58,7 @@ export type ServeOptions = TlsFiles & {
   readonly allow: string;
 };
 
-/** `isSite`: whether this host is one of the two sites of a pair. */
+/** `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit cfha-site-status.service. */
 type InstallOptions = ServeOptions & { readonly isSite: boolean };
 
 /**
@@ -135,7 +142,7 @@ async function serveUntilStopped(
 
 /**
  * Returns a problem for a host on which cfha-status.service is installed, but has written no status file. Returns undefined on a host
- * without that unit. The endpoint takes undefined to mean that the host has no Pacemaker cluster, and then reports no cluster problem.
+ * without that unit. The endpoint treats a host without the unit as a host without Pacemaker, and reports no cluster problem there.
  */
 function buildMissingRecordProblem() {
   return isMissing(statusUnitFile)
@@ -172,11 +179,12 @@ async function findHealthRoleProblem(user: UserAndGroupIds, options: ServeOption
   const target = { ...buildConnectionTarget(healthRole, user, options), timeoutMs: 3000 };
   const [answer] = await query(target, (rows) => (rows.length === 0 ? testWritePrivilegeSql : undefined));
   if (answer !== undefined && 'failure' in answer) return answer.failure.message;
-  return answer?.rows[0]?.['ready'] === true ? undefined : `the role is not allowed to call ${proveWriteFunction}`;
+  return answer?.rows[0]?.['ready'] === true ? undefined : `the role is not allowed to call ${testWriteFunction}`;
 }
 
-const testWritePrivilegeSql = `select coalesce(has_function_privilege(to_regprocedure('${proveWriteFunction}'), 'execute'), false) as ready`;
+const testWritePrivilegeSql = `select coalesce(has_function_privilege(to_regprocedure('${testWriteFunction}'), 'execute'), false) as ready`;
 
+/** Starts to listen. Returns the error message if the port cannot be opened; otherwise undefined. */
 function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<string | undefined> {
   return new Promise((resolve) => {
     server.once('error', (error) => resolve(error.message));
@@ -219,11 +227,11 @@ function installUnits(executable: string, options: InstallOptions, output: Outpu
     ...(allow === '' ? [] : ['--allow', allow]),
     ...listTlsOptions(options).flat(),
   ];
-  replaceFile(unitFile, buildServeUnit({ user, argv }), { uid: 0, gid: 0, mode: 0o644 });
+  replaceFile(serveUnitFile, buildServeUnit({ user, argv }), { uid: 0, gid: 0, mode: 0o644 });
   const units = [
-    unitName,
-    ...(installStatusUnit(executable) ? [statusUnitName] : []),
-    ...(options.isSite ? [writeSiteRecorderUnit(executable)] : []),
+    serveUnitName,
+    ...(writeStatusUnitOnClusterNode(executable) ? [statusUnitName] : []),
+    ...(options.isSite ? [writeSiteStatusUnit(executable)] : []),
   ];
   return createSystemctlRunner(
     ['daemon-reload'],
@@ -236,7 +244,7 @@ function installUnits(executable: string, options: InstallOptions, output: Outpu
 }
 
 /** Writes the unit file of cfha-status.service and returns true. Returns false on a host without Pacemaker, such as a site of a pair. */
-function installStatusUnit(executable: string): boolean {
+function writeStatusUnitOnClusterNode(executable: string): boolean {
   if (!isExecutableFile(cibadminFile)) return false;
   replaceFile(statusUnitFile, buildStatusUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
   return true;
@@ -253,7 +261,7 @@ async function createHealthUser(): Promise<void> {
 }
 
 export async function serveUninstallCommand(output: Output): Promise<number> {
-  const unitFiles = [unitFile, ...[statusUnitFile, siteRecorderUnitFile].filter((file) => !isMissing(file))];
+  const unitFiles = [serveUnitFile, ...[statusUnitFile, siteStatusUnitFile].filter((file) => !isMissing(file))];
   const units = unitFiles.map((file) => basename(file));
   const ended = await createSystemctlRunner(['disable', '--now', ...units])(output, '');
   unitFiles.forEach(deleteFile);

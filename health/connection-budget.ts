@@ -14,6 +14,7 @@ export type ConnectionBudget = {
   readonly end: (socket: Socket) => void;
 };
 
+/** `ofAll`: the maximum number of connections in total. `ofAddress`: the maximum for one client address. */
 export type ConnectionLimits = {
   readonly ofAll: number;
   readonly ofAddress: number;

@@ -8,23 +8,23 @@ export const maxHeaderSize = 4096;
 /** An error of Node's HTTP parser, with the bytes that the parser has received. https://nodejs.org/api/http.html#event-clienterror */
 type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
 
-const refusalsByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {
+const responsesByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {
   HPE_INVALID_METHOD: [501, `unknown method: use one of ${allowedMethods.join(', ')}, in upper case`],
   HPE_INVALID_VERSION: [505, 'HTTP/1.0 and HTTP/1.1 are supported, with lines that end in CR LF'],
   HPE_HEADER_OVERFLOW: [431, `the headers are too large: the limit is ${String(maxHeaderSize)} bytes`],
   ERR_HTTP_REQUEST_TIMEOUT: [408, 'the request is incomplete: the headers must end with an empty line'],
 };
 
-function selectRefusal({ code = '', rawPacket }: ParserError): readonly [status: number, says: string] {
+function selectErrorResponse({ code = '', rawPacket }: ParserError): readonly [status: number, says: string] {
   // An HTTP request starts with a method name. Data of other protocols, such as a TLS handshake, do not.
   const isRequest = rawPacket === undefined || /^[A-Za-z]+ /.test(rawPacket.toString('latin1', 0, 32));
-  return (isRequest ? refusalsByErrorCode[code] : undefined) ?? [400, 'this is not an HTTP request'];
+  return (isRequest ? responsesByErrorCode[code] : undefined) ?? [400, 'this is not an HTTP request'];
 }
 
 /** Sends the answer to an invalid request and closes the connection. */
 export function refuseRequest(error: ParserError, socket: Duplex): void {
   if (error.code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
-  const [status, says] = selectRefusal(error);
+  const [status, says] = selectErrorResponse(error);
   const text = `${JSON.stringify({ ok: false, reason: 'BAD_REQUEST', says })}\n`;
   const lines = [
     `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}`,

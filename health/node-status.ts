@@ -5,7 +5,7 @@ import type { HealthState } from '../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
-/** Returns the body of /status. `host` is used as the node's name if there is no status record. */
+/** Returns the body of /status. `host` is used as the node's name if cfha-status.service has saved no status of the region. */
 export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string) {
   const { record } = checkResult;
   const { node = host, status = null } = selectRegion(record) ?? {};

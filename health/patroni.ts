@@ -38,7 +38,7 @@ function buildRunningServerFields({ server, wal, inRecovery, standbys, lagBytes 
   };
 }
 
-/** Returns the entry of the local node, which has written the status record. */
+/** Returns this node's entry in the region's saved status. `region.node` names this node, because each node saves its own copy. */
 export function findOwnNode(region: RegionRecord | undefined): NodeRecord | undefined {
   return region?.nodes.find(({ name }) => isSameNode(name, region.node));
 }

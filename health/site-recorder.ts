@@ -4,15 +4,15 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import { isMissing, replaceFile } from '../lib/host/files/disk.ts';
 import { formatExecStart } from '../lib/host/processes/shell.ts';
 import { buildSiteReaderSandbox } from '../lib/host/unit-sandbox.ts';
-import { readSiteRecord, siteRecordDirectory, siteRecorderUnitName, type SiteRecord } from '../lib/pair/site-record.ts';
+import { readSiteRecord, siteRecordDirectory, siteStatusUnitName, type SiteRecord } from '../lib/pair/site-record.ts';
 
-export const siteRecorderUnitFile = `/etc/systemd/system/${siteRecorderUnitName}`;
+export const siteStatusUnitFile = `/etc/systemd/system/${siteStatusUnitName}`;
 
 /**
- * Returns the text of the unit. The unit runs as root, because only root can read the site's packet filter and the key for querying the
- * lease. The unit listens on no port.
+ * Returns the text of the unit. The unit runs as root, because only root can read the site's packet filter. Root also has the secret key
+ * for asking which site holds the lease: the right to accept clients. The unit listens on no port.
  */
-export function buildSiteRecorderUnit(executable: string): string {
+export function buildSiteStatusUnit(executable: string): string {
   return `# Written by cfha serve --install. Each call replaces this file.
 [Unit]
 Description=cfha sites status: the status of the pair for cfha serve
@@ -34,14 +34,14 @@ WantedBy=multi-user.target
 }
 
 /** Writes the unit file, and returns the unit's name. */
-export function writeSiteRecorderUnit(executable: string): string {
-  replaceFile(siteRecorderUnitFile, buildSiteRecorderUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
-  return siteRecorderUnitName;
+export function writeSiteStatusUnit(executable: string): string {
+  replaceFile(siteStatusUnitFile, buildSiteStatusUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
+  return siteStatusUnitName;
 }
 
 /** Returns the status that cfha-site-status.service has saved; undefined on a host without that unit. */
 export function readOwnSiteRecord(): SiteRecord | undefined {
-  if (isMissing(siteRecorderUnitFile)) return undefined;
-  const problem = `${siteRecorderUnitName} has written no status since the boot`;
+  if (isMissing(siteStatusUnitFile)) return undefined;
+  const problem = `${siteStatusUnitName} has written no status since the boot`;
   return readSiteRecord(monotonicMs()) ?? { at: 0, problem };
 }

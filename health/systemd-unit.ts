@@ -4,8 +4,8 @@ import { formatExecStart } from '../lib/host/processes/shell.ts';
 import { basename } from 'node:path';
 import { buildClusterReaderSandbox, buildUnprivilegedSandbox } from '../lib/host/unit-sandbox.ts';
 
-export const unitName = 'cfha-serve.service';
-export const unitFile = `/etc/systemd/system/${unitName}`;
+export const serveUnitName = 'cfha-serve.service';
+export const serveUnitFile = `/etc/systemd/system/${serveUnitName}`;
 export const statusUnitName = 'cfha-status.service';
 export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
 

@@ -22,9 +22,9 @@ export type ServerCheckerOptions = {
   readonly target: Omit<ConnectionTarget, 'timeoutMs'>;
   /** Returns true if this site's packet filter admits clients to PostgreSQL. Always true on a host that belongs to no pair of sites. */
   readonly gate: () => Promise<boolean>;
-  /** Returns the region's status record; undefined if this host has none. */
+  /** Returns the region's status as cfha-status.service has saved it; undefined if this host has none. */
   readonly record?: () => StatusRecord | undefined;
-  /** Returns the status record of a pair of sites; undefined if this host has none. */
+  /** Returns the status of a pair of sites as cfha-site-status.service has saved it; undefined if this host has none. */
   readonly siteRecord?: () => SiteRecord | undefined;
   /** The time limit of one request, in ms. */
   readonly limitMs: number;

@@ -9,7 +9,7 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
 import { maintenanceSchema } from '../lib/jobs/settings.ts';
 import { dropLeftoverIndexes } from './index-records.ts';
-import { createLoadMeter, isBlockingSession } from './look/region-load.ts';
+import { createLoadMeter, isBlockingClient } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
 import { buildMessageKey, listAdvice, type Advice } from './rules/advice.ts';
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
@@ -25,6 +25,7 @@ async function requirePrimary(job: Job): Promise<void> {
     throw new OperationalError('this node is not the primary. Run the command on the primary, which cfha status shows');
 }
 
+/** Measures the bloat, and returns the tasks to run and the advice for an administrator. */
 async function readPlan(job: Job) {
   const [facts, { tables }] = [await measureRelations(job.settings.data), getMaintenanceSettings(job)];
   return {
@@ -76,7 +77,7 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
  */
 async function dropInvalidIndexes(job: Job): Promise<void> {
   const { data } = job.settings;
-  const governor: Governor = async (pid) => ((await isBlockingSession(data, pid)) ? blockedSessionObstacle : undefined);
+  const governor: Governor = async (pid) => ((await isBlockingClient(data, pid)) ? blockedSessionObstacle : undefined);
   const uninterrupted = { ...job, signal: new AbortController().signal };
   for (const index of await dropLeftoverIndexes(data, (session, sql) =>
     runGovernedStatement(uninterrupted, { session, sql }, governor),
@@ -130,8 +131,8 @@ async function runAndReportTask(job: Job, task: Task, governor: Governor): Promi
 const roleCheckIntervalMs = 10_000;
 const hourMs = 3_600_000;
 /**
- * The delay before a failed or stopped task is retried, as a multiple of `maintenance.interval`. The delay is long because a stopped
- * rebuild has to start again from the beginning.
+ * The delay before a failed or stopped task is retried, as a multiple of `maintenance.interval`. The delay is long because a stopped index
+ * rebuild loses all its work, so frequent retries would only add load.
  */
 const retryDelayIntervals = 12;
 

@@ -80,8 +80,8 @@ const leftoverIndexesSql = `select nspname, relname from pg_index join pg_class 
 
 /**
  * Drops the invalid indexes of interrupted rebuilds, and returns their names. An invalid index that stays would still be updated by every
- * write. The caller holds the lock that allows only one `cfha maintenance` on a node. So any session named `taskApplicationName` is left
- * from a killed run, and is terminated.
+ * write. The caller holds the lock that allows only one `cfha maintenance` on a node. So any session whose application_name is
+ * `taskApplicationName` is left from a killed run, and this function terminates it.
  */
 export async function dropLeftoverIndexes(
   data: string,

@@ -25,10 +25,10 @@ export const advertisedActions = [
 ] as const satisfies readonly AdvertisedAction[];
 
 /**
- * The timeout of every operation in the cluster setup that Red Hat has published for CloudForms (docs/reference-architecture.md). cfha
- * accepts this timeout as sufficient, although the agent's metadata suggest up to 120 s.
+ * The timeout of every operation in the manual cluster setup that Red Hat has published for CloudForms (docs/reference-architecture.md).
+ * cfha accepts this timeout as sufficient, although the agent's metadata suggest up to 120 s.
  */
-const referenceTimeoutSeconds = 60;
+const redHatTimeoutSeconds = 60;
 
 /**
  * Returns the shortest safe timeout of an operation in seconds; 0 for an unknown operation. A defined `role` selects the primary's monitor
@@ -37,7 +37,7 @@ const referenceTimeoutSeconds = 60;
 export function findRequiredTimeoutSeconds(name: string, role: string | undefined): number {
   const fitting = advertisedActions.filter((action) => action.name === name);
   const own = fitting.find((action) => 'role' in action === (role !== undefined)) ?? fitting[0];
-  return Math.min(own?.timeout ?? 0, referenceTimeoutSeconds);
+  return Math.min(own?.timeout ?? 0, redHatTimeoutSeconds);
 }
 
 /** The name of an action, which Pacemaker passes to the agent as its argument. */

@@ -24,8 +24,8 @@ export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
 
 /**
- * The attribute with the time when bootstrap installed the backup timer on a node. A job that has never finished is overdue
- * `maxJobAgeSeconds` after this time.
+ * The attribute with the time when bootstrap installed the backup timer on a node. A backup or trial restore that has never finished is
+ * overdue `maxJobAgeSeconds` after this time.
  */
 export const backupTimerInstallAttribute = 'cfha-backup-since';
 

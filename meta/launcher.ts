@@ -12,7 +12,8 @@ export const prefetchVariableName = 'CFPGSQL_ASKED';
 
 /**
  * The part of the script that exits at once if the agent would ignore the notification (see `selectNotifyQueries`). This shortens a
- * failover, because Pacemaker waits for most of these notifications. A call without the node's name is always passed to the agent.
+ * failover, because Pacemaker waits for most of these notifications. If Pacemaker has not passed the node's name, the script cannot decide,
+ * and starts the agent.
  */
 const notificationFilter = `has_this_node() { [[ " $* " == *" $OCF_RESKEY_CRM_meta_on_node "* ]]; }
 has_three_nodes() { [[ $OCF_RESKEY_node_list =~ ([^[:space:]]+[[:space:]]+){2}[^[:space:]] ]]; }
@@ -51,7 +52,7 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
  * Returns the bash script that is installed as the resource agent. The script runs the executable by `exec`, under the name cfpgsql. For a
  * recurring monitor the script first asks the service cfha-watcher for the result, if that service runs. Without a result from the watcher,
  * the script starts the query of this node's CIB (cibadmin(8)). The query runs while the executable loads, and so adds no time: loading
- * takes about twice as long. A link to the executable also works as the agent, but is slower than this script.
+ * takes about twice as long. A symbolic link named cfpgsql to the executable also works as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');

@@ -9,8 +9,8 @@ export const parameterTypes = {
     expects: 'a whole number',
     read: (raw: string): number | undefined => (/^\d{1,9}$/.test(raw) ? Number(raw) : undefined),
   },
-  // As with the shell function `ocf_is_true` of other resource agents, every value that is not in `trueTexts` means false, so no value is
-  // invalid.
+  // As with the shell function `ocf_is_true` of other resource agents, every value that is not in `trueTexts` means false. So no value of a
+  // boolean parameter is invalid.
   boolean: { xml: 'boolean', expects: 'true or false', read: (raw: string): boolean | undefined => trueTexts.has(raw) },
   goAlone: { xml: 'string', expects: 'proven or unproven', read: createChoiceParser('proven', 'unproven') },
   rejoin: {

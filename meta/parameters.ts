@@ -117,7 +117,7 @@ export const parameters = {
     type: 'string',
     default: 'select now();',
     short: 'Query of the monitor',
-    long: 'SQL statement of the monitor. If the query fails, the monitor fails. The agent does not run the query on a standby.',
+    long: 'SQL statement of the monitor. If the query fails, the monitor fails. In a promotable clone, the agent does not run the query on a standby.',
   },
   check_wal_receiver: {
     type: 'boolean',
@@ -221,7 +221,7 @@ export const parameters = {
     type: 'goAlone',
     default: 'proven',
     short: 'When a primary may continue without a lost standby',
-    long: 'With rep_mode=sync, determines when commits stop waiting for a lost standby. proven: only when that standby can no longer be promoted. For that, the CIB of every online node must mark the standby as out of date. The standby’s node must also be online, fenced or shut down. unproven: at the next monitor, as with the pgsql agent; a network partition can then lose commits. A cluster without fencing needs unproven. With rep_mode=sync and async, also determines when a standby may be promoted. proven: only when every other node meets the condition above (with rep_mode=async, only if fencing is enabled). unproven: at once, as with the pgsql agent.',
+    long: 'With rep_mode=sync, determines when commits stop waiting for a lost standby. proven: only when that standby can no longer be promoted. For that, the CIB of every online node must mark the standby as out of date. The standby’s node must also be online, fenced or shut down. unproven: at the next monitor, as with the pgsql agent; a network partition can then lose commits. A cluster without fencing needs unproven. With rep_mode=sync and async, also determines when a standby may be promoted. proven: only when no other node can be promoted, by the same test (with rep_mode=async, only if fencing is enabled). unproven: at once, as with the pgsql agent.',
   },
   election: {
     type: 'election',

@@ -8,8 +8,9 @@ const programCommit = typeof CFHA_COMMIT === 'undefined' ? 'source' : CFHA_COMMI
 const programCommitted = typeof CFHA_COMMITTED === 'undefined' ? '' : CFHA_COMMITTED;
 
 /**
- * The format of the node attributes, records and files that cfha leaves on a node. A version reads its own format and all lower formats.
- * Raise the number if an earlier version would misread what this version writes: cfha then refuses a downgrade to such a version.
+ * The version number of the format of the node attributes and files that cfha leaves on a node. Each release of cfha reads its own format
+ * and all lower formats. Raise the number if an earlier version would misread what this version writes: cfha then refuses a downgrade to
+ * such a version.
  */
 const stateFormat = 1;
 

@@ -5,7 +5,7 @@
 export const siteProblems = {
   GATE_CLOSED: [
     'a site runs a primary, but its packet filter (gate) is closed, so clients cannot reach that server',
-    'Run `cfha sites status` on that site, which names the cause. The site lacks the lease (the right to accept clients), the other site has acquired the lease since, or `cfha sites watch` has stopped.',
+    'Run `cfha sites status` on that site, which names the cause. Either the site lacks the lease (the right to accept clients), or the other site has acquired a newer lease, or `cfha sites watch` has stopped.',
   ],
   PORT_UNREACHABLE: [
     'the packet filter (gate) of a site admits clients, but no witness reaches the port of PostgreSQL',

@@ -27,7 +27,7 @@ export const statusProblems = {
   ],
   PRIMARIES_SEVERAL: [
     'Pacemaker reports more than one node as promoted',
-    'Run `cfha explain` on each standby. Pacemaker demotes all but one.',
+    'Run `cfha explain` on each promoted node. Pacemaker demotes all but one.',
   ],
   PRIMARY_FAILED: [
     'the last operation on the primary has failed, although Pacemaker still reports the node as promoted',

@@ -3,7 +3,10 @@
 /** The name of the watcher's systemd unit, and the tag that identifies the watcher's requests in Pacemaker's fencing history. */
 export const watcherName = 'cfha-watcher';
 
-/** The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". */
+/**
+ * The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". Pacemaker uses these words for every failure
+ * reported by `crm_resource --fail`, which the watcher runs when the postmaster dies.
+ */
 export const asyncmonFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
 
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */

@@ -13,6 +13,7 @@ import {
   type RegionCommand,
 } from './region-command.ts';
 
+/** Returns the nodes on which PostgreSQL has a fail count. If `only` is set, only the node with that name is considered. */
 function listFailedNodes(view: View, only: string | undefined): readonly string[] {
   const chosen = view.nodes.filter(({ name }) => only === undefined || isSameNode(name, only));
   return chosen.filter((node) => node.failures > 0).map(({ name }) => name);

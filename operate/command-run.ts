@@ -1,4 +1,5 @@
-// Reads the region from the CIB, and performs a command that changes it: prints the plan, asks the administrator, and takes the steps.
+// Reads the state of the region (the cluster) from the CIB. Also performs a command that changes the region: prints the plan, asks the
+// administrator, and takes the steps.
 import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
@@ -67,8 +68,8 @@ export function calculateConstraintExpiry(): Date {
 
 const pollIntervalMs = 250;
 /**
- * The poll interval while poolers are paused. Clients wait until a poll finds the new primary, so this interval is shorter than
- * `pollIntervalMs`.
+ * The poll interval while poolers are paused. The poolers hold back their clients until a poll finds the new primary, so this interval is
+ * shorter than `pollIntervalMs`.
  */
 const pausedPollIntervalMs = 100;
 
@@ -122,8 +123,8 @@ async function readRegionIfPlanUnchanged(
 }
 
 /**
- * Logs the administrator's name and one line of the confirmed plan in the journal of this host, for `cfha history`. A failure to log is
- * ignored.
+ * Logs the administrator's name and one line of the confirmed plan in the journal of this host. `cfha history` reads that line to show who
+ * started a switchover or failover. A failure to log is ignored.
  */
 async function logConfirmedPlan(plan: readonly string[], { exec, caller }: CommandRunContext['world']): Promise<void> {
   const line = plan.find(isPromotionPlan) ?? plan[0] ?? '';
@@ -174,6 +175,7 @@ async function performStepsWithPoolerPause(
 /** Runs before each step. Returns the poll interval in ms, which applies if the step is a wait. */
 type StepPreparation = (view: View, progress: CommandProgress) => Promise<number>;
 
+/** Takes the steps of a command until it ends, and reads the CIB again after each step. Returns the exit code. */
 async function performSteps(
   command: RegionCommand,
   before: View,
@@ -203,8 +205,8 @@ async function performSteps(
 type AwaitedState = { readonly for: string; readonly at: number };
 
 /**
- * Returns the text of the current `wait` step, and the time at which that text last changed. A changed text counts as progress, so
- * `CommandProgress.quietMs` is measured from that time.
+ * Returns the text of the current `wait` step, and the time at which that text last changed. The text changes while work advances, for
+ * example with the copied bytes. So `CommandProgress.quietMs`, the time without progress, counts from the last change.
  */
 function updateAwaitedState(step: CommandStep, before: AwaitedState, now: number): AwaitedState {
   const waitsFor = step.do === 'wait' ? step.for : '';

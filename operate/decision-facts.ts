@@ -45,6 +45,7 @@ export function formatDecisionFacts(snapshot: Snapshot, call: AgentCall): string
   return JSON.stringify(facts, (_, value: unknown) => (typeof value === 'bigint' ? formatLsn(value) : value));
 }
 
+/** Returns the state of the cluster and of each node. Node attributes appear under their keys in meta/attributes.ts. */
 function listClusterFacts({ nodes, ...cluster }: NonNullable<Snapshot['cluster']>, { resource }: AgentCall) {
   const of = ({ name: _, attributes: values, ...state }: ClusterNode) => {
     const known = Object.entries(attributes).map(([key, { name, lifetime }]) => [

@@ -1,4 +1,5 @@
-// cfha explain: the state that the agent finds on this node, its next actions, and whether the node can be promoted.
+// cfha explain: prints the state that the resource agent finds on this node, and whether the node can be promoted. The command also
+// predicts the result of each of the agent's actions.
 import { explainState, type Explanation } from '../agent/explain.ts';
 import { formatDecisionFacts } from './decision-facts.ts';
 import { takeSnapshot, type ActionCache } from '../agent/look/look.ts';

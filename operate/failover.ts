@@ -24,7 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findSitePromotionBan } from './status/remedies.ts';
+import { findStandbySiteObjection } from './status/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 
 const promotionLimitSeconds = 120;
@@ -57,7 +57,8 @@ function refuseIfPrimaryExists(primary: NodeView | undefined, to: string): Comma
 
 /**
  * Returns the line of the plan about the logical slots that the agent drops after `--accept-loss all`. A subscriber might have received WAL
- * that the promoted node lacks. If its slot remained, that subscriber would skip the next commits without an error.
+ * that the promoted node lacks. That subscriber would resume at an LSN beyond the promoted node's end of WAL. So if its slot remained, the
+ * subscriber would skip new commits without an error.
  */
 function describeDroppedSlots(view: View, loss: string | undefined): readonly string[] {
   const slots = listLogicalSlots(view);
@@ -100,7 +101,7 @@ function formatCandidateLosses(view: View): string {
 }
 
 function listFailoverRefusals(view: View, node: NodeView | undefined, to: string): (CommandPlan | undefined)[] {
-  const objection = findSitePromotionBan(view) ?? findMaintenanceObjection(view);
+  const objection = findStandbySiteObjection(view) ?? findMaintenanceObjection(view);
   return [
     refuseIf(
       node === undefined,

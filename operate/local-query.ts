@@ -29,7 +29,10 @@ export function queryInContext(
   );
 }
 
-/** Returns the context in which the agent would run a monitor on this node; undefined if the service user does not exist. */
+/**
+ * Returns the resource parameters, service user and deadline with which the agent would run a monitor on this node. With this context, cfha
+ * connects to PostgreSQL as the agent does. Returns undefined if the service user does not exist.
+ */
 export async function createMonitorContext(view: View, exec: Exec): Promise<ActionContext | undefined> {
   const environment = Object.fromEntries(
     Object.entries(view.parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]),

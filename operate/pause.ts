@@ -71,6 +71,7 @@ function describeNodesMissingNewEndTime({ pause: present, nodes }: View): readon
   return [`${names} cannot receive the new end time. ${describePartitionRisk(names, present)}`];
 }
 
+/** Returns the warning that the unreachable nodes `names` would end the pause at its old end time, and then fence this partition. */
 function describePartitionRisk(names: string, { until }: Pause): string {
   return `If PostgreSQL runs there without a connection to this node, run the same command on ${names}, too: otherwise that partition ends the pause at ${formatLocalTime(until)} and fences this one`;
 }

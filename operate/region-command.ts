@@ -3,8 +3,9 @@
 import type { Argv } from '../lib/host/processes/exec.ts';
 import { isLastSynchronousStandby, type NodeView, type View } from '../lib/pacemaker/cib/region-view.ts';
 
+/** What a command prints before it acts: its plan, why there is `nothing` to do, or why it is `refused` and the remedy (`todo`). */
 export type CommandPlan =
-  /** `plan`: what the command will do. `wait`: how long clients wait meanwhile. */
+  /** `plan`: what the command will do. `wait`: how long database clients wait meanwhile. */
   | { readonly plan: readonly string[]; readonly wait: string }
   | { readonly nothing: string }
   | { readonly refused: string; readonly todo: string };
@@ -57,6 +58,7 @@ export function buildRefusal(refused: string, todo: string): CommandPlan {
   return { refused, todo };
 }
 
+/** Returns a refusal with its reason and remedy if the condition `holds`; otherwise undefined. */
 export function refuseIf(holds: boolean, because: string, todo: string): CommandPlan | undefined {
   return holds ? buildRefusal(because, todo) : undefined;
 }

@@ -1,6 +1,6 @@
-// cfha rejoin: make a node a standby again. The command writes the administrator's consent to a rewind or a clone (a new base backup) into
-// a node attribute. The agent reads that attribute in its `start` action. The agent rewinds or clones the data, and publishes its progress
-// in another attribute.
+// cfha rejoin: make a node a standby again. The command writes the administrator's permission (consent) for a rewind or a clone (a new base
+// backup) into a node attribute. The agent reads that attribute in its `start` action. The agent rewinds or clones the data, and publishes
+// its progress in another attribute.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
 import type { Argv } from '../lib/host/processes/exec.ts';
@@ -114,6 +114,9 @@ function isRejoining(view: View, node: NodeView | undefined): boolean {
   return getAttribute(view, node, 'rejoin') !== undefined;
 }
 
+/**
+ * A rejoin that the administrator has confirmed. `consent`: the permitted methods, such as `rewind,clone`. `until`: see `RejoinRequest`.
+ */
 type ConsentedRejoin = { readonly name: string; readonly consent: string; readonly until: Date };
 
 function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRejoin): CommandStep {
@@ -129,17 +132,18 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
 }
 
 /**
- * Returns the step that writes the administrator's consent into the node attribute that the agent reads. `consent` lists the permitted
- * methods, such as `rewind,clone`. The finished step is listed as `word` in `CommandProgress.done`.
+ * Returns the step that writes a node attribute with which the administrator permits the agent to rewind or clone the node. `consent` lists
+ * the permitted methods, such as `rewind,clone`. The label of this step in `CommandProgress.done` is `word`.
  */
 export function buildConsentStep(
   view: View,
   { name, consent }: Pick<ConsentedRejoin, 'name' | 'consent'>,
 ): CommandStep {
-  const says = `record the consent for ${getNodeName(findNode(view, name))}: ${consent}`;
+  const says = `record the permission to rejoin ${getNodeName(findNode(view, name))}: ${consent}`;
   return { do: 'run', mark: 'word', says, argv: consentArgv(view, name, consent) };
 }
 
+/** Returns the command that writes the permitted rejoin methods into the node's attribute; without `value`, it deletes the attribute. */
 function consentArgv(view: View, name: string, value: string | undefined): Argv {
   const { name: attribute, lifetime } = attributes.rejoinConsent;
   return writeAttributeArgv({
@@ -151,8 +155,8 @@ function consentArgv(view: View, name: string, value: string | undefined): Argv 
 }
 
 /**
- * Returns the next step that restarts a running server, because the agent rewinds or clones only in its `start` action. A temporary
- * constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
+ * Returns the next step of a restart of PostgreSQL. A running server needs that restart, because the agent rewinds or clones only in its
+ * `start` action. A temporary constraint stops PostgreSQL, and is then removed. Returns undefined after the removal.
  */
 function nextServerRestartStep(
   view: View,
@@ -261,7 +265,7 @@ function nextConsentDeletionStep(
   { name, last }: { name: string; last: CommandStep },
 ): CommandStep {
   return done.includes('word') && !done.includes('forget')
-    ? { do: 'run', mark: 'forget', says: 'delete the consent to rejoin', argv: consentArgv(view, name, undefined) }
+    ? { do: 'run', mark: 'forget', says: 'delete the permission to rejoin', argv: consentArgv(view, name, undefined) }
     : last;
 }
 

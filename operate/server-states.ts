@@ -1,5 +1,5 @@
-// Queries PostgreSQL on all online nodes during `cfha pause`. A pause is Pacemaker's maintenance mode, in which the roles in the CIB are
-// not updated.
+// Queries the role of PostgreSQL on all online nodes while the region is paused (`cfha pause`). A pause is Pacemaker's maintenance mode. No
+// monitor runs in that mode, so the roles in the CIB may be outdated.
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';

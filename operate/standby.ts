@@ -24,12 +24,16 @@ import {
 } from '../lib/pacemaker/cib/region-view.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
 
-/** Returns a refusal in maintenance mode, because Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps unattended. */
+/**
+ * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps while no administrator
+ * is present.
+ */
 function refuseInMaintenance(view: View): CommandPlan | undefined {
   const objection = findMaintenanceObjection(view);
   return objection && buildRefusal(objection.says, objection.todo);
 }
 
+/** Returns a streaming standby that could replace the primary, whose name is `without`; undefined if there is none. */
 function findSuccessor(view: View, without: string): NodeView | undefined {
   return view.nodes.find((node) => node.name !== without && isStreaming(view, node));
 }

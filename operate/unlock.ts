@@ -1,5 +1,5 @@
-// cfha unlock: start a former primary that PGSQL.lock keeps stopped. That file protects WAL that the new primary might lack. To discard
-// such WAL, an administrator must give its exact number of bytes.
+// cfha unlock: start a former primary whose start the agent refuses because of the file PGSQL.lock. That file protects WAL that the new
+// primary might lack. To discard such WAL, an administrator must give its exact number of bytes.
 import { readAgentParameters } from './status/agent-parameters.ts';
 import { describeDivergedWal } from './status/refused-start.ts';
 import { buildConsentStep, waitForStreaming, listRejoinRefusals, nextClearFailuresStep } from './rejoin.ts';
@@ -32,10 +32,11 @@ export function unlockNode(name: string, accept: string | undefined): RegionComm
 type UnlockRequest = { readonly name: string; readonly accept: string | undefined };
 
 function planUnlock(view: View, node: NodeView | undefined, { name, accept }: UnlockRequest): CommandPlan {
-  if (node?.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is no lock` };
+  if (node?.role !== undefined) return { nothing: `PostgreSQL runs on ${name}: there is nothing to unlock` };
   return firstDefined(...listRejoinRefusals(view, node, name)) ?? planUnlockByRecordedDivergence(view, node, accept);
 }
 
+/** Returns the plan according to the agent's last comparison of WAL. If the WAL has diverged, `accept` must equal the lost bytes. */
 function planUnlockByRecordedDivergence(
   view: View,
   node: NodeView | undefined,
@@ -65,7 +66,10 @@ function planUnlockByRecordedDivergence(
   };
 }
 
-/** Returns the plan for a node without a recorded divergence: its agent compares the WAL again, and removes the lock if nothing is lost. */
+/**
+ * Returns the plan for a node without a recorded divergence. The node's agent compares the WAL with the primary's again, and removes
+ * PGSQL.lock if nothing is lost.
+ */
 function planWalComparison(view: View, node: NodeView | undefined, accept: string | undefined): CommandPlan {
   const [name, primary] = [getNodeName(node), getNodeName(findPrimaryNode(view))];
   const why = /^unknown (.*)$/.exec(getAttribute(view, node, 'evidence') ?? '')?.[1];
@@ -73,7 +77,7 @@ function planWalComparison(view: View, node: NodeView | undefined, accept: strin
   return {
     plan: [
       why === undefined ? `no divergence of ${name} is recorded` : `the last comparison failed: ${why}`,
-      `${name} compares its WAL with that of ${primary} again; it removes the lock if ${primary} has all of it`,
+      `${name} compares its WAL with that of ${primary} again; the agent removes PGSQL.lock if ${primary} has all of it`,
       ...(rejoinsAutomatically(view)
         ? [
             `if the WAL has diverged, the parameter rejoin lets the agent discard the rows that only ${name} has; only their WAL is saved`,
@@ -104,5 +108,5 @@ function rejoinsAutomatically(view: View): boolean {
 function describeLoss(view: View, name: string): string {
   return rejoinsAutomatically(view)
     ? `to see whether the agent has discarded diverged WAL, run on ${name}: cfha history`
-    : `no data is lost: the history of the primary includes all WAL of ${name} (LSNs in pacemaker.log there: UNLOCKED)`;
+    : `no data is lost: the history of the primary includes all WAL of ${name} (for the LSNs, see the message UNLOCKED in pacemaker.log there)`;
 }

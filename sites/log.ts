@@ -1,5 +1,5 @@
-// Writes the log of a command or a job. The jobs replace Red Hat's `pgsql-*` scripts, and use the same log paths and line format, so that
-// existing monitoring still works.
+// Writes the log of a command or a job. The jobs, such as `cfha sites check-start`, replace Red Hat's `pgsql-*` failover scripts. The jobs
+// use the same log paths and line format, so that existing monitoring still works.
 import { monotonicMs } from '../lib/host/clock.ts';
 import { appendToLog } from '../lib/host/files/open-file.ts';
 import { createFile } from '../lib/host/files/disk.ts';
@@ -36,12 +36,12 @@ export function createCheckJobLogs(): void {
 }
 
 /**
- * A log for the service `cfha sites watch`. That service calls `beginLook` before each look, which is one check of both sites. `write`
- * takes a group of lines, and writes or suppresses the group as a whole.
+ * A log for the service `cfha sites watch`. That service calls `beginLook` before each check of both sites. `write` takes a group of lines,
+ * and writes or suppresses the group as a whole.
  */
 export type LookLog = { readonly beginLook: () => void; readonly write: (lines: readonly LogLine[]) => void };
 
-/** A little less than a minute, so that `cfha sites watch` logs every check if it checks the sites every 60 s. */
+/** The time after which unchanged lines are logged again. The value is just under a minute, so that checks every 60 s are all logged. */
 const repeatAfterMs = 55_000;
 
 /**

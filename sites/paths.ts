@@ -5,7 +5,7 @@ export const stateFolder = '/var/lib/cfha';
 export const stateFile = `${stateFolder}/global.json`;
 /** `cfha sites witness install` writes this file. Such a witness needs no other configuration file. */
 export const witnessFile = '/etc/cfha/witness.json';
-/** The file in which this host's voter records which site it has last allowed to be the primary: a `VoterRecord`. */
+/** The file in which this host's voter records which site it has last allowed to be the primary. The content is a `VoterRecord`. */
 export const voterFile = `${stateFolder}/global-keeper.json`;
 /**
  * This file exists while pg_rewind runs, and remains after an interruption. After such an interruption the data are inconsistent, and a
@@ -15,7 +15,8 @@ export const rewindMarkFile = `${stateFolder}/global-rewinding`;
 /** The lock file of a site. A program takes this lock before changing the site, so that only one program changes the site at a time. */
 export const lockFile = '/run/cfha-global/lock';
 /**
- * A job writes this file when it finishes. The service `cfha sites watch` then checks both sites at once, without waiting for its interval.
+ * A job or a command that changes the site writes this file when it finishes. The service `cfha sites watch` then checks both sites at
+ * once, without waiting for its interval.
  */
 export const wakeFile = '/run/cfha-global/wake';
 export const logFolder = '/var/log';

@@ -1,5 +1,5 @@
-// The systemd services on the hosts of a pair. `watch` monitors both sites and fails over. The voter votes on which site may accept
-// clients. Two more services prune the WAL archive, and create the gate: the packet filter that opens or closes PostgreSQL's port to
+// The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
+// accept clients. Two more services prune the WAL archive, and create the gate: the packet filter that opens or closes PostgreSQL's port to
 // clients.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { pruneSiteArchive } from './archive/commands.ts';

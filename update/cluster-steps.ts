@@ -65,7 +65,7 @@ export function createStepWhileStopped(
     const view = await readView(region);
     if (!isRegionStopped(view) || view.meta['target-role'] !== 'Stopped')
       throw new OperationalError(
-        'the region was started in the middle of the procedure, or a node is offline. See cfha status',
+        'the region was started in the middle of the upgrade or restore, or a node is offline. See cfha status',
       );
     await run(view);
   });
@@ -83,8 +83,8 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
 }
 
 /**
- * Returns the steps that record that only the node `first` has the data, and start that node as the primary. The last steps fill the empty
- * data directories of the other nodes with base backups of `first`.
+ * Returns the steps that mark `first` in the node attributes as the only node with data, and start that node as the primary. The last steps
+ * fill the empty data directories of the other nodes with base backups of `first`.
  */
 export function listStartAndCloneSteps(
   region: ConnectedRegion,
@@ -98,8 +98,8 @@ export function listStartAndCloneSteps(
       await Promise.all(
         listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
       );
-      // An interrupted clone may have left a base backup of the former data. The agent would finish that clone, and so replace the data
-      // directory with the outdated backup.
+      // The agent may have been interrupted while it rebuilt a node, and left a base backup of the former data in DATA.cfpgsql-new. The
+      // agent would later move that outdated backup into place, so it is removed.
       for (const node of listNodes(region))
         await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
       await setResourcePaths(region, view, { ...installation, on: first });

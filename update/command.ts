@@ -9,7 +9,7 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
-import { listRemainingSteps, deleteProcedureFile, takeSteps } from './procedure.ts';
+import { listRemainingSteps, deleteProcedureFile, runRemainingSteps } from './procedure.ts';
 import { listNodes, type ConnectedRegion } from './region.ts';
 
 type ProcedureOptions = ProcedureRequest &
@@ -20,7 +20,7 @@ type ProcedureOptions = ProcedureRequest &
  * changed.
  */
 export async function procedureCommand(options: ProcedureOptions, terminal: Terminal): Promise<number> {
-  const spec = readUsableSpec(options, terminal);
+  const spec = readValidRegionFile(options, terminal);
   if (spec === undefined) return 2;
   const report = (line: string) =>
     terminal.out(`${options.json ? JSON.stringify({ says: line }) : cleanLine(line, 1000)}\n`);
@@ -44,7 +44,10 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
 }
 
 /** Returns the parsed region file. Prints an error and returns undefined if the file is invalid, or if --reboot would reboot this host. */
-function readUsableSpec({ file, reboot }: ProcedureOptions, terminal: Terminal): ConnectedRegion['spec'] | undefined {
+function readValidRegionFile(
+  { file, reboot }: ProcedureOptions,
+  terminal: Terminal,
+): ConnectedRegion['spec'] | undefined {
   const spec = readRegionFileWithoutPasswords(file, terminal)?.spec;
   const own = reboot === true ? spec?.nodes.find(({ address }) => isOwnAddress(address)) : undefined;
   if (own === undefined) return spec;
@@ -81,7 +84,7 @@ async function performPlan(
   if (options.plan) return 0;
   if (!(await askToContinue(options.yes, terminal, 'After an interruption, the same command continues.'))) return 2;
   try {
-    await takeSteps(region, procedure, steps);
+    await runRemainingSteps(region, procedure, steps);
     if (next === undefined) await deleteProcedureFile(region);
     region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
     return 0;

@@ -15,13 +15,18 @@ import {
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 
-// The shell function `move FROM TO` moves the content of a WAL archive, and the archive's file cfha-archive.json last. So if TO has that
-// file, the whole archive has been moved.
+// The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a directory as an archive,
+// is moved last. So if TO has that file, the whole archive has been moved.
 const moveArchiveShellFunction = `move() {
   mkdir -p "$2"; find "$1" -mindepth 1 -maxdepth 1 ! -name 'before-*' ! -name 'abandoned-*' ! -name lost+found ! -name .snapshot ! -name cfha-archive.json -exec mv -t "$2" -- {} +
   [ ! -e "$1/cfha-archive.json" ] || mv "$1/cfha-archive.json" "$2"
 }; umask 077`;
 
+/**
+ * The shell scripts of a major upgrade. The last three get the WAL archive's directory and the upgrade's time stamp. `setArchiveAside`
+ * moves the old version's archive into a subdirectory. For --back, `abandonArchive` moves the new version's archive away, and
+ * `returnArchive` puts the old one back.
+ */
 export const upgradeScripts = {
   expectDiskSpace: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
 [ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB including a safety margin, but only $((free / 1024)) MB are free" >&2; exit 1; }`,
@@ -152,7 +157,8 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
         '1h',
         ...clientArgv(to, 'vacuumdb', '--all', '--analyze-in-stages'),
       ]).catch(
-        // A failure of vacuumdb is only reported, because the region has no standby until the next steps have cloned the other nodes.
+        // A failure of vacuumdb must not stop the upgrade, because the region has no standby until the next steps have cloned the other
+        // nodes.
         (error: unknown) =>
           region.report(`  Statistics are missing (${describeError(error)}). Run vacuumdb --all --analyze-only`),
       ),

@@ -16,7 +16,7 @@ import {
   runDirectoryScripts,
   expectRollbackPossible,
   mightHaveChangedData,
-  joinPromotionRecords,
+  joinTimelineAttributes,
   listAcceptSteps,
   listRollbackSteps,
   locateFormerData,
@@ -45,6 +45,7 @@ function refuseIf(holds: boolean, because: string): void {
   if (holds) throw new OperationalError(because);
 }
 
+/** Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or ends that one. */
 export async function planProcedure(region: ConnectedRegion, request: ProcedureRequest): Promise<ProcedurePlan> {
   const recorded = await readProcedure(region);
   if (recorded === undefined) {
@@ -84,7 +85,7 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
   const common = {
     primary,
     from,
-    promotions: joinPromotionRecords(view),
+    promotions: joinTimelineAttributes(view),
     done: [],
     stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
   };
@@ -96,7 +97,7 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
   refuseIf(dirname(config) !== data, `${config} is outside the data directory, so cfha cannot replace the data`);
   refuseIf(
     rejoin.length === 0,
-    'the parameter rejoin allows no method, so the agent cannot clone the standbys afterwards. Set rejoin=rewind',
+    'the agent’s parameter rejoin allows no method, so the agent cannot clone the standbys afterwards. Set rejoin=rewind',
   );
   await runDirectoryScripts(region, procedure, () => 'check');
   return procedure;
@@ -125,8 +126,8 @@ async function chooseUpdateKind(
 /** Returns the data directory and the bindir that `cfha bootstrap` uses for a PostgreSQL major version. */
 async function findInstallation(region: ConnectedRegion, version: number): Promise<Installation> {
   // After pg_upgrade, the server has a new system identifier and starts again at timeline 1. That server would fetch the former version's
-  // timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier. So
-  // any other restore_command is refused.
+  // timeline history files from the archive. `cfha wal restore` and pgBackRest prevent that, because they compare the system identifier.
+  // cfha sets its own command without the key `restore_command`, so that key is accepted only with pgBackRest.
   refuseIf(
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
@@ -198,6 +199,7 @@ async function describeLogicalReplicationLosses(
     : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
 }
 
+/** Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling update. */
 async function planRollback(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
   const procedure = { ...recorded, undone: recorded.undone ?? [] };
   if (procedure.kind === 'rolling update')

@@ -1,6 +1,6 @@
-// A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The first node of the region file
-// records the finished steps. So if cfha is killed, the same command continues the procedure, even from another host. See
-// docs/decisions/0028.
+// A procedure is an update, a major upgrade or a restore, as a list of steps that are safe to repeat. The finished steps are saved in a
+// file on the first node that the region file lists. So if cfha is killed, the same command continues the procedure, even from another
+// host. See docs/decisions/0028.
 import * as z from 'zod';
 import { absolutePath } from '../lib/config-file/values.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -29,10 +29,12 @@ const procedureSchema = z.object({
    * promoted node, even the promotion at a start of the region. So a comparison reveals a failover or a restart during the procedure.
    */
   promotions: z.string(),
+  /** The data directory and the bindir before (`from`) and after (`to`) the procedure. The two differ only for a major upgrade. */
   from: installationSchema,
   to: installationSchema,
   /** The options that select the point to restore, such as `--to`. */
   target: z.array(z.string()),
+  /** The `says` texts of the finished steps. */
   done: z.array(z.string()),
   /** The finished steps of the rollback (option --back); undefined until the rollback has started. */
   undone: z.array(z.string()).optional(),
@@ -68,12 +70,17 @@ export async function readProcedure(region: ConnectedRegion): Promise<Procedure 
 export const deleteProcedureFile = (region: ConnectedRegion): Promise<unknown> =>
   runOnFirstNode(region, procedureFileScripts.remove);
 
+/** Returns the steps that have not finished yet. During a rollback (--back), `undone` lists the finished steps instead of `done`. */
 export function listRemainingSteps({ done, undone }: Procedure, steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ says }) => !(undone ?? done).includes(says));
 }
 
 /** Runs the remaining steps, and records each finished step on the first node. */
-export async function takeSteps(region: ConnectedRegion, procedure: Procedure, steps: readonly Step[]): Promise<void> {
+export async function runRemainingSteps(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  steps: readonly Step[],
+): Promise<void> {
   const finished = [...(procedure.undone ?? procedure.done)];
   const record = () =>
     runOnFirstNode(

@@ -73,6 +73,7 @@ export async function readView(region: ConnectedRegion): Promise<View> {
   throw new OperationalError('Pacemaker does not answer on any node. See cfha status');
 }
 
+/** How long `waitUntil` waits without progress, and how often it checks. */
 const [limitSeconds, pollMs] = [600, 500];
 
 /** Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each new text restarts the time limit. */

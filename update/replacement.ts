@@ -15,10 +15,14 @@ import {
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { listNodes, readNodeControlData, runAsPostgres, scriptArgv, type ConnectedRegion } from './region.ts';
 
+/** Returns the directory in which the upgraded or restored data are built. */
 export const locateNextData = ({ from }: Procedure): string => `${from.data}.cfha-next`;
+/** Returns the directory that holds the data from before the upgrade or restore, until --accept removes them. */
 export const locateFormerData = ({ from }: Procedure): string => `${from.data}.cfha-former`;
 
-// All scripts get the same arguments: the former data directory, the new data directory, and the time stamp.
+// Shell scripts with the same arguments: the former data directory, the new data directory, and the time stamp. `check` fails if the
+// directories cannot be swapped, and `replace` swaps them. For --back, `returnFormer` puts the former data back on the former primary, and
+// `empty` gives every other node an empty data directory.
 export const directoryScripts = {
   check: `fail() { echo "$*" >&2; exit 1; }
 if [ -L "$1" ] || [ -L "$1/pg_wal" ] || mountpoint -q "$1"; then fail "$1 is a link or a mount point, or its pg_wal is a link, so cfha cannot replace it"; fi
@@ -67,7 +71,7 @@ export async function copyConfigurationFiles(
 const lastCheckStepName = 'prove that no failover has happened meanwhile';
 
 /** Returns the `timeline` attributes of all nodes as one text. Every promotion changes this text. */
-export const joinPromotionRecords = (view: View): string =>
+export const joinTimelineAttributes = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
 
 /**
@@ -75,7 +79,7 @@ export const joinPromotionRecords = (view: View): string =>
  * were made after such a change.
  */
 export function expectNoPromotion(view: View, { promotions }: Procedure): void {
-  if (joinPromotionRecords(view) !== promotions)
+  if (joinTimelineAttributes(view) !== promotions)
     throw new OperationalError('a node was promoted since the start of the procedure. Use --back, then start again');
 }
 
@@ -108,9 +112,9 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
 }
 
 /**
- * Throws if the rollback (--back) cannot return to the former primary's data. Before the data directories are renamed, a failover may have
- * left later data on another node. After a restore has renamed them, the WAL archive has the restored timeline, which can prevent a start
- * with the former data.
+ * Throws if the rollback (--back) cannot return to the former primary's data, which happens in two cases. If the data directories are not
+ * renamed yet, a failover may have left later data on another node. If a restore has renamed them, the WAL archive has the restored
+ * timeline, which can prevent a start with the former data.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
   const { kind, done, primary, from } = procedure;
@@ -127,7 +131,7 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
     });
     if (!state.startsWith('shut down') || region.spec.postgres.archive?.directory === undefined)
       throw new OperationalError(
-        `the former data cannot start with this archive. Save a copy of ${locateFormerData(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
+        `the former data cannot start with this archive, which has the restored timeline. Save a copy of ${locateFormerData(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
       );
   }
 }

@@ -15,7 +15,7 @@ export async function createLocalHosts(): Promise<ReachableHosts> {
   const name = stdout.trim();
   if (code !== 0 || name === '')
     throw new OperationalError(
-      'no cluster answers this user on this machine: pass the region file as an argument, or run cfha as root on a node',
+      'no cluster runs on this machine, or this user cannot query it: pass the region file as an argument, or run cfha as root on a node',
     );
   return { names: [name], run: (_, command) => localExec(command) };
 }

@@ -14,8 +14,8 @@ import { selectFilesToPrune, type RetentionLimits, type PruningDecision } from '
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
- * The name of this node in the names of its files in the archive, such as its standby note. The name only has to be unique among the nodes,
- * so the host name is used even if Pacemaker's node name differs.
+ * The name of this node in the names of its own files in the archive, such as cfha-standby.NAME.json. The name only has to be unique among
+ * the nodes, so the host name is used even if Pacemaker's node name differs.
  */
 const nodeName = hostname();
 
@@ -67,7 +67,7 @@ function readEarlierClockMs(directory: string): number {
 
 /**
  * Removes files from the archive, the oldest first, so that an interruption leaves no gap in the WAL. `parts`: the names of unfinished
- * copies to remove. Also removes the note that this node wrote while it was a standby.
+ * copies to remove. Also removes this node's cfha-standby.NAME.json, which retained WAL while this node was a standby.
  */
 export function removeArchivedFiles(directory: string, files: readonly WalFile[], parts: readonly string[]): void {
   for (const name of [...parts, ...files.map((file) => file.name)]) removeIfPresent(join(directory, name));

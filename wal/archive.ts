@@ -123,9 +123,9 @@ function isArchivedAlready(
     throw new ExpectedError(
       `${target} exists and has only the first ${theirs} of its ${ours} bytes: an interrupted copy by another program. Remove that file`,
     );
-  // Two promotions within one segment give their partial segments the same name. The second of these files counts as archived, although it
-  // is not copied. Recovery never reads a partial segment, and the first segment of the new timeline has the same WAL. A refusal would
-  // block the archiving of all later files.
+  // If two standbys are promoted within the same segment, their partial segments have the same name and different content. The second of
+  // these files counts as archived, although it is not copied. Recovery never reads a partial segment, and the first segment of the new
+  // timeline has the same WAL. A refusal would block the archiving of all later files.
   if (name.endsWith('.partial')) return true;
   const where = header === undefined ? `from byte ${at} on` : `from ${formatLsn(header.address + BigInt(at))} on`;
   const bytes = ours === theirs ? '' : ` (${theirs} bytes there, ${ours} here)`;

@@ -39,9 +39,9 @@ function transferWalFile(
 }
 
 /**
- * Returns true if the current directory is the data directory of a standby. A promotion removes standby.signal, and then requests one more
- * history file. If the archive is unreadable, any caller but a standby gets exit code 255, which would abort the promotion. So any running
- * server without recovery.signal counts as a standby too.
+ * Returns true if the current directory is the data directory of a standby. Any running server without recovery.signal counts as a standby
+ * too, because a promotion removes standby.signal, and then requests one more history file. If that server did not count, an unreadable
+ * archive would cause exit code 255, which would abort the promotion.
  */
 function isCalledByStandby(disk: FileSystem): boolean {
   return (

@@ -15,7 +15,10 @@ export type MirrorRequest = Omit<RestoreRequest, 'requester' | 'systemId'> & {
   readonly data: string | undefined;
 };
 
-/** Copies a file from the first archive that has a usable copy. If neither has one, returns the errors of both. */
+/**
+ * Copies a file from this site's archive or, failing that, from the local copy of the other site's archive. If neither has a usable file,
+ * returns the errors of both.
+ */
 export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSystem): WalOutcome {
   // A standby restores no history file, because it gets the primary's history files over its replication connection. An archived file may
   // come from a server that was promoted by mistake, and would prevent the standby's next start.
@@ -35,8 +38,8 @@ export function restoreFromEitherArchive(request: MirrorRequest, disk: FileSyste
 function restoreUnlessAbandoned(request: MirrorRequest, disk: FileSystem): WalOutcome {
   const { name, directory, standby, data } = request;
   try {
-    // For a standby, a missing archive is not an error. The mirror may become available later, and the pair's first site may have none at
-    // all.
+    // For a standby, a missing archive directory is not an error. The copy of the other site's archive may become available later, and the
+    // pair's first site may have no such copy.
     if (standby && !disk.existsSync(join(directory, name))) return { code: 1 };
     if (isAbandonedSegment(request, disk)) return { code: 1 };
     // A standby checks the file against its own system identifier, not against cfha-archive.json. That file is missing in an archive that

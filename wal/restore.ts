@@ -41,6 +41,7 @@ export function restoreFile(request: RestoreRequest, disk: FileSystem): WalOutco
   }
 }
 
+/** Returns false if the archive lacks the file. Throws if the file is damaged, belongs to another cluster, or must not be restored. */
 function copyAndVerifyFile(request: RestoreRequest, disk: FileSystem): boolean {
   const { name, path, directory, requester } = request;
   const named = parseWalName(name);

@@ -7,9 +7,8 @@ export type WalSettings = {
   /** For how many days the archive retains every WAL segment, even if no standby or slot needs the segment. */
   readonly keepDays: number;
   /**
-   * For how many days the primary respects a standby's note. On a standby, the hourly `cfha wal prune` removes nothing, and writes a note
-   * into the archive with the oldest WAL that this standby needs. The primary retains that WAL until the note is `standbyDays` old, so a
-   * standby can be down that long.
+   * For how many days the archive retains the WAL of a standby that is down. On a standby, the hourly `cfha wal prune` only writes a file
+   * into the archive, which names the oldest WAL that this standby needs. The primary retains that WAL until the file is `standbyDays` old.
    */
   readonly standbyDays: number;
   /** The data directory, whose postmaster.pid has the server's socket and port. */

@@ -21,6 +21,7 @@ import { describeProgramExit, convertExitToOutcome, type StepOutcome, type Named
 import type { Reason } from '../reasons.ts';
 import type { Step } from '../steps.ts';
 
+/** Executes one step of a decision, and returns whether the step has failed or has caused a warning. */
 export async function executeStep(step: Step, context: ActionContext, cache: ActionCache): Promise<StepOutcome> {
   switch (step.do) {
     case 'set attribute':

@@ -10,8 +10,8 @@ import { timeLeftMs, type ActionContext } from '../context.ts';
 const pollMs = 200;
 
 /**
- * Returns the result of pg_ctl; undefined if the WAL archive does not answer. pg_ctl is then still running, and exits when the server
- * stops. `ended`: the promise of the running pg_ctl.
+ * Returns the result of pg_ctl; undefined if the WAL archive does not answer. In that case pg_ctl is still running. The next decision
+ * restarts the server without the archive, which also ends pg_ctl. `ended`: the promise of the running pg_ctl.
  */
 export async function waitWhileArchiveAnswers(
   context: ActionContext,

@@ -61,9 +61,9 @@ function buildDataReplacement({ call, user, exec }: ActionContext): DataReplacem
 }
 
 /**
- * Records a failed base backup, so that the agent stops repeating it until an administrator has repaired the cause. The failure is not
- * recorded if the program was killed, the deadline has passed, or the primary is unreachable. In these cases another attempt may succeed
- * without a repair.
+ * Counts a failed base backup in a file. After two identical failures, the agent waits until an administrator has repaired the cause. The
+ * failure is not recorded if the program was killed, the deadline has passed, or the primary is unreachable. In these cases another attempt
+ * may succeed without a repair.
  */
 async function recordBackupFailure(
   { result }: FailedProgram,

@@ -1,4 +1,5 @@
-// Saves the files of the data directory that belong to this node alone, and restores them after a rewind or clone. docs/decisions/0014.
+// Saves the files of the data directory that differ from node to node, such as the configuration. Restores these files after a rewind or
+// clone. docs/decisions/0014.
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
@@ -53,7 +54,10 @@ export async function saveNodeFilesForClone(context: ActionContext): Promise<str
   return `${tmpdir}/${tarFileName}`;
 }
 
-/** Restores this node's own files in an unfinished base backup. Then removes the tar file, unless that file was saved for a rewind. */
+/**
+ * Restores this node's own files in an unfinished base backup. `from`: the tar file, which is then removed, unless that file was saved for
+ * a rewind. `copy`: the directory of the backup.
+ */
 export async function restoreNodeFilesInBackup(from: string, copy: string, context: ActionContext): Promise<void> {
   await extractNodeFiles(from, copy, context);
   if (from !== `${context.call.parameters.tmpdir}/${tarFileName}`) return;
@@ -63,7 +67,7 @@ export async function restoreNodeFilesInBackup(from: string, copy: string, conte
 }
 
 /** Returns an error message if the service user cannot write a file that a rewind would change; undefined if there is none. */
-export async function findUnwritableFile(context: ActionContext): Promise<string | undefined> {
+export async function findUnwritableFileError(context: ActionContext): Promise<string | undefined> {
   const { stdout, stderr } = await runAsServiceUser(context, findUnwritableArgv(context.call.parameters.pgdata));
   const found = stdout.split('\n')[0] ?? '';
   if (found !== '') return `${context.user.name} cannot write to ${found}, so a rewind would fail half-way`;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { startUnitArgv, stopUnitArgvs, isUnitActive, isUnitActiveArgv } from '../../lib/host/processes/systemd.ts';
-import { markConsentUsed } from '../records/failed-base-backup.ts';
+import { markRejoinRequestUsed } from '../records/failed-base-backup.ts';
 import { removeRejoinJobRecord, buildRejoinUnitName, writeRejoinJobRecord } from '../records/rejoin-job.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, type StepOutcome, type NamedStep } from './outcome.ts';
@@ -15,7 +15,7 @@ export async function executeRejoinJobStep(
   context: ActionContext,
 ): Promise<StepOutcome> {
   if (step.do === 'end consent') {
-    markConsentUsed(context.call.resource);
+    markRejoinRequestUsed(context.call.resource);
     return {};
   }
   return step.do === 'start rejoin' ? startRejoinJob(step, context) : stopRejoinJob(context);

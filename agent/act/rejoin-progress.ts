@@ -13,8 +13,9 @@ const minProgressIntervalMs = 5000;
 type ProgressWriter = { readonly follow: (text: string) => void; readonly settled: () => Promise<unknown> };
 
 /**
- * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. The writer records progress
- * only in the background job. Without that job the rejoin is short: it must finish within the time-out of the action `start`.
+ * Returns a writer that copies the progress from the output of pg_rewind or pg_basebackup to a node attribute. The writer does so only in
+ * the systemd unit that runs a long rewind or backup (the background job). Outside that unit, the work must finish within the time-out of
+ * `start`, and is too short to need a progress report.
  */
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);
@@ -34,6 +35,7 @@ export function createProgressWriter(method: RejoinMethod, context: ActionContex
   return { follow, settled: () => writing };
 }
 
+/** Writes the node attribute that shows the progress of a rewind or base backup. The value undefined deletes the attribute. */
 export async function writeRejoinProgress(
   { call, exec, environment }: ActionContext,
   value: string | undefined,

@@ -21,7 +21,7 @@ import { parseCommits, printTransactionsArgv, type Transaction } from '../../lib
 import { readControlData } from '../look/control-file.ts';
 import { findMissingSegmentAt } from '../look/divergence.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
-import { restoreNodeFiles, saveNodeFiles, findUnwritableFile } from './node-files.ts';
+import { restoreNodeFiles, saveNodeFiles, findUnwritableFileError } from './node-files.ts';
 import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { type StepOutcome, type NamedStep } from './outcome.ts';
@@ -45,6 +45,7 @@ type RejoinStep = NamedStep<
   | 'remove old data'
 >;
 
+/** Executes one step of a rewind or clone. Programs that a killed agent has left running are ended first. */
 export async function executeRejoinStep(step: RejoinStep, context: ActionContext): Promise<StepOutcome> {
   try {
     await killLeftoverPrograms(context);
@@ -90,11 +91,13 @@ function tryRemoveOldData(step: NamedStep<'remove old data'>, context: ActionCon
 /** Returns the paths of pg_ctl and of the data directory, from which the command lines of pg_rewind and pg_waldump are built. */
 const getRewindTarget = ({ call: { parameters: p } }: ActionContext) => ({ pgctl: p.pgctl, data: p.pgdata });
 
+/** Brings the data of a crashed server to a clean shutdown, which pg_rewind needs. Does nothing after a clean shutdown. */
 async function runCrashRecovery(context: ActionContext): Promise<void> {
   const { pgdata, config } = context.call.parameters;
   const control = await readControlData(context);
   if (control.state === 'shut down') return;
-  // The crash recovery runs in single-user mode, in which PostgreSQL refuses to start with standby.signal.
+  // standby.signal is deleted, because the crash recovery runs in single-user mode. In that mode PostgreSQL refuses to start with that
+  // file.
   asServiceUser(context.user, () => {
     deleteFile(`${pgdata}/standby.signal`);
   });
@@ -116,8 +119,9 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
 }
 
 /**
- * Saves the WAL that a rewind needs, a list of the diverged transactions, and pg_control. The function removes the saved pg_control first
- * and writes it last, so a folder without that file is incomplete.
+ * Copies into a folder in tmpdir what a rewind or clone would overwrite: the diverged WAL, a list of its transactions, and pg_control.
+ * Before a rewind, the copy also has the earlier WAL that pg_rewind reads. The function removes the saved pg_control first and writes it
+ * last, so a folder without that file is incomplete.
  */
 async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, context: ActionContext): Promise<void> {
   const { folder: name, fork, end, timeline } = step;
@@ -158,7 +162,7 @@ async function findRewindStart(fork: Lsn, context: ActionContext): Promise<Rewin
   const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
   const obstacle =
     dry.code === 0
-      ? ((await findUnwritableFile(context)) ?? (await findWalMissingForRewind(fork, context)))
+      ? ((await findUnwritableFileError(context)) ?? (await findWalMissingForRewind(fork, context)))
       : undefined;
   if (dry.code === 0 && obstacle === undefined) return { at: parseLastCommonCheckpoint(dry).at };
   return { noRewind: describePermanentFailure(obstacle === undefined ? dry : { ...dry, stderr: obstacle }) };
@@ -201,7 +205,7 @@ const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string)
 
 /**
  * Returns the description of the WAL that `preserveDivergedWal` has saved in the folder `name`. Throws if the data directory has a
- * different system identifier than the record. The identifiers differ if another resource shares tmpdir, or if initdb has created new data.
+ * different system identifier than the saved WAL. That can happen if another resource shares tmpdir, or if initdb has created new data.
  */
 async function requirePreservedWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);

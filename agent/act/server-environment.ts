@@ -42,8 +42,8 @@ const resourceVariables = /^(OCF_.*|PGUSER|PGPASSWORD)$/;
 type ServerEnvironmentValues = { readonly port: number; readonly home: string; readonly libraries: string };
 
 /**
- * Returns all environment variables of the server except PATH. PATH is set only after the process has switched to the service user. Root
- * must look for programs only in the agent's fixed PATH.
+ * Returns all environment variables of the server except PATH. The caller sets the server's PATH only after the process has switched to the
+ * service user. Before that switch the process runs as root, and must find programs only in the agent's fixed PATH.
  */
 export function buildServerEnvironment(
   agentEnvironment: Environment,

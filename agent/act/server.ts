@@ -62,6 +62,7 @@ function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'sta
   ];
 }
 
+/** Starts PostgreSQL with pg_ctl. Before that, renames timeline history files that would prevent the start. */
 export async function startServer(step: NamedStep<'start server'>, context: ActionContext): Promise<StepOutcome> {
   const p = context.call.parameters;
   const argv = startServerArgv({
@@ -84,7 +85,8 @@ export async function startServer(step: NamedStep<'start server'>, context: Acti
 
 /**
  * Returns why the server ended during or after its start. `message`: the caller's description of the failure, such as pg_ctl's error. The
- * result adds the last errors in the server's log.
+ * result adds the last errors in the server's log. The function also renames timeline history files that do not fit the data, so that the
+ * next start can succeed.
  */
 export async function findStartFailure(context: ActionContext, message: string): Promise<Reason> {
   const { logfile, pgdata, pgdba: user } = context.call.parameters;
@@ -101,7 +103,10 @@ export async function findStartFailure(context: ActionContext, message: string):
 
 const maxLoggerWaitMs = 3000;
 
-/** Returns true once all processes of the server have ended. The logger writes the postmaster's last error after the postmaster's exit. */
+/**
+ * Waits briefly until all processes of the server have ended, and returns true if they have. The log is complete only then, because
+ * PostgreSQL's logger writes the postmaster's last error after the postmaster's exit.
+ */
 async function waitForServerEnd(context: ActionContext): Promise<boolean> {
   const end = monotonicMs() + Math.min(maxLoggerWaitMs, timeLeftMs(context) / 2);
   while (isServerAlive(context) && monotonicMs() < end) await sleep(50);
@@ -115,6 +120,7 @@ function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
   };
 }
 
+/** Runs `pg_ctl promote`, and meanwhile ends the sessions that block WAL replay. */
 export async function promoteServer(context: ActionContext): Promise<StepOutcome> {
   const { pgctl, pgdata } = context.call.parameters;
   const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: calculatePgCtlTimeoutSeconds(context) });
@@ -242,8 +248,8 @@ export async function resumeReplay(context: ActionContext): Promise<StepOutcome>
 
 /** The slot names need no escaping: rules/sync/slots.ts permits only lower-case letters, digits and underscores. */
 const slotSql = {
-  // Terminates the session that uses the slot, and waits up to 2 s for its end. The next statement can then drop the slot, because the
-  // client takes several seconds to reconnect.
+  // Terminates the session that uses the slot, and waits up to 2 s for its end. The client takes several seconds to reconnect, so the slot
+  // is still free when the next statement drops it.
   release: (name: string) =>
     `select pg_terminate_backend(active_pid, 2000) from pg_replication_slots where slot_name = '${name}' and active`,
   drop: (name: string) =>

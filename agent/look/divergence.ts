@@ -122,7 +122,7 @@ function readAncestorTimelines(timeline: number, data: string): readonly Earlier
 
 type WalScanStart = { readonly timeline: number; readonly from: Lsn };
 
-/** Returns the LSN after the last readable record, where recovery would end too. `start.from` must be the LSN of a valid record. */
+/** Returns the LSN after the last readable WAL record, where recovery would end too. `start.from` must be the LSN of a valid record. */
 async function findWalEnd(context: PrimaryConnectionContext, control: ControlData, start: WalScanStart): Promise<Lsn> {
   const { pgctl, pgdata: data } = context.call.parameters;
   const wal = { pgctl, data };
@@ -146,7 +146,7 @@ async function findWalEnd(context: PrimaryConnectionContext, control: ControlDat
 
 /**
  * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is that of the last
- * checkpoint, because the checkpoint's record is then missing.
+ * checkpoint. That timeline has at least the checkpoint's record, so its WAL must be missing.
  */
 function findEmptyTimelineStart({ timeline, from }: WalScanStart, control: ControlData): Lsn {
   if (timeline !== control.timeline) return from;
@@ -172,7 +172,10 @@ function findLastSegmentStart(
 type WalComparison = { readonly bytes: ByteComparison; readonly gone?: string | undefined };
 const skippedComparison: WalComparison = { bytes: 'not there' };
 
-/** Compares one range of the primary's WAL with that of this node. An incomplete segment is not compared. */
+/**
+ * Compares one range of the primary's WAL with that of this node. The result is `not there` if the segment of either server does not cover
+ * the whole range.
+ */
 async function compareWal(
   context: PrimaryConnectionContext,
   primary: ServiceClient,

@@ -53,8 +53,8 @@ function readTmpdirFiles(tmpdir: string): TmpdirFiles {
 }
 
 /**
- * Returns whether PGSQL.lock exists, and whether it was written because the server ran as a primary that the cluster had not promoted (a
- * rogue). An unreadable file counts as present.
+ * Returns whether PGSQL.lock exists, and whether its content marks a rogue: a server that ran as a primary although the cluster had not
+ * promoted it. An unreadable file counts as present.
  */
 function readLock(file: string): Pick<Snapshot, 'lock' | 'rogueLock'> {
   const lock = !isMissing(file);
@@ -83,8 +83,9 @@ export function readOwnPidFile({ call, user }: Pick<ActionContext, 'call' | 'use
 /** Returns the data directory, user and bindir by which a process of this server is recognised. */
 export function buildServerIdentity({ call, user }: Pick<ActionContext, 'call' | 'user'>): ServerIdentity {
   const { pgdata, pgctl } = call.parameters;
-  // uid 0 means that the service user does not exist. A stop then ends the postmaster of this data directory, whichever user runs it.
-  // Without this exception the stop would fail, and the node would be fenced.
+  // The caller passes root (uid 0) if the service user does not exist, and no other owner of the data directory is known. A stop then ends
+  // the postmaster of this data directory, whichever user runs it. Without this exception the stop would fail, and the node would be
+  // fenced.
   return { data: pgdata, uid: user.uid === 0 ? undefined : user.uid, programs: dirname(realPath(pgctl)) };
 }
 

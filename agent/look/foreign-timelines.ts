@@ -1,5 +1,5 @@
-// Keeps a standby from following a timeline that is not in the primary's history. The checks run before a start, and again after a failed
-// start.
+// Keeps a standby from following a foreign timeline: one that is not in the primary's history. The checks run before a start, and again
+// after a failed start.
 import { basename, join } from 'node:path';
 import { exists, listDirectory, readText, renameFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -60,6 +60,7 @@ function listHistoryFiles(folder: string): readonly string[] {
     .toReversed();
 }
 
+/** Renames history files, from the newest down to the first one that the server can use. `newest`: the names, newest first. */
 function renameUnusableFiles(
   newest: readonly string[],
   folder: string,

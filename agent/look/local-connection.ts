@@ -9,8 +9,8 @@ import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 /**
- * Returns the connection parameters with which the pgsql agent would call psql. `passfile`: the text of the password file, if the caller
- * has read it already.
+ * Returns the parameters of the agent's connection to the local server. The values are those with which the pgsql agent would call psql.
+ * `passfile`: the text of the password file, if the caller has read it already.
  */
 export function buildAgentConnectionTarget(
   context: ActionContext,

@@ -1,5 +1,5 @@
-// Reads pg_wal for two decisions. The newest timeline shows whether the server was promoted. A comparison of WAL shows whether a standby
-// has the WAL of all other nodes, although its `data-status` may forbid a promotion.
+// Reads pg_wal for two decisions. The newest timeline shows whether the server was promoted. A comparison of WAL shows whether this standby
+// has the WAL of all other nodes. If so, the standby may be promoted even if its attribute `data-status` marks it as out of date.
 import { join } from 'node:path';
 import { listDirectory, readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

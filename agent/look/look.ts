@@ -1,4 +1,5 @@
-// Takes a snapshot of the server and the cluster. This file decides only which queries are needed, and their order.
+// Takes a snapshot (a look): reads the facts about the server and the cluster from which the agent decides. This file decides only which
+// queries are needed, and their order.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { listDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
@@ -44,6 +45,7 @@ export type ActionCache = {
   lastStepMs: number;
 };
 
+/** Reads the server's files, its status and the CIB, as far as this action needs them. */
 export async function takeSnapshot(context: ActionContext, cache: ActionCache): Promise<Snapshot> {
   const files = readServerFiles(context);
   const { pidFile, passfile: _, ...facts } = files;
@@ -159,8 +161,8 @@ async function runMonitorSql(sql: string, at: ConnectionTarget): Promise<string 
 }
 
 /**
- * For a standby without a WAL receiver, raises the timeline in the server's status to the newest timeline in pg_wal. Such a standby does
- * not report the timeline of its last received WAL.
+ * For a standby without a WAL receiver, raises the timeline in the server's status to the newest timeline in pg_wal. PostgreSQL reports the
+ * timeline of the last received WAL only while a WAL receiver runs.
  */
 function addNewestTimeline(answer: ServerStatus, context: ActionContext): ServerStatus {
   if (!answer.inRecovery || answer.walReceiver) return answer;
@@ -172,7 +174,7 @@ function addNewestTimeline(answer: ServerStatus, context: ActionContext): Server
 /**
  * Returns the statement in monitor_sql if the agent must run that statement. The default statement is never run, because the agent's status
  * query already shows that the server answers. Like the pgsql agent, this agent does not run monitor_sql on a standby of a promotable
- * clone.
+ * clone. `always` is true in all other cases: the statement then runs on a standby too.
  */
 function selectMonitorSql({
   action,
@@ -200,7 +202,7 @@ async function readShutdownFacts({
   try {
     return { cleanShutdown: wasShutDownCleanly(result), shutdownAt: findShutdownCheckpoint(result) };
   } catch (error) {
-    if (error instanceof OperationalError) return { cleanShutdown: false }; // without proof of a clean shutdown the server stays stopped
+    if (error instanceof OperationalError) return { cleanShutdown: false }; // the demoted server then stays stopped
     throw error;
   }
 }

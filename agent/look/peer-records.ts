@@ -1,4 +1,4 @@
-// Reads the CIB copies of the other online nodes (members), to check that a written attribute has reached every copy.
+// Reads the CIB copies of the other online nodes, to check that a written attribute has reached every copy.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
@@ -7,10 +7,10 @@ import { isProbeWithoutQuorum, listOnlinePeers } from '../rules/sync/record-proo
 import type { Snapshot } from '../snapshot.ts';
 
 /**
- * Time limit for the query of one member's CIB. A member that has just lost its connection does not answer, and the next monitor queries it
- * again.
+ * Time limit for the query of another node's CIB copy. A node that has just lost its connection does not answer, and the next monitor
+ * queries it again.
  */
-const memberTimeoutMs = 3000;
+const peerCibTimeoutMs = 3000;
 
 /** Returns, for each other online node, the attribute `data-status` of all nodes in that node's copy of the CIB. */
 export async function queryPeerDataStatus(
@@ -21,7 +21,7 @@ export async function queryPeerDataStatus(
   const key = attributes.dataStatus.name(call.resource);
   const answers = listOnlinePeers(snapshot, call).map(async (member) => {
     const name = snapshot.cluster?.nodes[member]?.name ?? member;
-    const timeoutMs = Math.max(500, Math.min(memberTimeoutMs, leftMs / 2));
+    const timeoutMs = Math.max(500, Math.min(peerCibTimeoutMs, leftMs / 2));
     return [member, parseDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;
   });
   return Object.fromEntries(await Promise.all(answers));
@@ -50,8 +50,8 @@ function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cl
 }
 
 /**
- * Returns the cached CIB, updated with the current cluster membership. The cached attributes of online nodes remain, because this action
- * may have written some of these attributes.
+ * Returns the current CIB (`now`) with the node attributes of the cached CIB (`known`), because this action may have written some of these
+ * attributes. An offline node keeps only its permanent attributes from the cache.
  */
 export function updateMembership(known: Cluster, now: Cluster): Cluster {
   const nodes = Object.entries(now.nodes).map(([name, node]): [string, ClusterNode] => {

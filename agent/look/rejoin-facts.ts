@@ -24,8 +24,8 @@ import { needsDivergenceEvidence, mayNeedBaseBackup } from '../rules/rejoin/rejo
 import type { PreservedWal, Snapshot, BaseBackupFacts } from '../snapshot.ts';
 
 /**
- * Returns the path of the folder in which the agent preserves diverged WAL before a rewind or clone. The folder belongs to the service
- * user.
+ * Returns the path of the folder in which the agent saves a copy of diverged WAL (the preserved WAL) before a rewind or clone. The folder
+ * belongs to the service user.
  */
 export function buildPreservedWalPath(name: string, { call }: Pick<ActionContext, 'call'>): string {
   if (!isPreservedWalName(name)) throw new Error(`${name} is not a valid folder name for preserved WAL`);
@@ -93,6 +93,7 @@ async function addBaseBackupFacts(snapshot: Snapshot, context: ActionContext): P
     : snapshot;
 }
 
+/** Returns the state of the saved copy of this node's diverged WAL; undefined if no rewind is unfinished and no divergence is known. */
 function findPreservedWal(
   { rewinding }: Snapshot,
   evidence: Snapshot['evidence'],

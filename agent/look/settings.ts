@@ -15,7 +15,7 @@ import {
   type Settings,
 } from '../../lib/postgres/settings/config-files.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
-import { parseRecordedLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
+import { parsePrimaryLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { isReplicated } from '../invocation.ts';
 import { changeIncludeLine } from '../rules/settings/include-line.ts';
@@ -63,7 +63,7 @@ async function readPrimaryLimits({
 }: ActionContext): Promise<StandbyLimits | undefined> {
   const timeoutMs = calculateControlDataTimeoutMs({ deadline });
   try {
-    return parseRecordedLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
+    return parsePrimaryLimits(await execAs(user, exec)({ argv: controlDataArgv(p.pgctl, p.pgdata), timeoutMs }));
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // the server checks the limits at its start
     throw error;

@@ -1,5 +1,5 @@
-// Ends the processes that delay a fast shutdown, unless a standby of the cluster needs them. PostgreSQL waits until each WAL receiver has
-// all WAL, and until the archiver has archived that WAL. https://www.postgresql.org/docs/current/server-shutdown.html
+// Ends the processes that delay a fast shutdown, unless a standby of the cluster needs them. A fast shutdown waits until each WAL receiver
+// has all WAL, and until the archiver has archived that WAL. https://www.postgresql.org/docs/current/server-shutdown.html
 import { findProcess, sendSignal, type Process } from '../../lib/host/processes/processes.ts';
 import { findArchiver } from '../../lib/postgres/server/children.ts';
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';

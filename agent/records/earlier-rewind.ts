@@ -1,6 +1,6 @@
-// Moves the files that describe an unfinished rewind (its record) from the path where earlier versions of the agent stored it. The agent
-// can thus be updated during a rewind. The old path is in tmpdir, which belongs to the service user. Root must not keep trusting a file
-// that this user can change, so the agent reads the old record only once.
+// Moves the files that describe an unfinished rewind (its record) from tmpdir to the agent's state directory. Earlier versions of the agent
+// stored these files in tmpdir, so the move lets an updated agent finish their rewind. tmpdir belongs to the service user. Root must not
+// keep trusting a file that this user can change, so the agent reads the old record only once.
 import { readFirstLine, readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists, deleteFile } from '../../lib/host/files/disk.ts';
 import { asPathOwner } from '../../lib/host/files/as-owner.ts';

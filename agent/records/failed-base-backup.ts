@@ -1,4 +1,4 @@
-// Counts how often a base backup has failed with the same error. The record is a root-owned file in /run/cfpgsql, and does not survive a
+// Counts how often a base backup has failed with the same error. The count is in a root-owned file in /run/cfpgsql, and does not survive a
 // reboot.
 import { makeDirectory, readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -7,7 +7,7 @@ import type { FailedBackup } from '../snapshot.ts';
 
 const buildFailedBackupRecordPath = (resource: string): string => `${jobRecordFolder}/${resource}.copy.json`;
 
-/** The format of the record file, where `byConsent` has the name `word`. */
+/** The JSON format of the file. `word` is the stored name of `byConsent`: true if an administrator has requested the backup. */
 type FailedBackupFile = Omit<FailedBackup, 'byConsent'> & { readonly word: boolean };
 
 export function readFailedBackup(resource: string): FailedBackup | undefined {
@@ -27,7 +27,7 @@ export function recordFailedBackup(resource: string, failed: Omit<FailedBackup, 
 /**
  * Records that the failed base backup has used up an administrator's request (`cfha rejoin`). A new request then allows one more attempt.
  */
-export function markConsentUsed(resource: string): void {
+export function markRejoinRequestUsed(resource: string): void {
   const failed = readFailedBackup(resource);
   if (failed !== undefined) writeFailedBackup(resource, { ...failed, byConsent: false });
 }

@@ -18,7 +18,10 @@ export function buildRejoinUnitName(resource: string): string {
 
 type RejoinJobRecord = { readonly environment: Environment; readonly failed?: Reason };
 
-/** Returns true if a background job is recorded. Without a record, no query of systemd is needed. */
+/**
+ * Returns true if the job's state file exists. The file exists while the job runs and after its failure, so without the file systemd need
+ * not be queried.
+ */
 export function hasRejoinJob(resource: string): boolean {
   return exists(buildJobRecordPath(resource));
 }

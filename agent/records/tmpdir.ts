@@ -5,9 +5,9 @@ import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
- * Creates tmpdir. The agent changes the owner to the service user only if no user but root can change the directories on the path. The
- * group stays unchanged, as with the pgsql agent. Throws `OperationalError` if tmpdir does not belong to the service user, and an
- * unprivileged user could have created the directory.
+ * Creates tmpdir. The agent gives an existing directory to the service user only if root alone can change the directories on the path.
+ * Otherwise another user could redirect that chown by a symbolic link. The group stays unchanged, as with the pgsql agent. Throws
+ * `OperationalError` if tmpdir does not belong to the service user, and an unprivileged user could have created the directory.
  */
 export function makeTmpdir({ call, user }: Pick<ActionContext, 'call' | 'user'>): void {
   const { tmpdir } = call.parameters;

@@ -62,7 +62,7 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
   if (unreadable !== undefined) return exit(call.probe ? 'generic' : 'promoted', unreadable);
   const context = { snapshot, call };
   return (
-    checkPrimaryRecords(answer, context) ??
+    rejectOrRecordPrimary(answer, context) ??
     restartOnRequest(context, 'primary') ??
     monitorRecordedPrimary(answer, context)
   );
@@ -72,7 +72,7 @@ export function monitorPrimary(snapshot: Snapshot, call: AgentCall): Decision {
  * Returns undefined if this server is the region's primary and its promotion is recorded. Otherwise returns the decision that rejects the
  * server or writes the missing node attributes.
  */
-function checkPrimaryRecords(answer: ServerStatus, context: RuleArguments): Decision | undefined {
+function rejectOrRecordPrimary(answer: ServerStatus, context: RuleArguments): Decision | undefined {
   const noQuorum = findNoQuorumReason(context);
   if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
   const rogue = findRogueReason(answer, context);
@@ -90,6 +90,7 @@ function checkPrimaryRecords(answer: ServerStatus, context: RuleArguments): Deci
     : { ...lookAgainAfter(...timeline), otherwise: { exit: 'promoted', because: { code: 'TIMELINE_UNRECORDED' } } };
 }
 
+/** Monitors a primary whose promotion is recorded: updates its node attributes, those of its standbys, and the replication slots. */
 function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleArguments): Decision {
   const recorded = recordStandbys(answer, snapshot, call);
   const steps: readonly Step[] = [
@@ -109,9 +110,9 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
 }
 
 /**
- * Accepts a primary that a probe has found already running. Applies only in synchronous mode with go_alone=proven. As after a promotion,
- * the other nodes count as out of date until they stream. These writes also raise the version of this CIB, so Pacemaker does not prefer an
- * older copy when partitions merge.
+ * Returns the decision that accepts an already running primary, which a probe has found, as the region's primary. Returns undefined except
+ * in synchronous mode with go_alone=proven. As after a promotion, the other nodes count as out of date until they stream. Marking these
+ * nodes also raises the version of this node's CIB copy, so Pacemaker does not prefer an older copy when partitions merge.
  */
 function adoptRunningPrimary({ snapshot, call }: RuleArguments): Decision | undefined {
   const isAdopted = isElected({ snapshot, call });
@@ -157,6 +158,7 @@ function lookAgainOrFinish(
     : awaitStandbys('promoted', { steps, again }, { snapshot, call });
 }
 
+/** Returns a warning if the monitor's database user may not read the standbys' states in pg_stat_replication. */
 function warnAboutUnreadableStandbys(answer: ServerStatus, call: AgentCall): Reason | undefined {
   return hasHiddenStandbyStates(answer) ? { code: 'MONITOR_BLIND', user: selectMonitorUser(call) } : undefined;
 }

@@ -69,14 +69,15 @@ function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision
 }
 
 /**
- * The rule after a demotion: publishes this standby's end of WAL, and joins the election if one is needed. With election=published, the
- * nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors.
+ * The rule after a demotion: publishes this standby's end of WAL in the attribute `baseline`, and joins the election if one is needed. With
+ * election=published, the nodes hold their election as soon as the primary is demoted or fenced, and not in their next monitors.
  */
 function publishBaselineAndElect(snapshot: Snapshot, call: AgentCall): Decision {
   const election = needsElection({ snapshot, call }) ? joinElection({ snapshot, call }) : exit('success');
   return { ...election, steps: [...publishBaseline(snapshot, call), ...election.steps] };
 }
 
+/** Returns true if this notification should hold an election: no node is promoted, and none may be promoted without an election. */
 function needsElection({ snapshot, call }: RuleArguments): boolean {
   const lacksPrimary = snapshot.cluster !== undefined && !hasPromotedNode(snapshot);
   const takesPart = call.parameters.election === 'published' && !isInstanceStopping(call.node, call);

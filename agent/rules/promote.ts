@@ -13,7 +13,7 @@ import { banThisNode, electThisNode } from './promotion-score.ts';
 import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
 import { formatWalEnd } from './election/published-wal-end.ts';
-import { awaitHandover } from './election/handover.ts';
+import { awaitDemotionWal } from './election/handover.ts';
 import { deleteLaterPromotions, formatTimelineId } from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
@@ -63,7 +63,7 @@ function buildPromotionSteps({ pausedWith }: ServerStatus): readonly Step[] {
 
 /** Returns the decision to refuse or delay the promotion; undefined if the promotion may start. */
 function refuseOrDelayPromotion(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
-  const incomplete = awaitHandover(answer, snapshot, call);
+  const incomplete = awaitDemotionWal(answer, snapshot, call);
   if (incomplete !== undefined) return incomplete;
   const refusal = findPromotionRefusal(answer, { snapshot, call });
   return refusal === undefined ? undefined : exitAfter('generic', banThisNode({ snapshot, call }), refusal);
@@ -71,6 +71,10 @@ function refuseOrDelayPromotion(answer: ServerStatus, snapshot: Snapshot, call: 
 
 type PromotionCandidate = { readonly answer: ServerStatus; readonly position: string };
 
+/**
+ * Promotes a standby that has passed the checks. First marks the other nodes as out of date, and waits until none can be promoted, if
+ * required.
+ */
 function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Snapshot, call: AgentCall): Decision {
   const first = [
     ...deleteElectionFiles(snapshot),
@@ -91,7 +95,7 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
   const because: Reason = { code: 'PROMOTING', position, loss: describePossibleLoss(answer, snapshot, call) };
   const steps = lookAgainAfter(
     ...first,
-    ...deleteLaterPromotionsByConsent({ answer, position }, { snapshot, call }),
+    ...deleteLaterPromotionsIfLossAccepted({ answer, position }, { snapshot, call }),
     { do: 'write file', file: 'PGSQL.lock', content: '' },
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
     ...(call.parameters.restart_on_promote ? restart : buildPromotionSteps(answer)),
@@ -118,10 +122,10 @@ function correctOutdatedAttributes({ answer }: PromotionCandidate, context: Rule
 
 /**
  * If an administrator has accepted any loss (`--accept-loss all`), returns the steps that delete the attributes `timeline` of later
- * promotions. That consent covers only this promotion, so these steps run only after all checks have passed. A refused promotion thus
- * deletes none of these attributes.
+ * promotions. The administrator has accepted the loss for this promotion only, so these steps run only after all checks have passed. A
+ * refused promotion thus deletes none of these attributes.
  */
-function deleteLaterPromotionsByConsent({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
+function deleteLaterPromotionsIfLossAccepted({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
   return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
 }
 
@@ -146,8 +150,8 @@ function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: R
 
 /**
  * The rule for a promotion while the server is stopped. The promotion continues only if restart_on_promote is set and the agent was killed
- * during an earlier attempt. Only such an attempt leaves both PGSQL.lock and the attribute `baseline`, because every demote, stop and start
- * deletes that attribute.
+ * during an earlier attempt. A promotion writes PGSQL.lock and the attribute `baseline`. Every demote, stop and start deletes that
+ * attribute, so a stopped server has both only after such an attempt.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
   const isStarted = snapshot.lock && readAttribute(snapshot, call, { node: call.node, key: 'baseline' }) !== undefined;

@@ -1,7 +1,7 @@
-// Restarts the server in place on request (cfha restart). The monitor restarts the server, so Pacemaker sees no change: a primary stays the
-// primary. The attribute `restart` takes these values, one after the other: `ID`, `ID from PID` and `ID done`. ID is the number of the
-// request, and PID is the postmaster to stop. Because the attribute records the progress, an agent that was killed after any step neither
-// loses the request nor restarts the server twice.
+// Restarts the server in place on request (cfha restart). The restart happens within one monitor action, so Pacemaker sees no change: a
+// primary stays the primary. The attribute `restart` takes these values, one after the other: `ID`, `ID from PID` and `ID done`. ID is the
+// number of the request, and PID is the postmaster to stop. Because the attribute records the progress, an agent that was killed after any
+// step neither loses the request nor restarts the server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
@@ -61,8 +61,8 @@ function buildPrimaryRestartSteps({ call }: RuleArguments): readonly Step[] {
 }
 
 /**
- * Returns the step that records the end of a restart. `cfha restart` continues when it sees this value. So the step comes last, when each
- * standby's `data-status` is up to date.
+ * Returns the step that records the end of a restart. `cfha restart` waits for that value, `ID done`, and then continues. So the monitor
+ * runs this step last, after it has updated each standby's `data-status`.
  */
 export function recordRestartEnd(context: RuleArguments): readonly Step[] {
   const request = readRestartRequest(context);

@@ -23,8 +23,8 @@ import { formatRepModeConf } from './sync/sync-names.ts';
 /**
  * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. The order
  * matters if the agent is killed between the steps. An existing recovery.conf is replaced before standby.signal is written, because the old
- * file may name a primary. If neither file exists, standby.signal is written first. The agent would take a recovery.conf without
- * standby.signal for a standby that was promoted by hand.
+ * file may name a primary. If neither file exists, standby.signal is written first. In the opposite order, a killed agent would leave
+ * recovery.conf without standby.signal, which looks like a standby that was promoted by hand.
  */
 function buildStandbyFileSteps(
   { standbySignal, ranAsStandby }: Snapshot,
@@ -48,6 +48,7 @@ function needsIsolatedStart(snapshot: Snapshot, call: AgentCall): boolean {
   return hasRogueData({ snapshot, call }) && snapshot.evidence?.verdict !== 'same history';
 }
 
+/** Returns the steps that reset rep_mode.conf, the file with synchronous_standby_names. Outside synchronous mode the file is removed. */
 function buildRepModeSteps(call: AgentCall): readonly Step[] {
   if (call.parameters.rep_mode !== 'sync') {
     return [
@@ -113,7 +114,7 @@ function warnAboutMissingWal({ evidence }: Snapshot): Pick<Decision, 'because'> 
     : {};
 }
 
-/** Returns the steps before every start as a standby, in the same order as the pgsql agent. */
+/** Returns the steps before every start as a standby. The steps have the order in which the pgsql agent makes the same changes. */
 export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return [
     { do: 'make directories' },

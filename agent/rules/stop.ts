@@ -31,7 +31,7 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
   // the server has ended.
   const isRogue = hasRogueData({ snapshot, call });
   const unlock: readonly Step[] = call.alone && !isRogue ? [{ do: 'remove file', file: 'PGSQL.lock' }] : [];
-  // Clients wait during the shutdown. A checkpoint beforehand, while clients can still work, shortens that wait.
+  // Clients cannot write during the shutdown. A checkpoint beforehand, while clients can still work, shortens the shutdown.
   const before: readonly Step[] = isDemotedToStandby(call) ? [{ do: 'checkpoint' }] : [];
   return lookAgainAfter(
     ...before,
@@ -93,7 +93,8 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
     const prepared = prepareStandbyStart(snapshot, call).filter(
       (step) => step.do !== 'set attribute' || step.key !== 'status',
     );
-    // Clients cannot write during a demotion, so the action ends before the server is ready. The first monitor waits for the server.
+    // Clients cannot write during a demotion, so the action ends before the server is ready. The next monitor waits until the server is
+    // ready.
     const start: Step = { do: 'start server', unattended: true, ...buildSettingOverrides({ snapshot, call }) };
     return exitAfter('success', [...publishHandover(snapshot, call), ...alone, ...prepared, unlock, start]);
   }

@@ -1,6 +1,6 @@
-// Checks the parameters and this node before an action. The order of the checks and their exit codes are those of the current pgsql agent.
-// A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks; this agent does both in the
-// action `start`.
+// Checks the parameters and this node before an action. The order of the checks and their exit codes are those of ClusterLabs' pgsql agent,
+// which this agent can replace. A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks;
+// this agent does both in the action `start`.
 import type { ExitCodeName } from '../../meta/exit-codes.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
@@ -34,7 +34,7 @@ type NodeCheck = (call: AgentCall, facts: NodeFacts) => ValidationFailure | unde
 
 const buildFailure = (exit: ExitCodeName, reason: Reason): ValidationFailure => ({ exit, reason });
 
-/** The checks that run before every action, and in validate-all at any OCF_CHECK_LEVEL. */
+/** The checks that run before every action except stop, and in validate-all at any OCF_CHECK_LEVEL. */
 const basicChecks: readonly NodeCheck[] = [
   (call, { user }) =>
     user === undefined ? buildFailure('installed', { code: 'NO_SUCH_USER', user: call.parameters.pgdba }) : undefined,

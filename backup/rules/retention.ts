@@ -6,15 +6,15 @@ import { isInTimelineHistory, selectBackup, type Lineage } from './target.ts';
 export const dayMs = 86_400_000;
 
 /**
- * `expired`: the IDs of the backups to remove. `mustBeIntact`: the oldest and the newest remaining backup, which are verified before the
- * removal.
+ * `expired`: the IDs of the backups to remove. `mustBeIntact`: the oldest and the newest remaining backup, which the caller must verify
+ * before it removes any backup.
  */
 export type ExpiryPlan = { readonly expired: readonly string[]; readonly mustBeIntact: readonly Backup[] };
 
 /**
  * Returns the backups that no restore to a time after `sinceMs` needs. `unreadable`: the IDs of backups without a valid backup.json.
- * `cfha wal prune` removes no WAL while such a backup exists, because the WAL that the backup needs is unknown. So an unreadable backup
- * also expires if it is older than the oldest needed backup.
+ * `cfha wal prune` removes no WAL while such a backup exists, because the WAL that the backup needs is unknown. To let the pruning
+ * continue, an unreadable backup also expires if it is older than the oldest needed backup.
  */
 export function planExpiry(
   { backups, unreadable }: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },

@@ -26,16 +26,17 @@ export function findDueWork(
   return {
     backup: node === source && isBackupDue(backup, findLastStartOfHour(hour, nowMs)),
     marker: node === primary,
-    proof: node === standby && isProofDue(proof, nowMs),
+    proof: node === standby && isTrialRestoreDue(proof, nowMs),
   };
 }
 
+/** Returns true unless the last backup has succeeded since `dueMs`, the last scheduled time. */
 function isBackupDue(last: JobResult | undefined, dueMs: number): boolean {
   return last === undefined || last.problem !== undefined || last.succeededAt * 1000 < dueMs;
 }
 
 /** A trial restore is repeated a week after a success, and a day after a failure. */
-function isProofDue(last: JobResult | undefined, nowMs: number): boolean {
+function isTrialRestoreDue(last: JobResult | undefined, nowMs: number): boolean {
   return last === undefined || nowMs - last.endedAt * 1000 >= (last.problem === undefined ? 7 : 1) * dayMs;
 }
 

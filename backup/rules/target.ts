@@ -19,8 +19,8 @@ export const targetFormsText =
 const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
 
 /**
- * Parses a recovery target; returns undefined if the text has none of the `targetFormsText`. A time without a time zone is read in the time
- * zone of this host.
+ * Parses a recovery target; returns undefined unless the text has one of the forms that `targetFormsText` lists. A time without a time zone
+ * is read in the time zone of this host.
  */
 export function parseTarget(text: string): RestoreTarget | undefined {
   const at = parseLsn(text);

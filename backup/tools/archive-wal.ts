@@ -31,7 +31,7 @@ export async function checkArchivedWal(
   const names = listArchive(directory).files.flatMap(({ name, wal }) => (wal.kind === 'segment' ? name : []));
   const last = findLastSegment(names, range.lineage) ?? names.at(-1);
   if (last === undefined) return [];
-  const segmentBytes = readSegmentBytes(join(directory, last));
+  const segmentBytes = readSegmentSize(join(directory, last));
   if (segmentBytes === undefined) return [{ code: 'BACKUP_DAMAGED', says: `${last} in ${label} is not a WAL segment` }];
   const archive = { directory, label, segmentBytes, present: new Set(names) };
   const damage: Damage[] = [];
@@ -41,7 +41,7 @@ export async function checkArchivedWal(
 }
 
 /** Returns the segment size in bytes from the header of a WAL file; undefined if the file is missing or is not a segment. */
-const readSegmentBytes = (path: string): number | undefined =>
+const readSegmentSize = (path: string): number | undefined =>
   parseWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
 /**
@@ -75,7 +75,7 @@ export async function findMissingSegments(
   if (last === undefined) return [{ code: 'BACKUP_DAMAGED', says: 'the archive has no WAL segment' }];
   const segmentBytes = await withTemporaryDirectory(async (folder) => {
     await runProgram(job, fetchWalArgv(last, join(folder, last), job.settings.data));
-    return readSegmentBytes(join(folder, last));
+    return readSegmentSize(join(folder, last));
   });
   if (segmentBytes === undefined)
     return [{ code: 'BACKUP_DAMAGED', says: `${last} in the archive is not a WAL segment` }];
@@ -95,7 +95,7 @@ function listNeededSegmentRuns(
   segmentBytes: number,
 ): readonly SegmentRun[] {
   const [last, size] = [findLastSegment(names, lineage), BigInt(segmentBytes)];
-  // A timeline without an archived segment has only just started, so none of its segments counts as missing.
+  // A timeline without an archived segment has only just started, so the end is set to 0, and none of its segments counts as missing.
   const end = last === undefined ? 0n : (calculateSegmentNumber(last.slice(8), segmentBytes) + 1n) * size;
   return listSegmentRuns({ ...lineage, systemId: '', end }, backup.end - (backup.end % size), segmentBytes);
 }
@@ -117,6 +117,7 @@ type ArchivedSegments = {
   readonly present: ReadonlySet<string>;
 };
 
+/** Returns the damage in consecutive segments of one timeline: missing files, or else the record at which pg_waldump fails. */
 async function checkSegmentRun(
   job: Job,
   run: SegmentRun,

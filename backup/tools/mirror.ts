@@ -55,7 +55,7 @@ function listReadableArchives(job: Job, { directory, mirror }: MirroredArchive):
     if (systemId === own) return [...new Set([directory, mirror])];
     job.progress(`continuing without ${mirror}, which is the archive of system ${systemId}`);
   } catch (error) {
-    job.progress(`continuing without ${mirror}, which is no readable archive: ${formatError(error)}`);
+    job.progress(`continuing without ${mirror}, which is not a readable archive: ${formatError(error)}`);
   }
   return [directory];
 }
@@ -71,7 +71,8 @@ function readOwnSystemId({ settings: { data } }: Job, directory: string): string
 }
 
 /**
- * Returns each backup once, the oldest first. A backup can be listed twice, because the archive and the mirror may be the same directory.
+ * Returns each backup once, the oldest first. A backup can be listed twice, because the paths of the archive and the mirror may lead to the
+ * same directory.
  */
 function mergeBackups(backups: readonly Backup[]): readonly Backup[] {
   return backups

@@ -1,5 +1,5 @@
-// Stores backups of pg_basebackup in the archive of `cfha wal`. A backup's directory is renamed to the backup's ID only when the backup is
-// complete, verified and flushed with fsync.
+// Takes backups with pg_basebackup, and stores them in the directory of cfha's own WAL archive (`cfha wal`). A backup's directory is
+// renamed to the backup's ID only when the backup is complete, verified and flushed with fsync.
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
@@ -71,6 +71,7 @@ const buildBackupDataPath = (archive: string, id: string): string => join(buildB
  * directory, and empties it before the next backup.
  */
 const buildUnfinishedPath = (archive: string): string => join(buildBackupsPath(archive), `unfinished-${hostname()}`);
+/** Returns the pg_verifybackup command for the backup in the directory `data`. */
 const verifyArgv = (job: Job, data: string) => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
 const serverFactsSql = `select (select sum(pg_database_size(oid)) from pg_database)::float8 as bytes,
@@ -177,8 +178,8 @@ async function areBackupsIntact(job: Job, archive: string, backups: readonly Bac
 }
 
 /**
- * Moves the backup into the work directory, which is then deleted. So an interrupted removal leaves no partial backup under the backup's
- * ID.
+ * Removes a backup: moves it into this node's work directory, and then deletes that directory. So an interrupted removal leaves no partial
+ * backup under the backup's ID.
  */
 function removeBackup(job: Job, archive: string, id: string): Promise<void> {
   job.progress(`removing the expired backup ${id}`);

@@ -51,7 +51,8 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     },
     // `pgbackrest verify` does not report a gap in the WAL.
     checkWal: (backup, lineage) => findMissingSegments(job, { backup, lineage }, { listFiles, fetchWalArgv }),
-    // `restore` and `archive-get` must not use the spool directory of the running server, because a restore empties that directory.
+    // The restore gets its own spool directory, because `pgbackrest restore` would empty that of the running server. `fetchWalArgv` passes
+    // --no-archive-async, so `archive-get` does not use the running server's spool directory either.
     fetch: ({ id }, into) =>
       runProgram(
         job,

@@ -15,7 +15,7 @@ export type BackupTool = {
   /** Verifies the files of all backups, and returns the damage that it finds. */
   readonly checkBackups: () => Promise<readonly Damage[]>;
   /**
-   * Checks the WAL that was archived after a backup. Every tool finds missing segments; with pg_basebackup, damaged segments are found too.
+   * Checks the WAL that was archived after a backup. Every tool finds missing segments; in cfha's own archive, damaged ones are found too.
    */
   readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
   /** Creates a data directory from a backup. */

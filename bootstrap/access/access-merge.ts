@@ -66,8 +66,8 @@ const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
   (text.endsWith(regionLineMarker) ? text.slice(0, -regionLineMarker.length) : text).trim() === line;
 
 /**
- * Returns the existing lines of pg_hba.conf with the region's rules inserted. A missing rule is inserted before the next region rule that
- * is present, or else after the last region rule.
+ * Returns the existing lines of pg_hba.conf with the region file's rules inserted. A missing rule goes before the next of these rules that
+ * pg_hba.conf has already. Without such a rule, it goes after the last one that is present, or at the top.
  */
 function insertRegionRules(records: readonly AccessRecord[], rules: readonly RegionRule[]): MergedLine[] {
   const places: MergedLine[] = [];

@@ -9,7 +9,7 @@ export type RegionRule = {
   readonly text: string;
   readonly rule: AccessRule;
   /** True for a rule that the resource agent, replication or the health endpoint needs. False for a rule that is only for clients. */
-  readonly vital: boolean;
+  readonly isForCluster: boolean;
 };
 
 /**
@@ -32,13 +32,14 @@ export function findConflict(
  * uses the first line that matches.
  */
 function describeShadowedRule(rule: AccessRule, after: readonly RegionRule[]): string | undefined {
-  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. If an administrator's line overrides
-  // that rule, the region still works. The former primary only needs longer to stream again after a switchover.
+  // The rule that rejects replication from an IPv6 virtual IP (see region-rules.ts) is ignored here. That rule only keeps a demoted primary
+  // from connecting to itself. If an administrator's line overrides the rule, the region still works: the demoted primary just needs longer
+  // to stream after a switchover.
   const shadowed = after
-    .filter((one) => !one.vital || one.rule.method !== 'reject')
+    .filter((one) => !one.isForCluster || one.rule.method !== 'reject')
     .find((one) => {
       const overlap = findRuleOverlap(rule, one.rule);
-      return !hasSameMethod(rule, one.rule) && (overlap === 'all' || (overlap === 'some' && one.vital));
+      return !hasSameMethod(rule, one.rule) && (overlap === 'all' || (overlap === 'some' && one.isForCluster));
     });
   return shadowed === undefined
     ? undefined
@@ -107,7 +108,7 @@ export function findWeakenedLines(
     const weaker = all.find(
       (one) => findRuleOverlap(rule, one.rule) !== 'none' && isStricter(rule, one.rule) && reachesLine(one.rule),
     );
-    if (weaker === undefined || (isInRegionFile(rule) && !weaker.vital)) return [];
+    if (weaker === undefined || (isInRegionFile(rule) && !weaker.isForCluster)) return [];
     return [{ record, because: `"${formatRule(weaker)}" will come before this line, and is less strict` }];
   });
 }
@@ -129,12 +130,12 @@ const weaknessByMethod: Readonly<Record<string, string | undefined>> = {
 };
 
 /**
- * Whether the region file admits the role from this address. For a role in one of cfha's own rules (`vital`), such as the replication role,
- * every address counts as admitted.
+ * Whether the region file admits the role from this address. For a role that the cluster itself uses, such as the replication role, every
+ * address counts as admitted.
  */
 function isAddressAdmittedByRegion({ address }: AccessRule, role: string, all: readonly RegionRule[]): boolean {
   const own = all.filter((one) => one.rule.roles.includes(role) && one.rule.method !== 'reject');
-  return own.some((one) => one.vital || findAddressOverlap(one.rule.address, address) === 'all');
+  return own.some((one) => one.isForCluster || findAddressOverlap(one.rule.address, address) === 'all');
 }
 
 /** Whether the region file admits the role with this line's connection type. A `hostssl` rule does not cover a `host` line. */

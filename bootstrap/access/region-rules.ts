@@ -8,10 +8,10 @@ import type { RegionRule } from './conflicts.ts';
 import { mergeAccess, type AccessMergeResult, type InvalidLine } from './access-merge.ts';
 import { parseAccessRule } from './access-file.ts';
 
-function buildRegionRule(text: string, vital: boolean): RegionRule {
+function buildRegionRule(text: string, isForCluster: boolean): RegionRule {
   const rule = parseAccessRule(text);
   if (typeof rule !== 'object') throw new Error(`not a line of pg_hba.conf: ${text}`);
-  return { text, rule, vital };
+  return { text, rule, isForCluster };
 }
 
 /**
@@ -23,7 +23,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
   const isEncrypted = usesTls(spec);
   const host = isEncrypted ? 'hostssl' : 'host';
   const peers = listNodeSourceAddresses(spec).map(findEnclosingNetwork);
-  const vital = [
+  const clusterLines = [
     'local all postgres peer',
     'local replication postgres peer',
     healthHbaLine,
@@ -39,8 +39,8 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
     ...clients.map((network) => `${host} ${database.name} ${database.owner} ${network} scram-sha-256`),
   ];
   return [
-    ...[...new Set(vital)].map((text) => buildRegionRule(text, true)),
-    ...[...new Set(others)].filter((text) => !vital.includes(text)).map((text) => buildRegionRule(text, false)),
+    ...[...new Set(clusterLines)].map((text) => buildRegionRule(text, true)),
+    ...[...new Set(others)].filter((text) => !clusterLines.includes(text)).map((text) => buildRegionRule(text, false)),
   ];
 }
 

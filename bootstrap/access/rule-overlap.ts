@@ -36,8 +36,8 @@ const removeQuotes = (item: string): string => item.replaceAll('"', '');
 const isKeywordOrPattern = (item: string): boolean => /^(all|sameuser|samerole|samegroup|[+@/].*)$/.test(item);
 
 /**
- * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. The keyword `all` matches no name in
- * `except`, such as `replication`.
+ * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. `except`: the names that the keyword
+ * `all` does not match. In the database field of pg_hba.conf, that is `replication`.
  */
 export function findNameListOverlap(
   first: readonly string[],

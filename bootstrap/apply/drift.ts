@@ -33,7 +33,7 @@ export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<r
   const run = { context, hosts, printer: silentPrinter, log, stopping: () => false, mayRestart: false };
   const names = usable.map(({ host }) => host);
   try {
-    const seen = await createSideEffects(run, names).look();
+    const seen = await createSideEffects(run, names).collectFacts();
     if ('lost' in seen) return undefined;
     return findUnreachedGoals(listGoals(context), seen.facts)
       .filter(({ goal }) => given.executable !== undefined || goal.id !== 'nodes/executable')

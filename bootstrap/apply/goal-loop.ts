@@ -28,12 +28,12 @@ export const printedStateNames = {
 } as const satisfies Record<GoalState, string>;
 
 /** The facts of all nodes, or a message if a node does not answer. */
-type LookResult<F> = { readonly facts: F } | { readonly lost: Message };
+type FactsOrLostNode<F> = { readonly facts: F } | { readonly lost: Message };
 
 /** All input and output of the goal loop. Tests implement this interface with simulated hosts. */
 export interface SideEffects<F = Facts> {
   /** Collects the facts of all nodes at the same time. */
-  look(): Promise<LookResult<F>>;
+  collectFacts(): Promise<FactsOrLostNode<F>>;
   /** Runs a command on its node. Returns the error text if the command failed; undefined if it succeeded. */
   act(command: Command): Promise<{ readonly failed: string } | undefined>;
   /** Pauses before the loop collects the facts again. `condition`: the reason for the wait, which is printed whenever it changes. */
@@ -42,8 +42,9 @@ export interface SideEffects<F = Facts> {
   seconds(): number;
   /** Whether the administrator has interrupted the run. The loop then stops after the current command. */
   shouldStop(): boolean;
-  /** Prints and logs the state of a goal. `waits`: the goal needs a restart, and `mayRestart` is false. */
+  /** Prints and logs the state of a goal. `lacks`: how the nodes differ from the desired state. */
   report(progress: GoalProgress, state: GoalState, lacks: readonly string[]): void;
+  /** Whether commands that restart a server or a resource are allowed. If false, the loop skips the goals that need such a command. */
   readonly mayRestart: boolean;
   /** Returns the output of `pcs status --full`, which is printed if a goal was not reached. */
   clusterStatus(): Promise<string>;
@@ -63,12 +64,12 @@ type SingleGoalOutcome<F> = { readonly facts: F; readonly executed: number } | U
 
 /**
  * Runs the commands of each unreached goal, in order. Stops at the first goal that cannot be reached. `first`: the facts of the nodes
- * before any command. `world`: the access to the nodes, the clock and the output.
+ * before any command.
  */
 export async function reachGoals<F>(
   goals: readonly Goal<F>[],
   first: F,
-  world: SideEffects<F>,
+  sideEffects: SideEffects<F>,
 ): Promise<GoalLoopOutcome<F>> {
   let facts = first;
   let executed = 0;
@@ -76,15 +77,15 @@ export async function reachGoals<F>(
   for (const [index, goal] of goals.entries()) {
     const progress = { goal, n: index + 1, of: goals.length };
     const lacks = goal.lacks(facts);
-    const state = findGoalState(goal, facts, world);
-    world.report({ ...progress, effects: state === 'started' ? goal.effects?.(facts) : undefined }, state, lacks);
+    const state = findGoalState(goal, facts, sideEffects);
+    sideEffects.report({ ...progress, effects: state === 'started' ? goal.effects?.(facts) : undefined }, state, lacks);
     if (state === 'waits') waiting.push(goal);
     if (state !== 'started') continue;
-    const step = await reachGoal(goal, facts, world);
+    const step = await reachGoal(goal, facts, sideEffects);
     if ('ended' in step) return step;
     ({ facts } = step);
     executed += step.executed;
-    world.report(progress, 'reached', []);
+    sideEffects.report(progress, 'reached', []);
   }
   return { ended: 'done', facts, executed, waiting };
 }
@@ -94,30 +95,33 @@ function findGoalState<F>(goal: Goal<F>, facts: F, { mayRestart }: SideEffects<F
   return mayRestart || (goal.restarts?.(facts) ?? []).length === 0 ? 'started' : 'waits';
 }
 
-async function reachGoal<F>(goal: Goal<F>, facts: F, world: SideEffects<F>): Promise<SingleGoalOutcome<F>> {
+async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>): Promise<SingleGoalOutcome<F>> {
   const commands = goal.commands(facts);
   for (const command of commands) {
-    if (world.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };
-    const result = await world.act(command);
+    if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };
+    const result = await sideEffects.act(command);
     if (result !== undefined) return buildCommandFailedOutcome(goal, command, result.failed);
   }
-  const seen = await pollUntilReached(goal, world);
+  const seen = await pollUntilReached(goal, sideEffects);
   return 'ended' in seen ? seen : { facts: seen.facts, executed: commands.length };
 }
 
 /**
- * Polls the nodes until the goal holds or `withinSeconds` have passed. A node that does not answer is polled again, because it may be
- * restarting.
+ * Polls the nodes until they are in the goal's desired state, for at most `goal.withinSeconds`. A node that does not answer is polled
+ * again, because it may be restarting.
  */
-async function pollUntilReached<F>(goal: Goal<F>, world: SideEffects<F>): Promise<{ facts: F } | UnfinishedOutcome> {
-  const deadline = world.seconds() + (goal.withinSeconds ?? 0);
+async function pollUntilReached<F>(
+  goal: Goal<F>,
+  sideEffects: SideEffects<F>,
+): Promise<{ facts: F } | UnfinishedOutcome> {
+  const deadline = sideEffects.seconds() + (goal.withinSeconds ?? 0);
   for (;;) {
-    if (world.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
-    const seen = await world.look();
+    if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
+    const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
-    if (world.seconds() >= deadline)
-      return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, world) };
-    await world.wait(2, 'lost' in seen ? formatMessage(seen.lost).says : goal.lacks(seen.facts).join('; '));
+    if (sideEffects.seconds() >= deadline)
+      return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, sideEffects) };
+    await sideEffects.wait(2, 'lost' in seen ? formatMessage(seen.lost).says : goal.lacks(seen.facts).join('; '));
   }
 }
 
@@ -130,8 +134,12 @@ function buildCommandFailedOutcome(
   return { ended: 'failed', report };
 }
 
-async function buildNotReachedMessage<F>(goal: Goal<F>, seen: LookResult<F>, world: SideEffects<F>): Promise<Message> {
+async function buildNotReachedMessage<F>(
+  goal: Goal<F>,
+  seen: FactsOrLostNode<F>,
+  sideEffects: SideEffects<F>,
+): Promise<Message> {
   if ('lost' in seen) return seen.lost;
-  const evidence = goal.withinSeconds === undefined ? '' : await world.clusterStatus();
+  const evidence = goal.withinSeconds === undefined ? '' : await sideEffects.clusterStatus();
   return { code: 'NOT_REACHED', goal: goal.id, lacks: goal.lacks(seen.facts).join('; '), evidence };
 }

@@ -42,16 +42,16 @@ export async function surveyAndInstall(
   const { request, spec, hosts } = given;
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
-  const open = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
-  if (open.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
+  const unreached = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
+  if (unreached.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
     return { surveys, installedPackages: false };
   if (request.mode === 'plan') {
     request.printer.plan(
-      open.map((one) => ({ ...one, commands: one.goal.commands(first) })),
+      unreached.map((one) => ({ ...one, commands: one.goal.commands(first) })),
       undefined,
     );
     const says = `${describeRegion(spec)}: packages are missing, and the other goals can be planned only after their installation; nothing was changed`;
-    request.printer.end('plan', says, { goals: open.length });
+    request.printer.end('plan', says, { goals: unreached.length });
     return { ended: 0 };
   }
   return installPackages(given, first);
@@ -83,7 +83,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
   const log = request.logFile === undefined ? discardingLog : await openLogFile(request.logFile, secrets);
   try {
     let seen: Readonly<Record<string, SurveyResult>> = {};
-    const world: SideEffects<SurveysByHost> = {
+    const sideEffects: SideEffects<SurveysByHost> = {
       ...createCommandSideEffects({
         hosts,
         log,
@@ -92,7 +92,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
         stopping: request.shouldStop,
         mayRestart: request.mayRestart,
       }),
-      look: async () => {
+      collectFacts: async () => {
         seen = await surveyNodes(spec, hosts);
         const lost = names.find((name) => !(name in selectUsableSurveys(seen)));
         if (lost === undefined) return { facts: selectUsableSurveys(seen) };
@@ -100,7 +100,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
       },
       clusterStatus: () => Promise.resolve(''),
     };
-    const outcome = await reachGoals(buildPackagesInstalledGoals(spec), first, world);
+    const outcome = await reachGoals(buildPackagesInstalledGoals(spec), first, sideEffects);
     return outcome.ended === 'done'
       ? { surveys: seen, installedPackages: true }
       : { ended: reportUnfinished(request, spec, outcome) };

@@ -15,6 +15,7 @@ export type PrinterOutput = {
 export type Printer = {
   /** Prints a line for an administrator who watches the run. JSON output omits the line. */
   readonly hint: (text: string) => void;
+  /** Prints the progress of one goal (a desired state of the nodes). `lacks`: how the nodes differ from that state. */
   readonly goal: (progress: GoalProgress, state: GoalState, lacks: readonly string[]) => void;
   /** Prints a command that has ended, with its duration. `failed`: the error text; undefined after a success. */
   readonly command: (command: Command, seconds: number, failed: string | undefined) => void;
@@ -23,14 +24,15 @@ export type Printer = {
   readonly messages: (heading: string, messages: readonly Message[]) => void;
   /** Prints the accepted warnings and the notes of the preflight. */
   readonly notes: (findings: { readonly accepted: readonly Message[]; readonly notes: readonly Message[] }) => void;
+  /** Prints the output of --plan. `difference`: how the CIB would change, as crm_diff prints it. */
   readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined) => void;
-  /** Prints each goal that is not reached, with what the nodes lack for that goal. */
+  /** Prints the output of --check: each desired state (goal) that is not reached, and how the nodes differ from it. */
   readonly drift: (goals: readonly Omit<PlannedGoal, 'commands'>[]) => void;
   /** Prints the final line of a run. JSON output also has `outcome` and the fields of `details`. */
   readonly end: (outcome: string, sentence: string, details: object) => void;
 };
 
-/** A goal that is not reached, what the nodes lack for that goal, and the commands that would reach the goal. */
+/** A desired state (goal) that is not reached, how the nodes differ from it (`lacks`), and the commands that would establish it. */
 export type PlannedGoal = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
   readonly lacks: readonly string[];

@@ -3,7 +3,7 @@
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
-import { listShowDifferenceCommands } from '../plan/goals/configuration.ts';
+import { listCibDiffCommands } from '../plan/goals/configuration.ts';
 import { findPrimary } from '../plan/goals/region.ts';
 import type { Goal } from '../plan/goal.ts';
 import type { Hosts } from '../hosts/connections.ts';
@@ -14,7 +14,9 @@ import type { PlannedGoal } from './printer.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 
-/** Exit codes of cfha bootstrap: 0 done, 1 failed, 2 invalid region file or failed preflight, 3 drift, 130 interrupted. */
+/**
+ * The exit codes. 0 done, 1 failed, 2 invalid region file or failed preflight, 3 differences from the region file remain, 130 interrupted.
+ */
 export type ExitCode = 0 | 1 | 2 | 3 | 130;
 
 type UnreachedGoal<F = Facts> = {
@@ -23,7 +25,10 @@ type UnreachedGoal<F = Facts> = {
   readonly restarts: readonly string[];
 };
 
-/** Returns each goal that is not reached, with what the nodes lack and with the resources or servers that its commands restart. */
+/**
+ * Returns each desired state (goal) that the nodes are not in. `lacks`: how the nodes differ from that state. `restarts`: the resources or
+ * servers that its commands restart.
+ */
 export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
   return goals
     .map((goal) => ({ goal, lacks: goal.lacks(facts), restarts: goal.restarts?.(facts) ?? [] }))
@@ -36,45 +41,48 @@ export async function printPlan<F extends Facts>(
   facts: F,
   goals: readonly Goal<F>[],
 ): Promise<ExitCode> {
-  const open = findUnreachedGoals(goals, facts);
+  const unreached = findUnreachedGoals(goals, facts);
   // `cfha adopt` prints no CIB difference, because pcs can compute the difference only with cfha's resource agent, which is not installed
   // yet. The plan lists the agent's parameters under the goal `adopt/agent`.
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
-  const pending = isComparable && open.some(({ goal }) => isCibGoal(goal));
+  const pending = isComparable && unreached.some(({ goal }) => isCibGoal(goal));
   request.printer.plan(
-    open.map((one) => ({ ...one, effects: one.goal.effects?.(facts), commands: one.goal.commands(facts) })),
+    unreached.map((one) => ({ ...one, effects: one.goal.effects?.(facts), commands: one.goal.commands(facts) })),
     pending ? await readCibDifference(context, hosts, facts) : undefined,
   );
   const subject = describeRegion(context.spec);
   request.printer.end(
     'plan',
-    open.length === 0
+    unreached.length === 0
       ? `${subject}: all goals are reached`
-      : `${subject}: ${String(open.length)} of ${String(goals.length)} goals to reach; nothing was changed`,
-    { goals: open.length },
+      : `${subject}: ${String(unreached.length)} of ${String(goals.length)} goals to reach; nothing was changed`,
+    { goals: unreached.length },
   );
   return 0;
 }
 
 const isCibGoal = ({ id }: Pick<Goal, 'id'>): boolean => id === 'cluster/configured' || id === 'cluster/parameters';
 
-/** Prints the unreached goals and the preflight's findings. Returns exit code 3 if a goal or a finding was printed, otherwise 0. */
+/**
+ * Prints the result of --check: the desired states (goals) that are not reached, and the problems that the preflight has found. Returns
+ * exit code 3 if there is either, otherwise 0.
+ */
 export function printDrift(
   { request, context }: BootstrapRunContext,
-  open: readonly Omit<PlannedGoal, 'commands'>[],
+  unreached: readonly Omit<PlannedGoal, 'commands'>[],
   findings: readonly Message[],
 ): ExitCode {
   if (findings.length > 0) request.printer.messages(`${request.file.name}: findings on the nodes`, findings);
-  request.printer.drift(open);
-  const drifted = open.length > 0 || findings.length > 0;
+  request.printer.drift(unreached);
+  const drifted = unreached.length > 0 || findings.length > 0;
   const file = context.spec.pair === undefined ? 'region file' : 'sites file';
   const drift =
-    open.length > 0
-      ? `${String(open.length)} goals are not reached`
+    unreached.length > 0
+      ? `${String(unreached.length)} goals are not reached`
       : 'all goals are reached, but the findings above remain';
   const says = drifted ? drift : `no drift from the ${file}`;
   request.printer.end(drifted ? 'drift' : 'done', `${describeRegion(context.spec)}: ${says}; nothing was changed`, {
-    goals: open.length,
+    goals: unreached.length,
     findings: findings.length,
   });
   return drifted ? 3 : 0;
@@ -82,7 +90,7 @@ export function printDrift(
 
 async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Facts): Promise<string> {
   let shown = '';
-  for (const command of listShowDifferenceCommands(context, facts))
+  for (const command of listCibDiffCommands(context, facts))
     shown = (await hosts.run(command.on, { argv: command.run })).stdout;
   return shown;
 }

@@ -8,7 +8,7 @@ import type { HostFacts } from '../look/facts.ts';
 import { runScript } from '../look/preflight-scripts.ts';
 import type { Command } from '../plan/goal.ts';
 import { findConnectionError, type Hosts } from '../hosts/connections.ts';
-import { formatLookScript } from '../look/look-script.ts';
+import { formatHostFactsScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
 import { reportWhileRunning } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
@@ -24,7 +24,7 @@ export type SideEffectOptions = {
   readonly mayRestart: boolean;
 };
 
-/** Returns the passwords and verifiers that must not appear in output or in the log. */
+/** Returns the passwords and SCRAM verifiers that must not appear in output or in the log. */
 export function listSecrets({ passwords, hacluster, verifiers }: RegionContext): string[] {
   return [...listPasswords(passwords), hacluster, ...Object.values(verifiers)];
 }
@@ -32,12 +32,13 @@ export function listSecrets({ passwords, hacluster, verifiers }: RegionContext):
 /** Returns the input and output functions of the goal loop for the real nodes in `names`. */
 export function createSideEffects(given: SideEffectOptions, names: readonly string[]): SideEffects {
   const { context, hosts } = given;
+  // The hash of each node's cfha executable. The next call passes the hash back, so that the node need not hash an unchanged file again.
   const known = new Map<string, string>();
-  const lookAt = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
+  const collectHostFacts = async (name: string): Promise<{ name: string; host: HostFacts } | { lost: Message }> => {
     const result = await runScript(
       hosts,
       name,
-      formatLookScript(context.spec, context.layout, { name, known: known.get(name) }),
+      formatHostFactsScript(context.spec, context.layout, { name, known: known.get(name) }),
     );
     const because = findConnectionError(result);
     if (because !== undefined) return { lost: { code: 'HOST_LOST', host: name, because } };
@@ -46,8 +47,8 @@ export function createSideEffects(given: SideEffectOptions, names: readonly stri
     return { name, host: read.host };
   };
   return {
-    look: async () => {
-      const answers = await Promise.all(names.map(lookAt));
+    collectFacts: async () => {
+      const answers = await Promise.all(names.map(collectHostFacts));
       const lost = answers.flatMap((answer) => ('lost' in answer ? [answer.lost] : []))[0];
       if (lost !== undefined) return { lost };
       const seen = answers.flatMap((answer) => ('host' in answer ? [[answer.name, answer.host] as const] : []));
@@ -74,7 +75,7 @@ export function createCommandSideEffects({
   secrets,
   stopping,
   mayRestart,
-}: CommandSideEffectOptions): Omit<SideEffects, 'look' | 'clusterStatus'> {
+}: CommandSideEffectOptions): Omit<SideEffects, 'collectFacts' | 'clusterStatus'> {
   let printedCondition: string | undefined;
   return {
     act: async (command) => {

@@ -29,7 +29,10 @@ export function listCertificateNames(spec: RegionSpec, { name, address, second_a
 
 type CertificateRequirements = {
   readonly names: readonly string[];
-  /** The CA files of all nodes. The certificate must be valid under each CA file, because every node verifies the other nodes. */
+  /**
+   * The CA files of all nodes. The certificate must be valid under each of them, because each standby verifies the primary's certificate
+   * with its own CA file.
+   */
   readonly authorities: readonly string[];
   readonly at: Date;
   /** Whether IP addresses must also be listed as DNS names. libpq 14 and earlier compare an address only with DNS names. */

@@ -40,7 +40,8 @@ export async function exportCommand({ file }: { readonly file: string }, output:
 }
 
 /**
- * Returns a finding if the node could not be surveyed as root. The export ignores other findings, because they do not affect the variables.
+ * Returns an error message if the node is unreachable, or commands do not run there as root. The export skips bootstrap's other checks of a
+ * node, because they do not affect the variables.
  */
 function listConnectionFindings(host: string, survey: SurveyResult): Message[] {
   if ('unreachable' in survey) return [{ code: 'UNREACHABLE', host, because: survey.unreachable }];

@@ -10,7 +10,10 @@ import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
-/** A reference to an Ansible variable that contains a secret. An administrator defines the variable in an ansible-vault file. */
+/**
+ * A reference to an Ansible variable that contains a secret. `vault`: the variable's name. `means`: which secret it must contain. An
+ * administrator defines the variable in an ansible-vault file.
+ */
 export type VaultReference = { readonly vault: string; readonly means: string };
 
 export type VariableValue =

@@ -1,5 +1,5 @@
 // Shell programs that create and change a data directory on a node. The programs run as the service user (postgres), who owns the files,
-// and not as root. docs/decisions/0019 has the reasons.
+// and not as root. Otherwise that user could redirect a write of root with a symbolic link (docs/decisions/0019).
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 
@@ -75,8 +75,9 @@ export function includeCfhaConfArgv(data: string, user = serviceUser): Argv {
   return runInDirectoryArgv({ data, user }, includeCfhaConfProgram, ['include', data]);
 }
 
-// An empty hash ($2) means that bootstrap could not read the file when it collected the node's facts. The file is then missing, a broken
-// link, a pipe, or unreadable for the service user. If the file exists, the program renames it to FILE.before-cfha.
+// Arguments: the file, its expected SHA-256, and whether to save a copy. An empty hash means that bootstrap could not read the file when it
+// collected the node's facts. The file is then missing, a broken link, a pipe, or unreadable for the service user. If the file exists, the
+// program renames it to FILE.before-cfha.
 const checkUnchangedProgram = `if [ -z "$2" ]; then
   [ ! -e "$1" ] && [ ! -L "$1" ] || mv -T --backup=numbered -- "$1" "$1.before-cfha"
   exit

@@ -106,8 +106,8 @@ const nftablesNamesByFamily = {
 } as const;
 
 // In nftables a packet passes only if all tables accept it. Therefore the script inserts accept rules into the existing input chains, and
-// puts the drop rules into a separate table. A site of a pair also has a table that keeps clients away from a standby (the gate). That
-// table gets no accept rule, because the rule would admit clients to the standby.
+// puts the drop rules into a separate table. In a pair of sites, each server also has the table `gateTableName`, which blocks clients while
+// that server must not accept them. The script adds no accept rule to that table, because the rule would lift the block.
 function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
   const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
   const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));

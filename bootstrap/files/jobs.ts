@@ -67,8 +67,8 @@ const formatTimer = (job: string, calendar: string): string =>
   `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
 
 /**
- * ManageIQ's tables that need regular reindexing or vacuuming. The ManageIQ appliance reindexed the first three tables of this list every
- * hour. ManageIQ's purge jobs delete many rows from the other tables.
+ * ManageIQ's tables that need regular reindexing or vacuuming. ManageIQ's own maintenance script reindexed the first three entries of this
+ * list every hour. ManageIQ's purge jobs delete many rows from the other tables.
  */
 const manageiqTables = [
   'miq_queue',

@@ -6,6 +6,7 @@ import { listAgentParameters, type RegionSpec } from '../region-file/schema.ts';
 
 export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
 
+/** Returns the command that installs the HTTP health endpoint (`cfha serve`) and cfha-status.service on a node. */
 export function installEndpointArgv(spec: RegionSpec): Argv {
   const { port, allow, tls } = spec.monitoring ?? {};
   const options = {

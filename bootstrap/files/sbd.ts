@@ -12,9 +12,9 @@ export const sbdUnit = 'sbd.service';
 export const sbdSettingsPath = ({ serviceSettings }: NodeLayout): string => `${serviceSettings}/sbd`;
 
 /**
- * Returns the content of sbd's settings file for a node. `-n` names the node's message slot on the disk; the default would be the host
- * name. The option is needed because Pacemaker addresses the slot by the node's name in the cluster. SBD_DELAY_START keeps a node that
- * boots quickly out of the cluster until its fencing has ended.
+ * Returns the content of sbd's settings file for a node. Each node has a slot for reset messages on the shared disk. Pacemaker addresses
+ * the slot by the node's name in the cluster, whereas sbd uses the host name by default. The option `-n` therefore sets the slot's name.
+ * SBD_DELAY_START keeps a node that boots quickly out of the cluster until its fencing has ended.
  */
 export function formatSbdSettings({ disks, watchdog, watchdog_timeout: timeout }: SbdSpec, node: string): string {
   return `# Written by cfha bootstrap from fencing.sbd in the region file.
@@ -51,7 +51,7 @@ done
  * Returns shell code for look-script.ts that prints whether the watchdog exists, and the header of each disk. The code is empty without
  * `fencing.sbd`.
  */
-export function formatSbdLookScript({ fencing: { sbd } }: RegionSpec): string {
+export function formatSbdFactsScript({ fencing: { sbd } }: RegionSpec): string {
   return sbd === undefined
     ? ''
     : formatAssignments({ watchdog: sbd.watchdog, disks: sbd.disks.join(' ') }) + printSbdFactsProgram;

@@ -25,8 +25,8 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
 }
 
 /**
- * Returns the directory into which the node archives its WAL, unless that directory is on NFS. On a site of a pair, an archive counts as
- * local only if the site's `mounts.write` has a type other than NFS.
+ * Returns the directory into which the node archives its WAL, unless that directory is on NFS. For a pair of sites, the directory is the
+ * mount point in the site's key `mounts.write` of the sites file.
  */
 function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   const archive = findWalArchive(spec);

@@ -102,8 +102,8 @@ mount_fault() {
 `;
 
 // The mount is refused if a user other than root can write to a directory above the mount point. With a symbolic link, that user could make
-// root mount the file system elsewhere at each boot. NFS is mounted with `fg`, because with the option `bg` from /etc/fstab a failed mount
-// would exit with 0.
+// root mount the file system elsewhere at each boot. NFS is mounted with `fg`. With the option `bg` from /etc/fstab, a failed mount would
+// retry in the background and exit with 0.
 const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
@@ -150,9 +150,9 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
 // findmnt prints the kernel's device name, and /etc/fstab may have a link, UUID= or LABEL=. Therefore both names are resolved to a device
 // before they are compared.
 //
-// A file server that maps users reports an owner that is unknown on this node. With mode 0700 only the owner can write, so the service user
-// counts as the owner if it can write. If the unrelated user `daemon` can write too, the file server maps all users to the owner
-// (`squashed`).
+// An NFS server that maps user ids can report an owner that is unknown on this node. With mode 0700 only the owner can write, so the
+// service user counts as the owner if it can write. The function then repeats the test as `daemon`, a user who should have no access. If
+// that user can write too, the NFS server maps all users to the owner (all_squash), and the fault is `squashed`.
 const printMountFunction = `${mountFaultFunction}
 can_write() { as_user "$1" test -w "$2" 2>/dev/null; }
 place() {

@@ -1,6 +1,6 @@
 // Runs commands on the nodes of a region over ssh. Commands for the host that runs cfha run locally.
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
-import { startLongRunning, type LongRunningStartResult } from '../../lib/host/processes/long-running.ts';
+import { startLockHolder, type LockHolderStartResult } from '../../lib/host/processes/long-running.ts';
 import { resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { localExec, type CommandWithInputFile, type ExecWithInputFile } from '../../lib/host/processes/local.ts';
@@ -12,7 +12,7 @@ export type Hosts = {
   /** Runs a command on a node of the region. */
   readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
   /** Starts a command that keeps running on a node, such as one that holds a lock, until `release` is called. */
-  readonly hold: (name: string, argv: Argv) => Promise<LongRunningStartResult>;
+  readonly hold: (name: string, argv: Argv) => Promise<LockHolderStartResult>;
   readonly close: () => Promise<void>;
 };
 
@@ -24,9 +24,9 @@ exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
 /**
- * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for the
- * failure drills of `cfha verify`. In that mode commands do not wait for /run/cfha.lock, and ssh disconnects early from a node that does
- * not answer.
+ * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
+ * `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock /run/cfha.lock, and ssh disconnects
+ * early from a node that does not answer.
  */
 export type ConnectionMode = 'patient' | 'impatient';
 
@@ -51,7 +51,7 @@ export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionM
   return {
     run: (name, command) =>
       node(name).exec(mode === 'patient' ? { ...command, argv: [...runLockedArgv, ...command.argv] } : command),
-    hold: (name, argv) => startLongRunning(node(name).argv(argv)),
+    hold: (name, argv) => startLockHolder(node(name).argv(argv)),
     close: () => ssh.close(),
   };
 }

@@ -22,9 +22,9 @@ const tokenMsByFailoverMode: Readonly<Record<RegionSpec['cluster']['failover'], 
 /** With two nodes, the consensus timeout as a fraction of the token timeout. */
 const consensusFraction = 0.2;
 /**
- * The shortest consensus timeout. `cfha watcher` skips the fencing delay if a lost node is powered off already. For that, the watcher must
- * read the power state before Corosync reports the node as lost, which happens after this timeout. With a timeout of 200 ms, the watcher
- * was too late in two of seven tested power losses.
+ * The shortest consensus timeout. The service `cfha watcher` skips Pacemaker's priority-fencing-delay if a lost node is powered off
+ * already. For that, the service must get the power state from the fence device before Corosync reports the node as lost. Corosync does so
+ * when this timeout ends. With a timeout of 200 ms, the service was too late in two of seven tested power losses.
  */
 const minConsensusMs = 600;
 

@@ -27,8 +27,8 @@ export type NodeLayout = {
   readonly unit: string;
   /** The directory of the distribution's settings files for services. */
   readonly serviceSettings: '/etc/default' | '/etc/sysconfig';
-  /** Whether virtual IPs with IPv6 skip duplicate address detection. */
-  readonly vipSkipsDetection: boolean;
+  /** Whether the installed IPaddr2 has the parameter `nodad`, with which an IPv6 virtual IP skips duplicate address detection. */
+  readonly vipSupportsNodad: boolean;
 };
 
 /**
@@ -64,6 +64,6 @@ export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number
     passfile: `${home}/.cfha/replication.pgpass`,
     unit,
     serviceSettings: survey.family === 'debian' ? '/etc/default' : '/etc/sysconfig',
-    vipSkipsDetection: survey.vipSkipsDetection,
+    vipSupportsNodad: survey.vipSupportsNodad,
   };
 }

@@ -85,9 +85,9 @@ export function listMissingPackages(lacks: readonly MissingSoftware[]): string[]
 }
 
 // By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d prevents the start,
-// and a line in createcluster.conf prevents the instance. If the installation is killed and leaves policy-rc.d behind, that script removes
-// itself the next time it runs. A host that has just booted often runs its daily updates. The script therefore waits up to ten minutes for
-// the locks of apt and dpkg.
+// and a line in createcluster.conf prevents the instance. If the installation is killed and leaves policy-rc.d behind, that file removes
+// itself the next time it runs. The installation waits up to ten minutes for the locks of apt and dpkg. A host that has just booted often
+// holds these locks for its daily updates.
 const aptScript = `export DEBIAN_FRONTEND=noninteractive
 version=$1; shift
 config=/etc/postgresql-common/createcluster.conf
@@ -132,6 +132,7 @@ dnf -y -q --setopt=install_weak_deps=False install "$@" || {
   exit 1
 }`;
 
+/** The scripts that install packages. Arguments: PostgreSQL's major version (empty to install no server), then the other packages. */
 export const installScripts = { debian: aptScript, redhat: dnfScript } as const satisfies Record<
   DistributionFamily,
   string

@@ -23,8 +23,8 @@ export const logrotatePath = '/etc/logrotate.d/cfha-postgresql';
 /** The directory of PostgreSQL's log with `postgres.log.group`. */
 export const groupLogDirectory = '/var/log/cfha-postgresql';
 /**
- * The directory in which the first node keeps Pacemaker's configuration from before and after `cfha adopt`. The directory contains
- * passwords.
+ * The directory in which the first node keeps Pacemaker's configuration from before and after `cfha adopt`. `cfha adopt --release` restores
+ * the former configuration from there. The files can contain passwords.
  */
 export const adoptionFolder = '/etc/cfha/adoption';
 export const adoptionFiles = buildAdoptionCibPaths(adoptionFolder);

@@ -41,15 +41,16 @@ export type Survey = {
   readonly selinux: string;
   /** AppArmor profiles that confine PostgreSQL on this host. */
   readonly apparmor: readonly string[];
+  /** Whether the host has a watchdog device. */
   readonly watchdog: boolean;
   /** Whether IPaddr2 can add an IPv6 address without duplicate address detection (parameter nodad, resource-agents 4.11 and later). */
-  readonly vipSkipsDetection: boolean;
+  readonly vipSupportsNodad: boolean;
   /** User id and group id of the user postgres, such as `101:104`; undefined if the user does not exist. */
   readonly postgresIds: string | undefined;
   readonly locales: readonly string[];
   /** Units of pcs, Corosync and Pacemaker that are masked, so that systemd cannot start them. */
   readonly masked: readonly string[];
-  /** Options of the installed fence agents, by the name of the agent. */
+  /** The options that each installed fence agent declares in its metadata, by the name of the agent. */
   readonly fenceAgents: Readonly<Record<string, FenceMetadata | undefined>>;
 };
 
@@ -71,7 +72,7 @@ export const alwaysRequiredPrograms = [
   virtualIpAgent,
 ] as const;
 
-/** Programs that both sites of a pair need. */
+/** Programs that each server needs in a pair of sites, which runs without Pacemaker. */
 const pairPrograms = ['flock', 'runuser', 'sha256sum', 'install', 'nft', 'ss'] as const;
 
 /** Returns the programs and systemd units that the nodes of this region need. */
@@ -170,7 +171,7 @@ export function parseSurvey(result: Result): Survey {
     selinux: getTrimmedValue(answer, 'selinux'),
     apparmor: answer.all('apparmor'),
     watchdog: answer.all('watchdog').length > 0,
-    vipSkipsDetection: answer.one('vip') === 'nodad',
+    vipSupportsNodad: answer.one('vip') === 'nodad',
     postgresIds: /^\d+:\d+$/.exec(getTrimmedValue(answer, 'postgres'))?.[0],
     locales: answer.all('locale'),
     masked: answer.all('masked'),

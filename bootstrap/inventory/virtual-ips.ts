@@ -4,6 +4,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 
 export type VirtualIp = { readonly id: string; readonly address: string; readonly prefix: number };
 
+/** Returns the virtual IP for clients, the one for standbys if it is separate, and those of `vip.more`. `id`: the Pacemaker resource. */
 export function listVirtualIps({ vip, postgres, cluster: { resources } }: RegionSpec): readonly VirtualIp[] {
   if (vip === undefined) return [];
   const own = postgres.replication.vip;

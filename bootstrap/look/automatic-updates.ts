@@ -38,7 +38,8 @@ export function parseAutomaticUpdates(answer: ScriptOutput): AutomaticUpdates {
 }
 
 /**
- * Returns the text of a finding if needrestart would restart systemd units of the cluster. In mode `l` needrestart only lists the units.
+ * Returns a description of the problem if needrestart would restart systemd units of the cluster after an update. In mode `l` needrestart
+ * only lists the units.
  */
 export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string[] {
   if (needrestart === undefined || needrestart.mode === 'l' || needrestart.units.length === 0) return [];
@@ -46,8 +47,8 @@ export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string
 }
 
 /**
- * Returns the text of a finding if automatic updates include packages whose installation restarts the cluster or PostgreSQL. `major`: the
- * major version of PostgreSQL.
+ * Returns a description of the problem if automatic updates include packages whose installation restarts the cluster or PostgreSQL.
+ * `major`: the major version of PostgreSQL.
  */
 export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, major: string | undefined): string[] {
   if (upgrades === undefined) return [];

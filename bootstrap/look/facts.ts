@@ -45,7 +45,7 @@ export type PendingSetting = { readonly name: string; readonly now: string; read
 export type ReplicationSlot = {
   readonly name: string;
   readonly logical: boolean;
-  /** Whether a receiver is connected to the slot, or the slot is a standby's copy of a slot of the primary. */
+  /** Whether a receiver is connected to the slot, or the slot is synchronised from the primary (pg_replication_slots.synced). */
   readonly inUse: boolean;
 };
 
@@ -70,7 +70,7 @@ export type SettingLine = {
   readonly value: string;
   /** Why PostgreSQL refuses the line; empty if the line is valid. */
   readonly error: string;
-  /** Whether PostgreSQL reads the line after cfha.conf, so that the line overrides cfha.conf. */
+  /** Whether PostgreSQL reads the line after cfha.conf (the file with the region's settings), so that the line overrides that file. */
   readonly last: boolean;
 };
 
@@ -114,6 +114,7 @@ export type HostFacts = {
   readonly files: Readonly<Record<string, FileFacts | undefined>>;
   /** The addresses to which each node's name resolves on this host, by name. */
   readonly names: Readonly<Record<string, readonly string[]>>;
+  /** The IP addresses of this host's interfaces. */
   readonly addresses: readonly string[];
   readonly units: Readonly<Record<string, UnitFacts | undefined>>;
   /** The systemd services that still run the former cfha executable, because they were not restarted after its replacement. */

@@ -40,8 +40,8 @@ export async function checkInstalledExecutables(
   return (await Promise.all(names.map(check))).flat();
 }
 
-// Copies the new executable from standard input to the temporary file $1, and validates the resource $2 with that copy. The copy is next to
-// the installed executable, because a file system such as /tmp may be mounted with noexec.
+// Copies the new executable from standard input to the temporary file $1. That copy then validates the configuration of the Pacemaker
+// resource $2. The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
 export const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077

@@ -1,5 +1,5 @@
-// Creates the "look script": the shell script that prints a host's current files, units, data directory and cluster state. Bootstrap
-// compares that output with each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
+// Creates the shell script that prints a host's current files, units, data directory and cluster state. Bootstrap compares that output with
+// each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
@@ -8,9 +8,9 @@ import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { dataAndServerFactsScript, fileFactsScript, serviceUserLookPrograms } from './owner-files-script.ts';
+import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
-import { formatSbdLookScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
+import { formatSbdFactsScript, sbdSettingsPath, sbdUnit } from '../files/sbd.ts';
 import { formatStorageAndRoutesScript } from '../files/storage.ts';
 import {
   listAgentParameters,
@@ -46,8 +46,8 @@ fi
 /** Turns the output of `systemctl show -p Id,ActiveState,UnitFileState` into one line for each unit. */
 export const unitLinesFilter = `sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -`;
 
-/** The main part of the script that prints a host's state. `formatLookScript` defines its shell variables. */
-const lookProgram = `
+/** The main part of the script that prints a host's state. `formatHostFactsScript` defines its shell variables. */
+const hostFactsProgram = `
 ${fileFactsScript}${executableFactsScript}for name in $names; do
   echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"
 done
@@ -75,12 +75,15 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
  * Returns the SQL that reads a running server's facts: recovery state, pending settings, files changed since the last reload, roles and
  * databases. The query ignores recovery.conf and rep_mode.conf, because the resource agent writes and reloads these files itself.
  *
- * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. Only a change that needs a restart sets
- * `pending_restart`, and a session sees that flag only after it has read pg_file_settings. The agent starts a standby with the primary's
- * limits (such as max_connections) on the command line. These values stay in effect after a promotion, so they count as pending if the
- * configuration files have other values. Other settings on the command line never count as pending, because the agent passes the same
- * values at the next start. A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a
- * `hostssl` line has both a type and an error while `ssl` is off.
+ * pg_file_settings shows the same error for a wrong value and for a change that needs a restart. The query tells the two apart by
+ * pg_settings.pending_restart. A session sees that flag only after it has read pg_file_settings, which is the purpose of the DO block.
+ *
+ * The resource agent starts a standby with the primary's limits (such as max_connections) on the command line. These values stay in effect
+ * after a promotion, so they count as waiting for a restart if the configuration files have other values. Other settings on the command
+ * line never count as waiting, because the agent passes the same values at the next start.
+ *
+ * A line of pg_hba.conf counts as valid if pg_hba_file_rules shows its type, even with an error. For example, a `hostssl` line has both a
+ * type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
   const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
@@ -144,9 +147,9 @@ function listConnectionVariables(spec: RegionSpec) {
 
 /**
  * Returns the script that prints the current state of one host. `known`: the executable's hash, as the previous run of the script printed
- * it on this host. `functions`: empty if the caller's script has defined the shell functions already.
+ * it on this host. `functions`: the shell functions of owner-script.ts; empty if the caller's script has defined them already.
  */
-export function formatLookScript(
+export function formatHostFactsScript(
   spec: RegionSpec,
   layout: NodeLayout,
   { name = layout.first.name, known = '', functions = ownerShellFunctions } = {},
@@ -164,10 +167,10 @@ export function formatLookScript(
     bindir: layout.bindir,
     ...listConnectionVariables(spec),
     user: serviceUser,
-    ...serviceUserLookPrograms,
+    ...serviceUserFactsPrograms,
     certificate: usesTls(spec) ? certificateFilePath(layout) : '',
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${lookProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdLookScript(spec)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
 }

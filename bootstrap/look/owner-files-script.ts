@@ -1,5 +1,6 @@
 // The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries PostgreSQL. This part runs
-// as the service user. Root filters its output, because that user could forge lines about other files.
+// as the service user. Root filters the output, because the service user could otherwise forge lines, such as the hash of a file that
+// belongs to root.
 
 /**
  * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
@@ -58,7 +59,7 @@ echo "pid $(first "$1" postmaster.pid)"
 [ ! -f "$1/pg_hba.conf" ] || echo "access $(head -c ${maxAccessFileBytes} <"$1/pg_hba.conf" | base64 -w0)"`;
 
 /** Shell programs that look-script.ts runs as the service user, by the name of the shell variable that contains each program. */
-export const serviceUserLookPrograms = { hashing: hashFilesProgram, indata: printDataStateProgram } as const;
+export const serviceUserFactsPrograms = { hashing: hashFilesProgram, indata: printDataStateProgram } as const;
 
 /**
  * Prints the state of the data directory, PostgreSQL's answer to the query from `formatServerFactsSql`, and whether PostgreSQL answers at

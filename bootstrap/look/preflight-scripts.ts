@@ -24,7 +24,7 @@ import type { SettingChecksByHost } from '../preflight/findings/settings/setting
 import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay.ts';
 import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
 import { parseNodeSourceSupport, parseSourceFacts } from './source-facts.ts';
-import { formatRequirementsScript, formatSourceScript } from './source-script.ts';
+import { formatSourceSupportScript, formatSourceScript } from './source-script.ts';
 import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
 import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
@@ -79,7 +79,7 @@ export async function testSettings(
 export async function inspectSource(context: RegionContext, hosts: Hosts, names: HostNames): Promise<SourceInspection> {
   const { spec, layout } = context;
   const source = parseSourceFacts(await runScript(hosts, layout.first.name, formatSourceScript(context)));
-  const script = formatRequirementsScript(context, source.extensions.filter(isSafeExtensionName));
+  const script = formatSourceSupportScript(context, source.extensions.filter(isSafeExtensionName));
   const postgres = { ...spec.postgres, settings: selectSettingsToTest(context, source.settings) };
   return {
     source,
@@ -97,9 +97,9 @@ export function measureCapacities(spec: RegionSpec, hosts: Hosts, names: HostNam
 export function measureClockOffsets(hosts: Hosts, names: HostNames): Promise<Record<string, ClockOffset>> {
   const now = () => timeOfDayMs() / 1000;
   return onEachNode(names, async (name) => {
-    const asked = now();
+    const before = now();
     const { stdout } = await hosts.run(name, { argv: ['date', '+%s.%N'] });
-    return calculateClockOffset(Number(stdout), asked, now());
+    return calculateClockOffset(Number(stdout), before, now());
   });
 }
 

@@ -41,7 +41,7 @@ export type DiskSpace = {
   readonly at: string;
 };
 
-// A virtual IP counts as used if a host answers ping or ARP.
+// Prints `used` for a virtual IP at which a host answers ping or ARP, and `link` for one in a network of this host.
 const virtualIpProgram = `# The kernel's ARP entry may be that of a former holder of the address, so it is removed first.
 for vip in $vips; do
   ip neigh flush to "$vip" 2>/dev/null
@@ -52,7 +52,9 @@ for vip in $vips; do
 done
 `;
 
-// Fence agents read their options from standard input, so no command line contains a password.
+// Tests the virtual IPs, the quorum device's ports, PostgreSQL's port, the disk space and `postgres.source`. Also defines the shell
+// function `fence`, which queries a fence device. Fence agents read their options from standard input, so no command line contains a
+// password.
 const probeProgram = `
 ${virtualIpProgram}for port_ in $quorumports; do
   timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$quorum" "$port_" 2>/dev/null || echo "closed $port_"

@@ -27,7 +27,10 @@ const databaseAnswerSchema = z.object({
     datcollversion: text.nullish(),
   }),
   extensions: z.array(text),
-  /** One of the glibc collations that initdb has created. Since PostgreSQL 13 its version is that of glibc at the time of initdb. */
+  /**
+   * One of the glibc collations that initdb has created. Since PostgreSQL 13, this row shows which glibc version the server had at the time
+   * of initdb.
+   */
   initial: collationRowSchema.nullable(),
   /** The collations that indexes use, each with the number of these indexes and the names of the first ten. */
   collations: z.array(

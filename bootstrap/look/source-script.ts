@@ -31,8 +31,9 @@ const formatDescribeDatabaseSql = (
 FROM pg_database d WHERE datname = current_database()) r`;
 
 /**
- * Returns the SQL expression for a collation's version in the server's installed libraries. `regionVersion` is undefined for a query of the
- * source server. The expression is then NULL, because only the libraries of the region's nodes matter.
+ * Returns the SQL expression for a collation's version in the server's installed libraries. `regionVersion`: the major version of the
+ * region's new instance; undefined for a query of the source server. For the source the expression is NULL, because the indexes will be
+ * used with the libraries of the region's nodes.
  */
 function formatActualVersionSql(regionVersion: number | undefined): string {
   if (regionVersion === undefined) return 'NULL::text';
@@ -41,7 +42,7 @@ function formatActualVersionSql(regionVersion: number | undefined): string {
 }
 
 // Reads the settings from the configuration files. The query runs without cfha's PGOPTIONS, which would override the configured
-// search_path. Because that search_path is not trusted, every name is qualified with pg_catalog.
+// search_path. The source's search_path is then in effect and could lead to hostile functions, so every name is qualified with pg_catalog.
 const settingsSql = `SELECT pg_catalog.row_to_json(r) FROM (SELECT name, pg_catalog.current_setting(name) AS value
 FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'configuration file') r`;
 
@@ -135,7 +136,7 @@ export function describeDatabasesArgv(bindir: string, instance?: NewInstance): A
 }
 
 /** Returns the script that prints a node's locales, and which of the given extensions the node lacks. */
-export function formatRequirementsScript({ layout }: RegionContext, extensions: readonly string[]): string {
+export function formatSourceSupportScript({ layout }: RegionContext, extensions: readonly string[]): string {
   const variables = { bindir: layout.bindir, version: String(layout.version), extensions: extensions.join(' ') };
   return `${formatAssignments(variables)}${findMissingExtensionsScript}locale -a | sed 's/^/locale /'\necho end\n`;
 }

@@ -9,7 +9,7 @@
 //
 // A new check of the preflight takes its facts from one of three read-only scripts:
 // - The survey script (inventory/survey.ts) reads the distribution, programs and versions. Runs before the package installation.
-// - The look script (look/look-script.ts) reads the state that bootstrap changes: files, units, data, cluster. Runs after each change.
+// - The facts script (look/look-script.ts) reads the state that bootstrap changes: files, units, data, cluster. Runs after each change.
 // - The probe script (look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
 
@@ -77,7 +77,7 @@ export const preflightErrors = {
     `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
   ],
   REGION_FOLLOWS_SITE: (_: object): MessageText => [
-    'the region is the standby site of a pair and streams from the other site, so it has no primary on which bootstrap could apply the region file',
+    'the region is the standby site of a pair of sites, and streams from the other site: it has no primary on which bootstrap could apply the region file',
     'Run cfha sites switchover on a node of this region, then run this command again.',
   ],
   ADOPT_MAINTENANCE: (r: { command: string }): MessageText => [
@@ -348,7 +348,7 @@ export const preflightWarnings = {
   ],
   NAME_DIFFERS: (r: HostDetails & { found: string }): MessageText => [
     `the host at this address has the name "${r.found}"`,
-    'Correct the address or the name in the region file. If it is the right host, accept the code: Pacemaker and cfha then use the name in the region file.',
+    'Correct the address or the name in the region file. If it is the right host, accept this warning: Pacemaker and cfha then use the name in the region file.',
   ],
   NAME_IS_LOOPBACK: (r: HostDetails & { name: string; found: string; expected: string }): MessageText => [
     `the host’s own name, ${r.name}, resolves to ${r.found}`,
@@ -360,7 +360,7 @@ export const preflightWarnings = {
   ],
   APPARMOR_ENFORCES: (r: HostDetails & { profile: string }): MessageText => [
     `AppArmor confines PostgreSQL: ${r.profile}`,
-    'Check that the profile allows the data directory, its temporary sibling (DATA.cfha-new) and the agent’s directory.',
+    'Check that the profile allows the data directory, the directory DATA.cfha-new in which cfha builds the data, and the agent’s tmpdir (~postgres/tmp).',
   ],
   IDS_DIFFER: (r: { found: string }): MessageText => [
     `the user postgres has different ids (uid:gid): ${r.found}`,
@@ -445,7 +445,7 @@ export const preflightNotes = {
     'Rename the key. The former name is still read.',
   ],
   ADOPT_SYNC: (_: object): MessageText => [
-    'after the adoption, commits wait for a lost synchronous standby until its node confirms that the standby is recorded as out of date, or is fenced; the former resource agent, pgsql, did not wait',
+    'after the adoption, commits wait for a lost synchronous standby until its node is fenced, or confirms that the standby must not be promoted. The former resource agent, pgsql, did not wait for that',
     'To continue without waiting, set agent.parameters.go_alone: unproven. A network partition can then lose acknowledged commits.',
   ],
   AUTOMATIC_UPDATES: (r: HostDetails & { what: string }): MessageText => [
@@ -506,7 +506,7 @@ export const preflightNotes = {
   ],
   SOURCE_SETTINGS_OWNED: (r: { settings: string }): MessageText => [
     `cfha determines these settings itself, and does not copy them from the source server: ${r.settings}`,
-    'If the parentheses name a key of the region file, set that key. If they name a default of cfha, a value in postgres.settings replaces it.',
+    'The parentheses after each setting show what determines it. If that is a key of the region file, set that key. If it is a default of cfha, a value in postgres.settings replaces it.',
   ],
   SOURCE_COLLATION: (r: {
     database: string;
@@ -547,7 +547,7 @@ export const runFailures = {
     'Remove the cause, then run the same command again: it skips the completed steps.',
   ],
   NOT_REACHED: (r: { goal: string; lacks: string; evidence: string }): MessageText => [
-    `${r.goal}: the commands succeeded, but the goal was not reached: ${r.lacks}${r.evidence}`,
+    `${r.goal}: the commands succeeded, but the nodes are still not in the desired state: ${r.lacks}${r.evidence}`,
     'Check the nodes (pcs status --full, journalctl -u pacemaker), then run the same command again.',
   ],
   UPGRADE_STOPPED: (r: HostDetails & { because: string }): MessageText => [
@@ -575,7 +575,7 @@ export const pairErrors = {
     'Restore the former value, or follow docs/sites-bootstrap.md, “Changes”.',
   ],
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
-    'the password file would change, and this pair has no witnesses: the second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
+    'the password file would change, and this pair has no witnesses (hosts that vote on a failover). The second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
     'First run the command with the former passwords and failover.automatic: false. Then run it with the new passwords. Finally run it with the former value of failover.automatic.',
   ],
   SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
@@ -591,7 +591,7 @@ export const pairErrors = {
     'Run cfha upgrade for that region with this cfha first.',
   ],
   PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [
-    `${r.goal}: the goal was not reached: ${r.lacks}`,
+    `${r.goal}: the sites are still not in the desired state: ${r.lacks}`,
     'Check both sites (cfha sites status, /var/log/cfha-global.log), then run the same command again.',
   ],
 } as const;

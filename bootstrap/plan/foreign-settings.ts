@@ -44,8 +44,8 @@ const listForeignLines = ({ settingLines = [] }: HostFacts) =>
 export function classifyForeignSettings({ spec, layout }: RegionContext, host: HostFacts): ForeignSettings {
   const lines = listForeignLines(host);
   const written = new Map(parseConfigText(formatServerSettings(spec, layout)).map(({ name, value }) => [name, value]));
-  // Before `cfha adopt` has run, a data directory has no cfha.conf. Afterwards PostgreSQL will read cfha.conf after all other files, except
-  // postgresql.auto.conf.
+  // Before `cfha adopt` has run, a data directory has no cfha.conf. The adoption includes cfha.conf at the end of postgresql.conf, so only
+  // postgresql.auto.conf will override it.
   const overridesCfhaConf = ({ file, last }: SettingLine) =>
     host.data.state === 'ours' ? last : file.endsWith('.auto.conf');
   const effective = lines.filter(

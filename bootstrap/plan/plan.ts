@@ -28,7 +28,7 @@ import { buildJobsInstalledGoal } from './goals/jobs.ts';
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
   if (context.adoption === 'release') return [buildAgentReleasedGoal(context), buildRegionHealthyGoal(context)];
-  const { instance, copies, handover, membership, configured } = selectStartingPointGoals(context);
+  const { instance, baseBackups, serverStops, membership, resources } = selectStartingPointGoals(context);
   const goals = [
     nodes.buildExecutableInstalledGoal,
     nodes.buildNamesResolvedGoal,
@@ -45,11 +45,11 @@ export function listGoals(context: RegionContext): Goal[] {
     buildArchiveGoalsBeforeInstance,
     ...instance,
     buildArchiveGoalsAfterInstance,
-    ...copies,
+    ...baseBackups,
     server.buildSettingsWrittenGoal,
     buildAccessWrittenGoal,
     server.buildLogRotatedGoals,
-    ...handover,
+    ...serverStops,
     provision.buildSelinuxLabelsGoal,
     nodes.buildPcsdRunningGoal,
     cluster.buildDefaultClusterRemovedGoal,
@@ -62,7 +62,7 @@ export function listGoals(context: RegionContext): Goal[] {
     buildSecondRingPresentGoals,
     buildQuorumDevicePresentGoals,
     buildAgentAdoptedGoals,
-    ...configured,
+    ...resources,
     configuration.buildResourceParametersSetGoal,
     buildRegionHealthyGoal,
     ...(context.adoption === undefined ? [buildDatabasesPresentGoal] : []),
@@ -74,11 +74,11 @@ export function listGoals(context: RegionContext): Goal[] {
 }
 
 /**
- * Groups of goals. `instance`: create the first data directory. `copies`: take base backups. `handover`: stop servers that run outside
- * Pacemaker. `membership`: form or join the Corosync cluster. `configured`: create Pacemaker's resources.
+ * Groups of goals. `instance`: create the first data directory. `baseBackups`: take base backups. `serverStops`: stop servers that run
+ * outside Pacemaker. `membership`: form or join the Corosync cluster. `resources`: create Pacemaker's resources.
  */
 type StartingPointGoals = Record<
-  'instance' | 'copies' | 'handover' | 'membership' | 'configured',
+  'instance' | 'baseBackups' | 'serverStops' | 'membership' | 'resources',
   readonly ((context: RegionContext) => Goal)[]
 >;
 
@@ -86,25 +86,25 @@ type StartingPointGoals = Record<
 function selectStartingPointGoals({ adoption, replaced }: RegionContext): StartingPointGoals {
   const goals: StartingPointGoals = {
     instance: [buildInstanceInitialisedGoal],
-    copies: [postgres.buildStandbysClonedGoal],
-    handover: [postgres.buildNoUnmanagedServerGoal],
+    baseBackups: [postgres.buildStandbysClonedGoal],
+    serverStops: [postgres.buildNoUnmanagedServerGoal],
     membership: [cluster.buildNodesAuthenticatedGoal, cluster.buildClusterCreatedGoal],
-    configured: [configuration.buildResourcesConfiguredGoal],
+    resources: [configuration.buildResourcesConfiguredGoal],
   };
   // Adopted servers have their data already, so the goals that create or copy an instance are left out.
-  if (adoption !== undefined) return { ...goals, instance: [], copies: [] };
+  if (adoption !== undefined) return { ...goals, instance: [], baseBackups: [] };
   if (replaced === undefined) return goals;
-  // During a replacement the region serves clients, so the goals that start or stop a server are left out. The fence device must be
-  // configured for the new machine before that machine joins the cluster.
+  // During a replacement the region serves clients, so the goals that start or stop a server are left out. Pacemaker's resources are
+  // updated before the new machine joins the cluster, because the fence device must be able to fence that machine.
   return {
     instance: [],
-    copies: [(context) => buildReplacementClonedGoal(context, replaced)],
-    handover: [],
+    baseBackups: [(context) => buildReplacementClonedGoal(context, replaced)],
+    serverStops: [],
     membership: [
       configuration.buildResourcesConfiguredGoal,
       (context) => buildReplacementJoinedGoal(context, replaced),
       cluster.buildNodesAuthenticatedGoal,
     ],
-    configured: [],
+    resources: [],
   };
 }

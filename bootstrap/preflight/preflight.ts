@@ -6,7 +6,7 @@ import { listManualAccessNotes } from './findings/access.ts';
 import { listAdoptionFindings } from './findings/adoption.ts';
 import { listStorageAndMountFindings } from './findings/provision.ts';
 import {
-  listManualClusterFindings,
+  listHandBuiltClusterFindings,
   listResourceIdFindings,
   listClusterFindings,
   listWrongAgentFindings,
@@ -34,18 +34,19 @@ export type PreflightInput = {
 
 /** Returns the findings about the nodes, their data, the cluster and the network. */
 export function listRegionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
-  const inUse = isRegionBuilt(context, facts);
-  const isInUse = (host: string): boolean => inUse && host !== context.replaced;
-  const isEmptyReplacement = (host: string, { data }: HostFacts): boolean => !isInUse(host) && data.state !== 'ours';
+  const isBuilt = isRegionBuilt(context, facts);
+  const mustBeMember = (host: string): boolean => isBuilt && host !== context.replaced;
+  const isEmptyReplacement = (host: string, { data }: HostFacts): boolean =>
+    !mustBeMember(host) && data.state !== 'ours';
   const hosts = Object.entries(facts.hosts);
-  const manual = context.adoption === undefined ? listManualClusterFindings(context, facts) : [];
+  const manual = context.adoption === undefined ? listHandBuiltClusterFindings(context, facts) : [];
   const foreign = manual.length > 0 ? manual : listResourceIdFindings(context, facts);
   if (foreign.length > 0) return foreign;
   return [
     ...hosts.flatMap(([host, found]) => [
       ...listNameAndAddressFindings(context.spec, host, found),
-      ...listClusterFindings(context, host, { found, inUse: isInUse(host) }),
-      ...listDataFindings(context, host, { found, inUse: isInUse(host), facts }),
+      ...listClusterFindings(context, host, { found, isBuilt: mustBeMember(host) }),
+      ...listDataFindings(context, host, { found, isBuilt: mustBeMember(host), facts }),
       ...listStorageAndMountFindings(context, host, found),
       ...listSbdFindings(context, host, found),
       ...listDatabaseFindings(context, host, found),
@@ -53,12 +54,12 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...hosts.flatMap(([host, found]) => {
       const probe = probes[host];
       return [
-        ...listProbeFindings(context.spec, host, { found, inUse, probe }),
+        ...listProbeFindings(context.spec, host, { found, isBuilt, probe }),
         ...listStartedElsewhereFindings(context, host, probe),
         ...listAutomaticUpdateFindings(context, host, probe),
         ...(found.data.state === 'ours' ? [] : listSourceFindings(context, host, probe?.source)),
         // The free space is not checked before bootstrap has created and mounted the storage.
-        ...(probe === undefined || isStorageUnmounted(found) || (inUse && !isEmptyReplacement(host, found))
+        ...(probe === undefined || isStorageUnmounted(found) || (isBuilt && !isEmptyReplacement(host, found))
           ? []
           : listSpaceFindings(context.spec, host, probe.space)),
         // With `firewall` in the region file, closed ports are not reported, because bootstrap opens the ports after the preflight.
@@ -66,16 +67,17 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
       ];
     }),
     ...listReplacementFindings(context, facts),
-    ...listAdoptionFindings(context, facts, inUse),
+    ...listAdoptionFindings(context, facts, isBuilt),
     ...listManualAccessNotes(context, facts),
     ...listStandbySiteFindings(facts),
-    ...(inUse ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
+    ...(isBuilt ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }
 
 /**
- * Returns REGION_FOLLOWS_SITE if the region is the standby site of a pair. All nodes of such a region stream from the other site, so it
- * lacks the primary that bootstrap needs. Bootstrap would also report the agent's parameters for streaming from the other site as drift.
+ * Returns REGION_FOLLOWS_SITE if the region is one of two sites (a pair), and currently the standby site. All nodes of such a region stream
+ * from the other site, so it lacks the primary that bootstrap needs. Such a region also has agent parameters for streaming from the other
+ * site, which bootstrap would report as differences from the region file.
  */
 const listStandbySiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];

@@ -24,7 +24,8 @@ export async function probeRunningCluster(
   const machine = facts.hosts[replaced];
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
-  // Only connections to the new machine are evaluated. On the remaining nodes Corosync occupies its UDP port and does not answer the test.
+  // Only connections to the new machine are evaluated. On the remaining nodes Corosync occupies the tested UDP port, so the test cannot
+  // listen there, and the port would seem closed.
   const inbound = Object.entries(ports).map(
     ([from, all]) =>
       [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,

@@ -137,7 +137,7 @@ export const regionFileSchema = mapping({
       ),
       watcher: key(
         trueOrFalse.default(true),
-        'the [watcher](tuning.md#the-watcher) reports a dead postmaster at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
+        'the service [`cfha watcher`](tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
       ),
       stickiness: key(
@@ -190,7 +190,7 @@ export const regionFileSchema = mapping({
   ),
   monitoring: key(
     monitoringSchema.optional(),
-    'enables on all nodes: the HTTP endpoint, one year of status history, a daily test of the fence devices, and events ([monitoring](monitoring.md))',
+    'enables on all nodes: the HTTP health endpoint, one year of status history, a daily test of the fence devices, and events ([monitoring](monitoring.md))',
     'bootstrap installs no monitoring',
   ),
   backup: key(

@@ -17,7 +17,10 @@ export function listNodesWithPrimaryLast(context: RegionContext, facts: Facts): 
   return listNodeNames(context).toSorted((a, b) => Number(a === primary) - Number(b === primary));
 }
 
-/** Returns the goals of bootstrap that depend on the executable, restricted to one node. None of these goals touches PostgreSQL. */
+/**
+ * Returns the desired states (goals) of one node after an upgrade: the new executable is installed, and cfha's services run it. None of
+ * these goals touches PostgreSQL.
+ */
 export function listUpgradeGoals(context: RegionContext, node: string): Goal[] {
   const alone = {
     ...context,

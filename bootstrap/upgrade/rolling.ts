@@ -10,7 +10,7 @@ import { isNote, isPreflightWarningCode, type Message } from '../messages/messag
 import { listNodeNames } from '../plan/goals/nodes.ts';
 import { listGoals } from '../plan/plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
-import { listManualClusterFindings, listWrongAgentFindings } from '../preflight/findings/cluster.ts';
+import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../preflight/findings/cluster.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
 
@@ -27,8 +27,8 @@ export async function upgradeRegion(run: BootstrapRunContext, surveyed: readonly
 }
 
 async function checkAndUpgrade(run: BootstrapRunContext): Promise<ExitCode> {
-  const { request, context, world, log } = run;
-  const seen = await world.look();
+  const { request, context, sideEffects, log } = run;
+  const seen = await sideEffects.collectFacts();
   if ('lost' in seen) return reportFailedPreflight(run, classifyFindings([seen.lost], []));
   const { facts } = seen;
   const accepted = [...request.acceptedCodes, ...context.spec.accept];
@@ -39,16 +39,16 @@ async function checkAndUpgrade(run: BootstrapRunContext): Promise<ExitCode> {
   if (request.mode === 'plan') return printPlan(run, facts, goals);
   if (findUnreachedGoals(goals, facts).length === 0) return reportUpgrade(run, { facts, executed: 0 });
   log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
-  const outcome = await upgradeNodes(context, facts, world);
+  const outcome = await upgradeNodes(context, facts, sideEffects);
   log.write('end', { outcome: outcome.ended });
   return outcome.ended === 'done' ? reportUpgrade(run, outcome) : reportUnfinished(request, context.spec, outcome);
 }
 
 async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, facts: Facts): Promise<Message[]> {
-  const foreign = [...listManualClusterFindings(context, facts), ...listWrongAgentFindings(context, facts)];
+  const foreign = [...listHandBuiltClusterFindings(context, facts), ...listWrongAgentFindings(context, facts)];
   if (foreign.length > 0) return foreign;
   const versions = await checkInstalledExecutables(context, hosts, facts);
-  // The trial run of the new executable is skipped if its agent cannot read the state that the installed cfha has written.
+  // The remaining checks are skipped if the new executable cannot read the attributes and files that the installed cfha has written.
   if (versions.some(({ code }) => code === 'STATE_FORMAT_NEWER')) return versions;
   const because = listUpgradeObstacles(context, facts).join('; ');
   if (because !== '') return [...versions, { code: 'UPGRADE_UNHEALTHY', because }];
@@ -56,22 +56,27 @@ async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, f
 }
 
 /**
- * Reaches the goals of each node, the primary last, and stops at the first problem. The health check also follows a node that needs no
- * command, because an interrupted run may have changed that node a moment ago.
+ * Upgrades one node after the other, the primary last, and stops at the first problem. After each node, the function checks for some
+ * seconds that the region stays healthy. The check also runs for a node that is up to date, because an interrupted run may have upgraded
+ * that node a moment ago.
  */
-export async function upgradeNodes(context: RegionContext, first: Facts, world: SideEffects): Promise<GoalLoopOutcome> {
+export async function upgradeNodes(
+  context: RegionContext,
+  first: Facts,
+  sideEffects: SideEffects,
+): Promise<GoalLoopOutcome> {
   let facts = first;
   let executed = 0;
   for (const node of listNodesWithPrimaryLast(context, first)) {
     const goals = listUpgradeGoals(context, node);
     const of = goals.length + 1;
-    const report: SideEffects['report'] = (progress, ...rest) => world.report({ ...progress, of }, ...rest);
-    const reached = await reachGoals(goals, facts, { ...world, report });
+    const report: SideEffects['report'] = (progress, ...rest) => sideEffects.report({ ...progress, of }, ...rest);
+    const reached = await reachGoals(goals, facts, { ...sideEffects, report });
     if (reached.ended !== 'done') return reached;
     const seconds = calculateObservationSeconds(context);
     const goal = { id: `${node}/observed`, title: `${node}: the region stays healthy for ${seconds} s` };
     report({ goal, n: of, of }, 'started', []);
-    const observed = await observeRegion(context, node, world);
+    const observed = await observeRegion(context, node, sideEffects);
     if ('ended' in observed) return observed;
     report({ goal, n: of, of }, 'reached', []);
     ({ facts } = observed);
@@ -91,18 +96,18 @@ function calculateObservationSeconds({ spec }: RegionContext): number {
 async function observeRegion(
   context: RegionContext,
   host: string,
-  world: SideEffects,
+  sideEffects: SideEffects,
 ): Promise<{ facts: Facts } | Exclude<GoalLoopOutcome, { ended: 'done' }>> {
-  const deadline = world.seconds() + calculateObservationSeconds(context);
+  const deadline = sideEffects.seconds() + calculateObservationSeconds(context);
   for (;;) {
-    if (world.shouldStop()) return { ended: 'interrupted', before: `the end of the check of ${host}` };
-    const isLastLook = world.seconds() >= deadline;
-    const seen = await world.look();
+    if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `the end of the check of ${host}` };
+    const isLastPoll = sideEffects.seconds() >= deadline;
+    const seen = await sideEffects.collectFacts();
     if ('lost' in seen) return { ended: 'failed', report: seen.lost };
     const because = listUpgradeObstacles(context, seen.facts).join('; ');
     if (because !== '') return { ended: 'failed', report: { code: 'UPGRADE_STOPPED', host, because } };
-    if (isLastLook) return seen;
-    await world.wait(2, `the monitors of ${host} must succeed with the new executable`);
+    if (isLastPoll) return seen;
+    await sideEffects.wait(2, `the monitors of ${host} must succeed with the new executable`);
   }
 }
 
@@ -110,13 +115,13 @@ function reportUpgrade(
   { request, context }: BootstrapRunContext,
   { facts, executed }: { facts: Facts; executed: number },
 ): ExitCode {
-  const open = findUnreachedGoals(listGoals(context), facts).map(({ goal }) => goal.id);
+  const unreached = findUnreachedGoals(listGoals(context), facts).map(({ goal }) => goal.id);
   const result =
     executed === 0 ? 'all nodes have this cfha already; nothing was executed' : 'all nodes have this cfha now';
   const next =
-    open.length === 0
+    unreached.length === 0
       ? ''
-      : `. Other goals are not reached (${open.join(', ')}): run cfha bootstrap ${request.file.name} --plan`;
-  request.printer.end('done', `region ${context.spec.region}: ${result}${next}`, { executed, unreached: open });
+      : `. Other goals are not reached (${unreached.join(', ')}): run cfha bootstrap ${request.file.name} --plan`;
+  request.printer.end('done', `region ${context.spec.region}: ${result}${next}`, { executed, unreached });
   return 0;
 }

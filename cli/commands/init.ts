@@ -25,7 +25,7 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
         .option('preset', {
           choices: ['manageiq'] as const,
           requiresArg: true,
-          describe: 'Also write the keys that this application needs',
+          describe: 'Also write the settings that this application needs',
         })
         .option('output', {
           alias: 'o',

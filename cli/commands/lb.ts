@@ -71,7 +71,7 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
   const region: LoadBalancerRegion = {
-    ...{ name, nodes, vip: vip.address, port: postgres.port, ...getEndpointSettings(read.spec, options.healthPort) },
+    ...{ name, nodes, vip: vip.address, port: postgres.port, ...getHealthCheckSettings(read.spec, options.healthPort) },
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
   };
@@ -79,7 +79,7 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   return 0;
 }
 
-function getEndpointSettings(
+function getHealthCheckSettings(
   { monitoring }: RegionSpec,
   port: number | undefined,
 ): Pick<LoadBalancerRegion, 'healthPort' | 'healthTls'> {

@@ -21,7 +21,7 @@ export function addMaintenanceCommand(program: Argv, context: CommandContext): A
         })
         .options(jobOptions)
         .example('$0 maintenance --plan', 'on the node of the primary, as root')
-        .epilogue(formatExitCodes({ ...jobExitCodes, 3: 'work remains; with --plan: an administrator has to act' })),
+        .epilogue(formatExitCodes({ ...jobExitCodes, 3: 'work remains; with --plan: there is a manual task' })),
     async ({ plan = false, watch = false, ...options }) => {
       const { printPlan, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
       const call = {

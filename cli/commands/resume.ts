@@ -10,7 +10,7 @@ export function addResumeCommand(program: Argv, { terminal, exitWith }: CommandC
     (command) =>
       addRegionCommandOptions(command).example(
         '$0 resume',
-        'compare the servers with the cluster, show the plan, and ask for confirmation',
+        'compare the servers with Pacemaker’s view, show the plan, and ask for confirmation',
       ),
     async (options) => {
       const { performRegionCommand } = await import('../../operate/command-run.ts');

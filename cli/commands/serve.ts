@@ -15,7 +15,7 @@ export function addServeCommand(program: Argv, { output, exitWith }: CommandCont
         .option('sql', {
           type: 'boolean',
           default: false,
-          describe: 'Print the SQL that creates the role cfha_health and its function',
+          describe: 'Print the SQL that creates the role cfha_health and the function that this role calls',
         })
         .option('install', {
           type: 'boolean',

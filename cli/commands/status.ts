@@ -23,7 +23,7 @@ export function addStatusCommand(program: Argv, { terminal, output, exitWith }: 
           type: 'string',
           array: true,
           requiresArg: true,
-          describe: 'All hosts of a region or a pair of sites, whose endpoints are queried; needs neither ssh nor root',
+          describe: 'All hosts of a region or a pair of sites, queried over HTTP (cfha serve); needs no ssh or root',
         })
         .option('fleet', {
           type: 'string',

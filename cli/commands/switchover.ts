@@ -28,12 +28,12 @@ export function addSwitchoverCommand(program: Argv, { terminal, environment, exi
         })
         .option('pause', {
           type: 'boolean',
-          describe: 'Pause the poolers during the switchover (default); with --no-pause their clients are disconnected',
+          describe: 'Pause connection poolers during the switchover (default); --no-pause disconnects their clients',
           conflicts: 'at',
         })
         .option('resume-poolers', {
           type: 'boolean',
-          describe: 'Only resume the poolers; for use after the node that ran a switchover has failed',
+          describe: 'Only resume paused connection poolers; use it if a node failed while it ran a switchover',
         })
         .option('cancel', { type: 'boolean', describe: 'Cancel the scheduled switchover' })
         .option('scheduled', { type: 'number', hidden: true })

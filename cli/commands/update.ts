@@ -12,7 +12,7 @@ export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandC
         .option('command', {
           type: 'string',
           requiresArg: true,
-          describe: 'Shell command that root runs on each node while it is outside the cluster',
+          describe: 'Shell command that root runs on each node while that node is out of the cluster',
         })
         .option('reboot', { type: 'boolean', describe: 'Reboot each node after the command' })
         .option('switch-back', { type: 'boolean', describe: 'Switch back to the original primary at the end' })

@@ -22,8 +22,8 @@ import {
 export type ChangeOptions = FeedOptions & { readonly yes: boolean };
 
 /**
- * Disables the subscriptions, and shows how long the pause can last before each slot exceeds max_slot_wal_keep_size. Returns the exit code
- * of `confirmAndRunPlan`.
+ * Disables the subscriptions, and shows how long the pause can last until the WAL that each region's slot retains exceeds
+ * max_slot_wal_keep_size. Returns the exit code of `confirmAndRunPlan`.
  */
 export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
   return confirmAndRunPlan(options, terminal, async (file) => {
@@ -54,6 +54,7 @@ export type RemoveOptions = ChangeOptions & {
   readonly abandonSlots: boolean;
 };
 
+/** Drops each region's subscription and slot, and the publication and role that cfha has created. The replicated rows stay. */
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
   return confirmAndRunPlan(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);

@@ -16,7 +16,7 @@ import type { ChangeOptions } from './changes.ts';
 import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
-import { formatWriteRecordSql } from '../rules/continuity.ts';
+import { formatFeedCommentSql } from '../rules/continuity.ts';
 
 type DdlOptions = Omit<ChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
@@ -85,8 +85,8 @@ async function applyDdlToAllDatabases(
 }
 
 /**
- * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself, so the results may differ. The
- * global database computes them again even for rows that a region has already converted.
+ * Whether the DDL may compute column values (USING, DEFAULT). Each database computes such values itself, so the results may differ. Also, a
+ * region may replicate rows that already have the new values, and the DDL in the global database then converts these rows again.
  */
 const mayComputeColumnValues = (sql: string): boolean => /\b(using|default)\b/i.test(sql);
 
@@ -95,12 +95,16 @@ async function markFeedsIncomplete(global: Session, { spec }: FeedFile): Promise
   const cause = `apply-ddl at ${new Date(timeOfDayMs()).toISOString()}`;
   for (const { name, record } of (await readGlobalFacts(global)).subscriptions)
     if (record !== undefined && spec.regions.map(getSubscriptionName).includes(name))
-      await global.query(formatWriteRecordSql(name, { ...record, isCompared: false, cause }));
+      await global.query(formatFeedCommentSql(name, { ...record, isCompared: false, cause }));
 }
 
 /** How long a region waits for the global database to catch up, in ms, while holding the locks on the altered tables. */
 const maxWaitWithLocksMs = 15_000;
 
+/**
+ * Runs the DDL in a region, and commits only after the global database has received all earlier changes. The first wait for the feed holds
+ * no locks, and shortens the second wait.
+ */
 async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: RegionSpec): Promise<void> {
   const login = buildRegionLogin(file, region);
   const slot = streams.find((one) => one.region === region.number)?.subscriber?.slot ?? '';

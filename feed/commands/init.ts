@@ -11,7 +11,7 @@ import {
   type InspectedRegion,
   type Finding,
 } from '../rules/findings.ts';
-import { planFeedSetup, planFirstRecord, type Step } from '../rules/steps/init-steps.ts';
+import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { waitForInitialCopies } from './copies.ts';
 import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
@@ -49,7 +49,7 @@ export async function feedInitCommand(options: InitOptions, terminal: Terminal):
   });
 }
 
-/** Returns the regions whose subscription is enabled, each with only the tables that its publication lacks. */
+/** Returns the tables that --update-tables adds: one entry per region with an enabled subscription, whose `tables` are the missing ones. */
 async function readTablesToAdd(file: FeedFile, facts: FeedFacts): Promise<readonly InspectedRegion[]> {
   const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
   return Promise.all(existing.map((one) => readTableAdditions(file, facts, one)));
@@ -85,7 +85,7 @@ function planAllFeeds(file: FeedFile, { global, candidates }: FeedFacts): readon
       ? []
       : [
           ...planFeedSetup(candidate, global, buildLoginSecrets(file, region, global)),
-          ...planFirstRecord(candidate, global),
+          ...planTimelineComment(candidate, global),
         ];
   });
 }

@@ -1,11 +1,12 @@
 // Updates the `FeedRecord` before and after `cfha feed repair`. That record is the subscription's SQL comment, and shows whether the global
-// database may lack rows. A repair copies rows from the region's primary, and the region's standbys may still lack those rows. So the feed
-// counts as incomplete until the subscription has confirmed a WAL message that cfha writes after the repair. The commit of that message
-// waits for the region's synchronous standbys, which then also have the copied rows.
+// database may lack rows. A repair copies rows from the region's primary, and the region's standbys may still lack those rows. A failover
+// could then leave them only in the global database. So the feed counts as incomplete until the subscription has confirmed a WAL message
+// that cfha writes after the repair. The commit of that message waits for the region's synchronous standbys, which then also have the
+// copied rows.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
-import { createFeedRecord, formatWriteRecordSql, type FeedRecord } from '../rules/continuity.ts';
+import { createFeedRecord, formatFeedCommentSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings.ts';
 
@@ -15,7 +16,7 @@ export async function beginRepair(
   { name }: InspectedRegion,
 ): Promise<FeedRecord | undefined> {
   const record = findSubscription(await readGlobalFacts(global), name)?.record;
-  if (record !== undefined) await global.query(formatWriteRecordSql(name, { ...record, isCompared: false }));
+  if (record !== undefined) await global.query(formatFeedCommentSql(name, { ...record, isCompared: false }));
   return record;
 }
 
@@ -37,10 +38,13 @@ export async function endRepair(feed: ComparedFeed, region: InspectedRegion, bef
       `region ${feed.number}: cfha feed skip or apply-ddl ran during the repair. Run the same command again`,
     );
   const next = before.coversAllTables ? createCompleteRecord(region, global) : before.record;
-  if (next !== undefined) await feed.global.query(formatWriteRecordSql(name, next));
+  if (next !== undefined) await feed.global.query(formatFeedCommentSql(name, next));
 }
 
-/** Returns the record after a full repair. If the subscription does not wait for the global standbys, they count as asynchronous. */
+/**
+ * Returns the record after a full repair. A subscription with `synchronous_commit` off or local does not wait for the global database's
+ * standbys. The record then treats these standbys as asynchronous, so that a failover to them is reported as a possible loss.
+ */
 function createCompleteRecord({ name, facts }: InspectedRegion, global: GlobalFacts): FeedRecord {
   const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);

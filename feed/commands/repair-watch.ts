@@ -1,4 +1,5 @@
-// cfha feed repair --watch: repairs each feed that may lack rows, for example after a failover of a region with PostgreSQL 16 or older.
+// cfha feed repair --watch: repairs each feed that may lack rows, for example after a region's failover has lost the slot. Before
+// PostgreSQL 17, standbys have no copy of a logical slot by default.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';

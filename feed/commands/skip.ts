@@ -36,7 +36,10 @@ async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {
   return steps;
 }
 
-/** A working feed applies its next transaction within this time, in ms. PostgreSQL retries a failed transaction every 5 seconds. */
+/**
+ * A feed counts as stopped if it has not applied its next transaction within this time, in ms. PostgreSQL retries a failed transaction
+ * every 5 seconds.
+ */
 const maxApplyWaitMs = 15_000;
 const pollIntervalMs = 500;
 

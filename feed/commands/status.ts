@@ -19,7 +19,10 @@ type StatusOptions = FeedOptions & {
   readonly html: string | undefined;
 };
 
-/** Returns the exit code. 0: healthy; 1: the global database cannot be read; 2: the file is invalid; 3, 4: see `selectExitCode`. */
+/**
+ * Returns the exit code. 0: healthy; 1: the global database cannot be read; 2: the file is invalid. 3: a failover of a region would stop
+ * its feed; 4: a feed neither streams nor copies.
+ */
 export async function feedStatusCommand(options: StatusOptions, output: Output): Promise<number> {
   const file = openFeedFile(options, output);
   if (file === undefined) return 2;

@@ -67,6 +67,7 @@ export function feedDropTableCommand({ table, ...options }: TableOptions, termin
   });
 }
 
+/** Returns why `add-table` or `drop-table` cannot change this table; undefined if the command can continue. */
 function findRefusal({ readErrors, candidates, global }: FeedFacts, table: string): string | undefined {
   const [problem] = Object.values(readErrors);
   if (problem !== undefined) return problem;

@@ -46,8 +46,8 @@ export type VerifyOptions = FeedOptions & {
 };
 
 /**
- * `busyBlocks`: ID ranges that kept changing, and could not be compared. `foreignIds`: rows that were not copied, because their ID lies in
- * the range of another region.
+ * The counts of one run. `busyBlocks`: ID ranges whose rows kept changing, and could not be compared. `foreignIds`: rows that were not
+ * copied, because their ID lies in the range of another region.
  */
 type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
 
@@ -67,7 +67,9 @@ type ComparisonRun = {
 export const repairWarning =
   'Rows of the global database that differ from their region are replaced. A feed that has lost its slot gets a new one first.';
 
-/** Returns the exit code. 0: the rows are the same now; 1: failed; 2: refused; 3: rows differ; 130: interrupted. */
+/**
+ * Returns the exit code. 0: the rows are the same now, or --plan has listed them; 1: failed; 2: refused; 3: rows differ; 130: interrupted.
+ */
 export async function feedVerifyCommand(options: VerifyOptions, terminal: Terminal): Promise<number> {
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
@@ -154,8 +156,8 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
 async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
   await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
-    // A repair that --max-deletions stops has lost no change of the region. So `endRepair` takes back the mark "rows may differ" that
-    // `beginRepair` has set.
+    // --max-deletions stops a repair before the deletion, so the stop itself causes no difference. `endRepair` therefore restores the
+    // subscription's SQL comment, in which `beginRepair` has recorded that rows may differ.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, coversAllTables: false });
     throw error;
   });
@@ -169,7 +171,7 @@ const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): bool
 /**
  * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription replicates. For a running
  * feed, the comparison tests that: it writes a WAL message on that server, and waits until the subscription confirms the message. That test
- * needs a slot. So if the slot is being replaced, the subscription must connect to the address in the feed file.
+ * needs a slot. So if the slot is being replaced, this function compares the subscription's address with the one in the feed file instead.
  */
 function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
   const { number, name, links } = candidate;
@@ -220,8 +222,8 @@ function needsNewSlot(candidate: InspectedRegion, { facts, options }: Comparison
       `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
     );
   }
-  // A repair of all tables also replaces a slot that has survived a promotion. The promoted standby's copy of the slot may be behind the
-  // subscription. And the separate slot of a table's unfinished initial copy may be missing.
+  // A repair of all tables also replaces a slot that has survived a promotion. There are two reasons. The promoted standby's copy of the
+  // slot may be behind the subscription. And a table whose initial copy is unfinished has its own slot, which the promotion may have lost.
   if (subscription?.isEnabled === true)
     return repairsAllTables(options) && isPromotedSince(subscription.record, region);
   throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);

@@ -1,5 +1,5 @@
 // The option --watch of `cfha feed status` and `cfha feed repair`: repeats the command at intervals. The status lines have the format of
-// the replication lines in evm.log, the application log of CloudForms.
+// the replication lines in evm.log, the application log of CloudForms. So administrators of CloudForms can read the lines as before.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';

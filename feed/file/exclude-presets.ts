@@ -32,9 +32,9 @@ const manageiq = [
 
 export const excludePresets = {
   manageiq,
-  /** The tables that section 5.2 of the CloudForms reference architecture excludes in both of its regions. */
+  /** The tables that Red Hat's CloudForms guide (docs/reference-architecture.md) excludes in both regions of its section 5.2. */
   cloudforms: [...dialogsAndServices, 'miq_shortcuts'],
-  /** The tables that section 5.3 of the CloudForms reference architecture excludes for a region behind a slow network link. */
+  /** The tables that section 5.3 of Red Hat's CloudForms guide excludes for a region behind a slow network link. */
   'cloudforms-far': [...dialogsAndServices, 'advanced_settings'],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 

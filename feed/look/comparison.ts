@@ -75,7 +75,10 @@ const maxComparisonRounds = 10;
 const confirmationTimeoutMs = 600_000;
 const pollIntervalMs = 100;
 
-/** Waits until the global database has confirmed everything that the region has written so far. */
+/**
+ * Waits until the global database has confirmed everything that the region has written so far. To test that, the function writes a message
+ * into the region's WAL, and waits until the slot has passed it.
+ */
 export async function waitForFeedCatchUp(
   { region, slot, number }: Omit<ComparedFeed, 'global'>,
   limitMs = confirmationTimeoutMs,

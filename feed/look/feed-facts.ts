@@ -144,7 +144,10 @@ async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionF
   };
 }
 
-/** Returns the global tables whose existing rows could conflict with an initial copy of the region. */
+/**
+ * Returns the global tables whose existing rows could conflict with an initial copy of the region. `occupied`: tables with IDs of this
+ * region. `unclear`: tables with rows but no numeric column `id`.
+ */
 async function readOccupiedTables(
   session: Session,
   global: GlobalFacts,
@@ -160,8 +163,8 @@ async function readOccupiedTables(
 }
 
 /**
- * Returns a copy of `region` that describes only the tables that its publication lacks. `merge` then lists those of the tables that already
- * have rows in the global database. The region must already have a feed.
+ * Returns a copy of `region` that describes only the tables that its publication lacks. The field `merge` lists which of these tables
+ * already have rows in the global database that could conflict with their initial copy. The region must already have a feed.
  */
 export async function readTableAdditions(
   file: FeedFile,

@@ -39,8 +39,8 @@ const transactionSql = `with messages as materialized (
 type SlotReadOptions = { readonly slot: string; readonly publication: string; readonly applied: string };
 
 /**
- * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The session needs a
- * superuser or a role with the REPLICATION attribute.
+ * Returns the first transaction after the LSN `applied` that changes published rows; undefined if there is none. The session's role must be
+ * a superuser, or have the REPLICATION attribute.
  */
 export async function readNextTransaction(
   region: Session,

@@ -80,6 +80,7 @@ const logTailSql = `select 'pg_' || s.oid as origin,
  from pg_subscription s, pg_current_logfile('stderr') file
  where file is not null and subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
+/** Returns the error at which the subscription is stuck, from the end of the global server's log; undefined if the log has none. */
 async function readPendingError(global: Session, subscription: string): Promise<string | undefined> {
   const [{ log, origin } = {}] = await global.query(logTailSql, [subscription]);
   if (typeof log !== 'string') return undefined;

@@ -113,6 +113,7 @@ const standbyFactsSchema = z.object({
   ),
 });
 
+/** Reads the state of the region's primary and standbys. Returns `readError` if the primary cannot be read. */
 async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): Promise<StreamFacts['publisher']> {
   try {
     const login = { ...buildRegionLogin(file, region), timeoutMs: 5000 };

@@ -72,6 +72,7 @@ function formatBacklogLine(samples: readonly BacklogSample[], { x, y }: Scales):
   return parts.join('');
 }
 
+/** Returns a shaded SVG rectangle for each period in which the feed had another state than `streaming`. */
 function formatInterruptions(samples: readonly BacklogSample[], { x }: Scales): readonly string[] {
   const changes = samples.filter(({ state }, n) => state !== samples[n - 1]?.state);
   return changes.flatMap(({ atMs, state }, n) => {

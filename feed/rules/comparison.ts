@@ -1,7 +1,7 @@
 // Compares the rows of a region with those of the global database while both change. A change that is not replicated yet never counts as a
 // difference. The region is read before and after the global database. After the first reading of the region, cfha waits until the feed has
-// confirmed everything written so far. So if a row has the same xmin in both readings of the region, the global database must have an
-// identical row.
+// confirmed everything written so far. A row with the same xmin in both readings of the region has not changed in between. So the global
+// database must have an identical row.
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { hasNumericId } from './publication.ts';
 import type { Table } from './facts.ts';

@@ -9,7 +9,7 @@ export type SystemAndTimeline = { readonly system: string; readonly timeline: nu
 
 /**
  * What cfha stores in a subscription's SQL comment to detect missed changes. `system` and `timeline` are the region's values from the time
- * when the slot was created. Timeline 0 means that a repair is replacing the slot.
+ * when the slot was created. While `cfha feed repair` replaces the slot, `timeline` is 0.
  */
 export type FeedRecord = SystemAndTimeline & {
   /**
@@ -24,7 +24,7 @@ export type FeedRecord = SystemAndTimeline & {
   readonly isCompared: boolean;
   /**
    * Identifies the last run of `cfha feed skip` or `cfha feed apply-ddl` that has set `isCompared` to false. A repair that started before
-   * that run must not set `isCompared` to true.
+   * that run may have missed the new differences, and so must not set `isCompared` to true.
    */
   readonly cause?: string | undefined;
 };
@@ -38,7 +38,7 @@ export function parseFeedRecord(comment: string | null): FeedRecord | undefined 
   return typeof record?.system === 'string' && typeof record.timeline === 'number' ? (record as FeedRecord) : undefined;
 }
 
-export function formatWriteRecordSql(subscription: string, record: FeedRecord): string {
+export function formatFeedCommentSql(subscription: string, record: FeedRecord): string {
   return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(recordPrefix + JSON.stringify(record))}`;
 }
 
@@ -51,6 +51,7 @@ export function createFeedRecord(
   return { system: region.system, timeline: region.timeline, globalTimeline, isCompared: true };
 }
 
+/** The facts that show whether the global database has missed changes: the values that cfha recorded earlier, and the current values. */
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
   readonly region: SystemAndTimeline;
@@ -80,6 +81,7 @@ export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause |
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
 }
 
+/** Returns why the region's slot may no longer deliver every change; undefined if the slot is still valid. */
 function findSlotLoss({ record, region, slot }: ContinuityFacts): string | undefined {
   if (slot === undefined) return 'the primary of the region has no slot for this feed';
   if (slot.walStatus === 'lost') return 'the slot has exceeded max_slot_wal_keep_size';

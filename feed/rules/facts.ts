@@ -38,7 +38,7 @@ export type RegionFacts = SystemAndTimeline & {
   readonly walLimitBytes: number | undefined;
   readonly freeSlots: number;
   readonly freeSenders: number;
-  /** Whether the role with which cfha logs in is allowed to create a publication, and to create the role `login`. */
+  /** Whether the role with which cfha logs in is allowed to create a publication, and to create the role for the global server's login. */
   readonly may: { readonly publish: boolean; readonly createLogin: boolean };
   /** The role with which the global server logs in at the region; undefined if the role does not exist. */
   readonly login:

@@ -172,7 +172,7 @@ function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[
   const { facts, merge, name, login } = region;
   return [
     ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
-    ...unless(!facts.slots.some((slot) => slot.name === name), 'SLOT_TAKEN', `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`, `choose another name with the region’s key subscription, or drop the slot in the region: select pg_drop_replication_slot('${name}')`),
+    ...unless(!facts.slots.some((slot) => slot.name === name), 'SLOT_TAKEN', `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`, `choose another name with the region’s key subscription in the feed file, or drop the slot in the region: select pg_drop_replication_slot('${name}')`),
     ...findLoginProblems(region),
     ...findPublicationProblems(region),
     ...unless(merge.loginFailure === undefined, 'LOGIN', `the global server cannot log in as ${login}: ${merge.loginFailure}`, 'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password'),
@@ -209,8 +209,8 @@ function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): read
 }
 
 /**
- * Returns the problems of an existing subscription's slot. A missing or lost slot needs a repair. A new slot alone would start at a later
- * LSN, and rows would be missing without any error.
+ * Returns the problems of an existing subscription's slot. A missing or invalidated slot needs `cfha feed repair`. A new slot alone would
+ * start at a later LSN, and rows would be missing without any error.
  */
 function findSlotProblems({ facts, name, number }: InspectedRegion, existing: Subscription): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
@@ -260,7 +260,7 @@ function findRegionWarnings(
 function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
   return [
     ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
-    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set the region’s key ca before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
+    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set ca for the region in the feed file before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
   ]; // prettier-ignore
 }
 

@@ -57,8 +57,8 @@ export type WalPositions = { readonly written: number; readonly confirmed: numbe
 
 /**
  * Returns a status line in the format that CloudForms writes to its application log, evm.log. The three numbers are bytes of WAL: the
- * backlog, and the WAL written and confirmed since the previous line. CloudForms itself reports numbers of rows instead, which it counts in
- * the queue table of its replication tool rubyrep.
+ * backlog, and the WAL written and confirmed since the previous line. In CloudForms' own lines, the same three fields count rows, not
+ * bytes.
  */
 export function formatReplicationStatus(last: WalPositions, now: WalPositions): string {
   const count = (bytes: number) => Math.max(0, bytes);

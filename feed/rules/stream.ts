@@ -199,8 +199,8 @@ const checkForMissingRows = (subscriber: SubscriberFacts, publisher: PublisherFa
   findLostCopySlot(subscriber, publisher) ?? findMissingRowsCause(buildContinuityFacts(subscriber, publisher));
 
 /**
- * Returns the state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` (copy finished) catches
- * up through a separate slot. Without that slot, the table's worker fails at every retry.
+ * Returns the feed state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` of
+ * pg_subscription_rel (copy finished) catches up through a separate slot. Without that slot, the table's worker fails at every retry.
  */
 function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,

@@ -21,7 +21,10 @@ export type AlertDeclaration = {
 const formatFailedOrOverdueCondition = (job: keyof typeof maxJobAgeSeconds): string =>
   `cfha_backup_failed{step="${job}"} == 1 or time() - cfha_backup_success_timestamp_seconds{step="${job}"} > ${maxJobAgeSeconds[job]}`;
 
-/** The alerts that have their own PromQL condition. All other alerts are generated from the problem codes of `cfha status`. */
+/**
+ * The alerts that have their own PromQL condition. All other alerts are generated from the problem codes of `cfha status`. In each entry,
+ * `drill` describes how to trigger the alert in a test.
+ */
 const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   CfhaNotWritable: {
     code: 'PRIMARY_MISSING',
@@ -156,7 +159,7 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   NODE_OFFLINE: [60, 'cut the power of a node, and leave it off'],
   NODE_IN_STANDBY: [3600, 'cfha standby NODE'],
   NODE_REJOINING: [3600, 'cfha rejoin NODE --clone with a large database'],
-  FORMER_PRIMARY_LOCKED: [60, 'write on a former primary, then start its node'],
+  FORMER_PRIMARY_LOCKED: [60, 'write to a former primary outside the cluster, then start its node'],
   SERVER_FAILED: [60, 'make the data directory of the standby unreadable, and restart its server'],
   SERVER_STOPPED: [60, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
   STANDBY_HINDERED: [60, 'select pg_wal_replay_pause() on the standby'],
@@ -170,7 +173,7 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   CERTIFICATE_EXPIRES: [15, 'install a certificate that is valid for 29 days'],
   SLOTS_UNLIMITED: [15, 'alter system set max_slot_wal_keep_size = -1, then reload'],
   SLOTS_UNUSED: [3600, 'create a logical slot on the standby and do not read it'],
-  CLONE_IMPOSSIBLE: [15, 'mount a file system at the data directory, and allow clones'],
+  CLONE_IMPOSSIBLE: [15, 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin'],
   CONSTRAINTS_LEFT: [3600, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
 };
 

@@ -126,7 +126,7 @@ export const metrics = {
   },
   cfha_slot_safe_bytes: {
     type: 'gauge',
-    help: 'WAL that can still be written before the slot is lost; no series without a limit',
+    help: 'WAL that can still be written before the slot is lost; no series if max_slot_wal_keep_size sets no limit',
     label: 'slot',
     read: ({ state }) => listSamples(state?.slots, 'slot', ({ name, safeBytes }) => [name, safeBytes]),
   },
@@ -170,7 +170,7 @@ export const metrics = {
   },
   cfha_region_writable: {
     type: 'gauge',
-    help: '1 if clients can write; no series on a site whose other site is the primary',
+    help: '1 if clients can write; no series on the standby site of a pair',
     read: createSummaryReader(({ writable }) => writable),
   },
   cfha_failover_ready: {
@@ -279,7 +279,7 @@ export const metrics = {
   },
   cfha_settings_drift: {
     type: 'gauge',
-    help: 'Number of settings of the region file that another file overrides on this node',
+    help: 'Number of PostgreSQL settings from the region file that another configuration file overrides on this node',
     read: createRegionReader(({ drift }) => drift),
   },
   cfha_node_online: {

@@ -27,7 +27,7 @@ export const createServerReader =
   ({ state }) =>
     createSample(state && read(state));
 
-/** Returns a `read` function for a value of the region's status record. The metric has no sample while Pacemaker does not answer. */
+/** Returns a `read` function for a value of the region's saved status. The metric has no sample while Pacemaker does not answer. */
 export const createRegionReader =
   (read: (region: RegionRecord) => number | boolean | null | undefined): SampleReader =>
   ({ record }) => {
@@ -38,7 +38,7 @@ export const createRegionReader =
 /** The four fields that the status of a region and the status of a pair of sites have in common. */
 type Summary = Pick<SiteSummary, 'writable' | 'isFailoverReady' | 'lossBytes' | 'todo'>;
 
-/** Returns a `read` function for a field of `Summary`. The metric has no sample without a current status record. */
+/** Returns a `read` function for a field of `Summary`. The metric has no sample if the saved status is missing or outdated. */
 export const createSummaryReader =
   (read: (summary: Summary) => number | boolean | null): SampleReader =>
   ({ record, siteRecord }) => {

@@ -22,7 +22,8 @@ export const siteMetrics = {
     read: ({ siteRecord }) => {
       if (siteRecord === undefined) return [];
       const found: readonly string[] = listRecordedProblems(siteRecord, '').map(({ code }) => code);
-      // Without a status, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes would wrongly report those problems as absent.
+      // If the saved status is missing or outdated, only SITE_STATUS_MISSING gets a sample. A 0 for the other codes would wrongly report
+      // those problems as absent.
       const known = 'site' in siteRecord ? Object.keys(siteProblems) : found;
       return listSamples(known, 'code', (code) => [code, found.includes(code)]);
     },

@@ -3,7 +3,8 @@ import * as z from 'zod';
 import { scalar, text, valueMap } from './values.ts';
 
 // The name of a fence agent's option. Password options are refused, because the CIB would show their values in clear text. The options that
-// select the action or the machine are refused too, because Pacemaker sets the action, and the file's key `hosts` names the machines.
+// select the action or the machine are refused too, because Pacemaker sets the action, and the file's key `hosts` names the machines. A
+// machine is a node as its fence device names it, such as a VM.
 const optionName = z
   .string()
   .regex(

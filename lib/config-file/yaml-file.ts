@@ -22,6 +22,7 @@ export const formatFileProblems = (file: string, problems: readonly Problem[]): 
   `${file}: ${problems.map(formatProblem).join('; ')}`;
 
 type FilePosition = NonNullable<Problem['at']>;
+/** The keys and list indexes that lead to a value, such as `['postgres', 'clients', 0]`. */
 type KeyPath = readonly (string | number)[];
 
 /**

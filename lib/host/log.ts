@@ -1,5 +1,5 @@
-// Writes the log file of cfha. The package winston is loaded only when a log file is opened. Only the secrets that are passed to
-// `openLogFile` are masked.
+// Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is opened. Only the secrets
+// that are passed to `openLogFile` are masked.
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cleanLine, cleanLines } from './foreign-text.ts';

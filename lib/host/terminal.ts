@@ -25,10 +25,10 @@ export const standardOutput: Output = {
 };
 
 /**
- * Returns the terminal. A command that can stop between its steps reads the property `stopping`; the getter records that fact. After the
- * first Ctrl-C, such a command finishes its present step and stops. Any other command would never notice the request, so the first Ctrl-C
- * ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during `runUninterrupted`. A lost
- * terminal (SIGHUP) sets `stopping` too.
+ * Returns the terminal. Reading its property `stopping` marks the running command as one that checks for a stop request between its steps.
+ * After the first Ctrl-C, such a command finishes its present step and stops. Any other command would never notice the request, so the
+ * first Ctrl-C ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during
+ * `runUninterrupted`. After a lost terminal (SIGHUP), `stopping` returns true too.
  */
 export function openTerminal() {
   let mustStop = false;

@@ -18,7 +18,7 @@ const commonDirectives = [
   'RestrictSUIDSGID=yes',
   'LockPersonality=yes',
   'SystemCallArchitectures=native',
-  // By default, a forbidden system call kills the process. With an error instead, Node.js can use the fallback that it has for most calls.
+  // By default, a forbidden system call kills the process. With EPERM instead, Node.js can usually fall back to another call.
   'SystemCallErrorNumber=EPERM',
   'SystemCallFilter=@system-service',
   'UMask=0077',
@@ -131,7 +131,7 @@ const siteServiceCapabilities = [
 ];
 
 /** Returns the directives for a service that manages one site of a pair: as root, it controls PostgreSQL and changes the packet filter. */
-export function buildAdministrativeSandbox(): string {
+export function buildSiteManagerSandbox(): string {
   return joinLines([
     `CapabilityBoundingSet=${siteServiceCapabilities.join(' ')}`,
     // ProtectSystem is not `full`, because that makes /etc read-only. The service runs `systemctl enable`, which itself writes to /etc for

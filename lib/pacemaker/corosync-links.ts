@@ -5,8 +5,8 @@ import type { Argv, Result } from '../host/processes/exec.ts';
 export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
 
 /**
- * The command that reloads corosync.conf a second time, after a change of the token timeout on a running cluster. At the first reload,
- * Corosync 3.1.7 still derives the ping timeouts of its links from the old token timeout.
+ * The command that reloads corosync.conf a second time, after a change of the token timeout on a running cluster. One reload is not enough:
+ * during the first, Corosync 3.1.7 still derives the ping timeouts of its links from the old token timeout.
  */
 export const reloadLinkTimeoutsArgv: Argv = ['corosync-cfgtool', '-R'];
 

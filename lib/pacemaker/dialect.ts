@@ -27,14 +27,14 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
   const former = isEarlierVersion(pcs, [0, 11]);
   const renamed = !isEarlierVersion(pacemaker, [3, 0, 2]);
   return {
-    role: (ours) => (former ? (formerRoles[ours] ?? ours) : ours),
+    role: (ours) => (former ? (legacyRoleNames[ours] ?? ours) : ours),
     property: (ours) => (renamed ? (renamedOptions[ours] ?? ours) : ours),
     target: (node) => (former ? [node] : ['target', node]),
     defaults: isEarlierVersion(pcs, [0, 10, 7]) ? ['resource', 'defaults'] : ['resource', 'defaults', 'update'],
   };
 }
 
-const formerRoles: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
+const legacyRoleNames: Values = { Promoted: 'Master', Unpromoted: 'Slave' };
 
 /**
  * Returns the promoted role's name for a rule in a CIB with this `crm_feature_set`. Pacemaker accepts `Promoted` as well as `Master` since

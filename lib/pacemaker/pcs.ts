@@ -11,6 +11,7 @@ type NodeAddress = { readonly name: string; readonly address: string; readonly s
 const formatOptions = (pairs: Values): string[] => Object.entries(pairs).map(([name, value]) => `${name}=${value}`);
 const formatAddresses = (nodes: readonly NodeAddress[]): string[] =>
   nodes.flatMap(({ name, address }) => [name, `addr=${address}`]);
+/** Like `formatAddresses`, but adds each node's address in Corosync's second ring (network), if it has one. */
 const formatRingAddresses = (nodes: readonly NodeAddress[]): string[] =>
   nodes.flatMap(({ name, address, second_address: second }) => [
     name,

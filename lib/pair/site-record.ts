@@ -1,10 +1,11 @@
 // Defines the file from which the health endpoint of a site reads the status of the pair of sites. The status includes the lease: the
-// time-limited right to accept clients. Services on both sites and on the witness hosts (voters) grant the lease. Only root has the key to
-// query these services, and the endpoint is unprivileged, so a root service writes this file (docs/decisions/0025).
+// time-limited right to accept clients. The lease is granted by voters: services that run on both sites and on further hosts, the
+// witnesses. Only root has the secret key to query the voters, and the endpoint is unprivileged, so a root service writes this file
+// (docs/decisions/0025).
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { readTimedRecord, type RecordProblem } from '../host/files/timed-record.ts';
 
-export const siteRecorderUnitName = 'cfha-site-status.service';
+export const siteStatusUnitName = 'cfha-site-status.service';
 
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const siteRecordDirectory = '/run/cfha-site-status';
@@ -55,7 +56,7 @@ export function selectSite(record: SiteRecord | undefined): SiteSummary | undefi
 export function listRecordedProblems(record: SiteRecord | undefined, node: string): readonly SiteProblem[] {
   if (record === undefined) return [];
   if ('site' in record) return record.site.problems;
-  const todo = `systemctl status ${siteRecorderUnitName}, on ${node}`;
+  const todo = `systemctl status ${siteStatusUnitName}, on ${node}`;
   return [{ code: 'SITE_STATUS_MISSING', node, says: `${node}: ${record.problem}`, todo }];
 }
 
@@ -66,6 +67,6 @@ export function formatSiteRecord(record: SiteRecord): string {
 
 /** Returns the record of this host; undefined if the file is missing. For an unreadable or outdated record, the result has a `problem`. */
 export function readSiteRecord(nowMs: number, file = siteRecordFile): SiteRecord | undefined {
-  const source = { file, format: siteRecordFormat, writer: siteRecorderUnitName };
+  const source = { file, format: siteRecordFormat, writer: siteStatusUnitName };
   return readTimedRecord(source, nowMs) as SiteRecord | undefined;
 }

@@ -30,7 +30,7 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
   return async (pid) => {
     const row = requireRow((await query(regionLoadSql, [pid]))[0]);
     const failoverProblem =
-      readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRecordedProblem();
+      readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRegionProblemCode();
     if (failoverProblem === undefined) {
       const beganMs = monotonicMs();
       await query(testCommitSql);
@@ -49,7 +49,7 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
 }
 
 /** Returns true if a client waits for a table lock that the backend `pid` blocks. */
-export async function isBlockingSession(data: string, pid: number): Promise<boolean> {
+export async function isBlockingClient(data: string, pid: number): Promise<boolean> {
   return readBoolean(
     requireRow((await queryServer(data, `select ${isBlockingClientSql} as blocks`, [pid]))[0]),
     'blocks',
@@ -57,10 +57,10 @@ export async function isBlockingSession(data: string, pid: number): Promise<bool
 }
 
 /**
- * Returns the code of the first problem in the status that cfha-status.service has saved. A saved status exists only if the region file
- * sets `monitoring`.
+ * Returns the code of the first problem in the status that cfha-status.service has saved. Returns undefined if the region has no problem,
+ * or if no status is saved. A saved status exists only if the region file sets `monitoring`.
  */
-function findRecordedProblem(): string | undefined {
+function findRegionProblemCode(): string | undefined {
   const record = readStatusRecord(monotonicMs());
   if (record === undefined) return undefined;
   return 'problem' in record ? 'CLUSTER_SILENT' : record.region.problems[0]?.code;

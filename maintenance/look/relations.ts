@@ -24,9 +24,9 @@ const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg
  then coalesce(${buildTableOptionSql('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
  from ${userTablesSql}`;
 
-// A B-tree entry has an 8-byte header, its columns padded to a multiple of 8 bytes, and a 4-byte line pointer.
-// A new index fills 90 % of each page.
-// Indexes of exclusion constraints are omitted, because they cannot be rebuilt concurrently.
+// The column `estimate` is the expected bytes per row of a new index. A B-tree entry has an 8-byte header, its columns padded to a multiple
+// of 8 bytes, and a 4-byte line pointer. A new index fills 90 % of each page. Indexes of exclusion constraints are omitted, because they
+// cannot be rebuilt concurrently.
 const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relname as table, coalesce(pg_relation_size(c.oid), 0)::float8 as bytes,
  (${rowCountSql} * case when indpred is null then 1 else greatest(c.reltuples, 0) / greatest(t.reltuples, 1) end)::float8 as rows,
  (select (12 + 8 * ceil(sum(coalesce(stawidth, nullif(attlen, -1), 32)) / 8.0)) / 0.89 from pg_attribute
@@ -35,6 +35,7 @@ const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relnam
  from ${userTablesSql} join pg_index on indrelid = t.oid join pg_class c on c.oid = indexrelid join pg_am a on a.oid = c.relam
  where amname = 'btree' and indisvalid and not indisexclusion and t.reltuples >= 0`;
 
+/** The columns that the rows of `tablesSql` and `indexesSql` have in common. */
 const relation = { schema: z.string(), name: z.string(), oid: z.number(), bytes: z.number(), rows: z.number() };
 const tableFactsSchema = z.array(z.object({ ...relation, deadRows: z.number(), share: z.number().nullable() }));
 const indexFactsSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
@@ -72,6 +73,7 @@ const agedObjectsSchema = z.array(
   }),
 );
 
+/** Returns all databases, open transactions and replication slots with their ages. Old ones hold back VACUUM or risk wraparound. */
 export async function listAgedObjects(data: string): Promise<readonly AgedObject[]> {
   return agedObjectsSchema.parse(await queryServer(data, agedObjectsSql));
 }

@@ -26,6 +26,7 @@ export type Advice = { readonly code: string; readonly says: string; readonly to
 const maxAges = { database: 500_000_000, slot: 10_000_000, transaction: 3600, prepared: 600 } as const;
 const blockedVacuumText = 'so VACUUM cannot remove newer dead rows';
 
+/** Returns advice about objects that are too old, and about busy tables (`patterns`) on which autovacuum starts too late. */
 export function listAdvice(
   aged: readonly AgedObject[],
   tables: readonly TableFacts[],

@@ -26,6 +26,7 @@ export type RegionLoad = {
  */
 const lagLimitFraction = 0.5;
 
+/** The reason for stopping a VACUUM, REINDEX or DROP INDEX that blocks a client. */
 export const blockedSessionObstacle = 'another session waits for a lock on the table';
 
 /** Returns why no task is allowed to run now; undefined if nothing prevents a task. */

@@ -35,7 +35,8 @@ export type Task = Relation & {
 
 /**
  * A table is vacuumed, or an index is rebuilt, if both its bloat ratio and its wasted bytes reach these limits. `listed` applies to the
- * tables in `maintenance.tables` and their indexes.
+ * tables in `maintenance.tables` and their indexes. `indexRatio`: an index's size divided by its size after a rebuild. `deadShare`: the
+ * fraction of a table's rows that are dead.
  */
 const bloatLimits = {
   listed: { indexRatio: 1.25, deadShare: 0.1, wastedBytes: 128 * 1024 },

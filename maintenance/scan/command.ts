@@ -34,8 +34,8 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
 }
 
 /**
- * Runs all scans. Throws if a scan fails before any damage is found, because an incomplete scan must not clear the damage that an earlier
- * scan has reported.
+ * Runs all scans. Throws if a scan fails before any damage is found. Returning "no damage" instead would overwrite an earlier scan's
+ * report of damage in `cfha status`.
  */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;

@@ -80,6 +80,7 @@ export function findOptionProblem({ name, warning, critical }: CheckOptions): st
     : `${wrong} is not a valid threshold. Examples: 10, 16MB, 80%, 30: (at least 30), 10:20`;
 }
 
+/** Returns the thresholds from -w and -c. For a missing option, the default threshold of the check applies. */
 function selectThresholds(service: Service, { warning, critical }: CheckOptions): Limits {
   const read = (text: string | undefined) => (text === undefined ? undefined : parseThreshold(text));
   return { warning: read(warning ?? service.warning), critical: read(critical ?? service.critical) };

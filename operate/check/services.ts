@@ -8,7 +8,7 @@ import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
 
-/** The input of all checks of `cfha check`. */
+/** The input of all checks of `cfha check`. `view`: the state of the region according to the CIB. */
 export type ServiceFacts = {
   readonly view: View;
   readonly facts: FactsOutsideCib;
@@ -36,7 +36,7 @@ export type Service = {
   readonly measure: (facts: ServiceFacts) => Measurement;
 };
 
-const clusterReadPrivileges = 'root, or a member of the group haclient';
+const clusterReaders = 'root, or a member of the group haclient';
 
 export const services = {
   writable: {
@@ -80,18 +80,18 @@ export const services = {
   },
   sync: {
     says: 'with rep_mode=sync, a synchronous standby has every acknowledged commit',
-    rights: clusterReadPrivileges,
+    rights: clusterReaders,
     measure: measureSynchronousStandbys,
   },
   fencing: {
     says: 'fencing is on, its devices answer, and the last fencing succeeded',
-    rights: clusterReadPrivileges,
+    rights: clusterReaders,
     measure: measureFencing,
   },
   failures: {
-    says: 'failures of PostgreSQL that Pacemaker has on record',
+    says: 'failures of PostgreSQL that Pacemaker has recorded',
     warning: '0',
-    rights: clusterReadPrivileges,
+    rights: clusterReaders,
     measure: ({ view }) => {
       const counts = view.nodes.map(({ name, failures }) =>
         createFigure(name, Number.isFinite(failures) ? failures : 1_000_000),

@@ -47,7 +47,7 @@ export function isExceeded(threshold: Threshold | undefined, value: number): boo
   return within === threshold.inside;
 }
 
-/** One value of the performance data, from which a monitoring system draws graphs. `unit`: B, s, % or none. */
+/** One value of the performance data, from which a monitoring system draws graphs. `unit`: bytes, seconds, percent or none. */
 export type Figure = { readonly name: string; readonly value: number; readonly unit: '' | 'B' | 's' | '%' };
 /** The warning threshold and the critical threshold of one check. */
 export type Limits = { readonly warning: Threshold | undefined; readonly critical: Threshold | undefined };

@@ -7,8 +7,9 @@ import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 
 /**
- * The milestones of a change of the primary. `noticed`: the first logged sign of the change. `membership`: the cluster has declared the
- * former primary lost. `address`: the virtual IP has started on the new primary.
+ * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line
+ * about the change. `stopping`: the former primary is about to stop PostgreSQL. `membership`: the cluster has declared the former primary
+ * lost. `address`: the virtual IP has started on the new primary.
  */
 export type PhaseName =
   'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
@@ -20,7 +21,10 @@ export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly
 export type Loss = { readonly bytes: number | undefined; readonly says: string };
 
 export type HistoryEntry = {
-  /** `restart`: the same node was promoted again. `start`: the logs have no earlier primary. */
+  /**
+   * `restart`: the same node was promoted again. `start`: the logs have no earlier primary. `refusal`: the agent has refused to start or
+   * promote PostgreSQL.
+   */
   readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
   readonly atMs: number;
   /** The node that the entry is about: the promoted, fenced or rejoined node, or the node whose agent refused an action. */
@@ -28,7 +32,7 @@ export type HistoryEntry = {
   /** The primary before a failover or a switchover. */
   readonly from?: string | undefined;
   readonly cause: string;
-  /** The code of the agent's message, for a rejoin or a refusal. */
+  /** The code of the agent's message, such as `DIVERGED`; set only for the kinds `rejoin` and `refusal`. */
   readonly code?: string | undefined;
   /** Who started the event: `Pacemaker`, `the agent`, a fencing client, or an administrator, such as `anna on db1`. */
   readonly by: string;
@@ -82,10 +86,11 @@ function findFormerPrimary(
     : { from, during };
 }
 
+/** Returns the history entry for one promotion: a failover, a switchover, a restart of the primary, or the start of the region. */
 function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion): HistoryEntry {
   const { node, atMs } = promotion;
   const address = around.later.find((event) => event.kind === 'address' && isSameNode(event.node, node))?.atMs;
-  const trigger = findTrigger(around);
+  const trigger = findRoleLossCause(around);
   if (around.from === undefined || trigger === undefined) {
     const phases = measurePhases([
       ['promoted', atMs],
@@ -106,7 +111,7 @@ function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion
   return { kind: isPlanned ? 'switchover' : 'failover', ...common, loss: findLoss(node, around.from, around) };
 }
 
-/** Returns the administrator who ran `cfha failover` after the previous primary had lost its role; undefined if there is none. */
+/** Returns the administrator who ran `cfha failover` after `endMs`, when the previous primary lost its role; undefined if there is none. */
 function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
   const request = findConfirmedPlan(during, undefined);
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
@@ -164,7 +169,7 @@ function findFormerPrimaryPhases(
 type Trigger = { readonly beganMs: number; readonly isPlanned: boolean; readonly cause: string; readonly by: string };
 
 /** Returns why the previous primary lost its role: an administrator's request, or the first logged failure, shutdown or demotion. */
-function findTrigger({ from = '', during }: EventsAroundPromotion): Trigger | undefined {
+function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigger | undefined {
   const own = findRoleLossEvent(
     removeFalseNodeLosses(during).filter((event) => 'node' in event && isSameNode(event.node, from)),
   );
@@ -177,8 +182,8 @@ function findTrigger({ from = '', during }: EventsAroundPromotion): Trigger | un
 }
 
 /**
- * Returns an administrator's last confirmation of a role change, shortly before the promotion. Returns undefined if there is none, or if
- * the confirmation came after the previous primary had lost its role.
+ * Returns the last `cfha` command that an administrator confirmed shortly before the promotion, and whose plan changes the primary. Returns
+ * undefined if there is none, or if the confirmation came after the previous primary had lost its role.
  */
 function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
@@ -203,8 +208,8 @@ const roleLossKinds: readonly LoggedEvent['kind'][] = [
  * the log later shows the same node as the primary, or shows later commits of that node.
  */
 function removeFalseNodeLosses(events: readonly LoggedEvent[]): readonly LoggedEvent[] {
-  // If only Corosync's network is cut, the standby still receives commits between the `lost` event and the fencing. So a commit proves that
-  // the primary survived only if it comes much later than that event.
+  // If only Corosync's network is cut, the standby still receives commits between the `lost` event and the fencing. So only a commit more
+  // than a minute after that event proves that the primary survived.
   const aliveMs = Math.max(
     findLastEventMs(events, 'found primary'),
     findLastEventMs(events, 'last write') - 2 * maxMembershipDelayMs,

@@ -11,7 +11,7 @@ export type LoggedEvent = { readonly atMs: number } & (
    * `stopping`: the node is about to stop PostgreSQL. `resigned`: the node has stopped PostgreSQL.
    */
   | { readonly kind: 'found primary' | 'stopping' | 'resigned'; readonly node: string }
-  /** The primary has recorded that the standby on the node streams. */
+  /** The node's status attribute now shows a standby that streams from the primary. */
   | { readonly kind: 'streaming'; readonly node: string }
   /** The time of the last commit that the promoted node had replayed before its promotion. */
   | { readonly kind: 'last write' }
@@ -44,8 +44,8 @@ type EventLine = ClusterLogLine & {
 type EventParser = (found: readonly string[], line: EventLine, resources: RegionResources) => LoggedEvent | undefined;
 
 /**
- * The change of the promotion score that marks the event `stopping`. The primary's agent withdraws its score just before it stops
- * PostgreSQL.
+ * The change of the promotion score that marks the event `stopping`. The primary's agent lowers its score from 1000 to -INFINITY just
+ * before it stops PostgreSQL.
  */
 const scoreWithdrawalText: `${PromotionScore} -> ${PromotionScore}` = '1000 -> -INFINITY';
 
@@ -118,7 +118,10 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
   ],
 ];
 
-/** Returns true if a line of a plan names the next primary. The plans of `cfha switchover`, `failover` and `standby` have such a line. */
+/**
+ * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before it asks for
+ * confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
+ */
 export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
 
 /**
@@ -157,8 +160,8 @@ export const loggedEventPatterns = [
 ];
 
 /**
- * Operation results that are not failures: `promoted` is the result of a primary's monitor. Pacemaker 3 writes the results with
- * capital letters.
+ * Operation results that are not failures: `promoted` (formerly `master`) is the result of a primary's monitor. Pacemaker 3 writes the
+ * results with capital letters.
  */
 const harmlessResults: readonly string[] = ['ok', 'cancelled', 'promoted', 'master', 'pending'];
 

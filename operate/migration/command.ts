@@ -1,4 +1,5 @@
-// cfha migrate: replace the agent ocf:heartbeat:pgsql by ocf:custom:cfpgsql, or back, while PostgreSQL runs.
+// cfha migrate: replace ClusterLabs' resource agent ocf:heartbeat:pgsql by cfha's agent ocf:custom:cfpgsql while PostgreSQL runs. With
+// --back, the command does the reverse.
 import {
   classifyAgent,
   describeAgent,
@@ -58,7 +59,7 @@ export async function migrateCommand(options: MigrateOptions, terminal: Interrup
         .join(''),
     );
     await printPlanNotes(options.resource, err);
-    await printStalePromotions(options.resource, err);
+    await printContradictingPromotions(options.resource, err);
     return 0;
   }
   if (!options.yes) {
@@ -67,7 +68,7 @@ export async function migrateCommand(options: MigrateOptions, terminal: Interrup
     );
     return 2;
   }
-  await printStalePromotions(options.resource, err);
+  await printContradictingPromotions(options.resource, err);
   try {
     return await replaceAgent(options, target, terminal);
   } catch (error) {
@@ -120,10 +121,11 @@ async function printPlanNotes(resource: string, err: Output['err']): Promise<voi
 }
 
 /**
- * Prints each outdated promotion record and the command that deletes the record. A promotion record is a node attribute with the timeline
- * of the node's last promotion. If a record contradicts the running primary, cfpgsql treats that primary as wrongly promoted and stops it.
+ * Prints each promotion record that contradicts the running primary, and the command that deletes the record. A promotion record is a node
+ * attribute with the timeline of the node's last promotion. Because of such a record, cfpgsql would treat the primary as wrongly promoted
+ * and stop it.
  */
-async function printStalePromotions(resource: string, err: Output['err']): Promise<void> {
+async function printContradictingPromotions(resource: string, err: Output['err']): Promise<void> {
   const exec = createSpawnExec();
   try {
     const view = parseRegionView(await exec({ argv: queryCibArgv, timeoutMs: 10_000 }), resource, timeOfDayMs());
@@ -143,6 +145,7 @@ function needsRollback({ done, rollback }: MigrationProgress): boolean {
   return done.length > 0 && rollback === undefined;
 }
 
+/** Returns the progress after `step`. A `refused` step starts the rollback to the old agent. */
 function recordStep(step: MigrationStep, progress: MigrationProgress): MigrationProgress {
   if (step.do === 'refused') return { ...progress, rollback: step.because };
   return step.do === 'wait' ? progress : { ...progress, done: [...progress.done, step] };

@@ -124,7 +124,7 @@ function describeMaintenanceObstacle(
   // restart PostgreSQL.
   if (hasUnprobedNodes(running)) {
     const there = otherAgent(target) === 'pgsql' ? ' --back' : '';
-    return `an earlier change was interrupted, and the cluster is in maintenance mode; finish that change first: cfha migrate ${resource}${there} --yes`;
+    return `an earlier change of the agent was interrupted, and the cluster is in maintenance mode; finish that change first: cfha migrate ${resource}${there} --yes`;
   }
   return `the cluster is in maintenance mode: end it first (after cfha pause: cfha resume; otherwise: ${endMaintenanceCommand})`;
 }
@@ -146,6 +146,7 @@ function describeUnhealthyRegion(roles: MonitorExitCodes): string | undefined {
   return `the region is not healthy: one node must be promoted (8) and the others unpromoted (0), but the monitors report ${formatExitCodes(roles)}`;
 }
 
+/** True if the monitors report exactly one promoted node (exit code 8), and all other nodes as unpromoted (exit code 0). */
 function isRegionHealthy(roles: MonitorExitCodes): boolean {
   const all = Object.values(roles);
   return all.filter((code) => code === 8).length === 1 && all.every((code) => code === 8 || code === 0);
@@ -221,7 +222,9 @@ function nextProbeStep(open: readonly string[], running: ResourceState, { done }
     : { do: 'refresh', node };
 }
 
-/** Returns advice on ending maintenance mode. The agent has already been replaced, by an administrator or by a killed `cfha migrate`. */
+/**
+ * Returns advice on ending maintenance mode, for the case that an administrator or a killed `cfha migrate` has already replaced the agent.
+ */
 function describeUnfinishedMigration(running: ResourceState, { resource }: MigrationProgress): string {
   const already = `${resource} has the agent ${describeAgent(running)} already, and the cluster is in maintenance mode`;
   const wrong = describeUnhealthyRegion(listMonitorExitCodes(running));

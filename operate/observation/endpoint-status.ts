@@ -1,11 +1,11 @@
 // Combines the answers from all HTTP endpoints (`cfha serve`) of a region, or of a pair of sites, into one status. In an answer,
-// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So PostgreSQL's state can add a problem that Pacemaker
-// has not detected yet. However, PostgreSQL's state never removes a problem that Pacemaker's state shows. Pure.
+// Pacemaker's state can be five seconds old, while PostgreSQL's state is current. So the status includes failures of PostgreSQL that
+// Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even if PostgreSQL looks healthy. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
 
-/** The answer to /status. */
+/** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
 export const nodeStatusSchema = z.object({
   node: z.string(),
   server: z.object({

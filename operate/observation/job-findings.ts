@@ -41,8 +41,8 @@ const backupJobs = [
 ] as const;
 
 /**
- * Returns true if the backup timer was started more than `maxAge` seconds ago. A backup job that has never reported a result then counts as
- * overdue.
+ * Returns true if the systemd timer that runs the backup jobs was started more than `maxAge` seconds ago. A backup job that has never
+ * reported a result then counts as overdue.
  */
 const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;

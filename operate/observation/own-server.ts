@@ -36,8 +36,8 @@ const driftSql = `with lines as materialized (select lower(name) as name, settin
 export async function readOwnServer(context: ActionContext): Promise<OwnServer> {
   const { node, parameters } = context.call;
   const statements = [localReplicationSql, healthStateSql, ...(parameters.monitor_user === '' ? [driftSql] : [])];
-  // Without `monitor_user`, the session does not override default_transaction_read_only, so that the query reports the server's value. With
-  // `monitor_user`, the session turns that setting off. That role might be read-only on purpose, and would make a writable primary look
+  // cfha's sessions normally turn default_transaction_read_only off. This session does not, so that the query reports the server's value.
+  // The exception is a login as the agent's `monitor_user`. That role might be read-only on purpose, and would make a writable primary look
   // read-only.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);

@@ -1,4 +1,5 @@
-// cfha status FILE…: the status of one or more regions from any host.
+// cfha status FILE…: prints the status of the regions that these region files describe. The command runs on any host that reaches the
+// nodes.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Command, Result } from '../../lib/host/processes/exec.ts';
@@ -65,8 +66,8 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
 
 /**
  * How long to wait for the other nodes after the first report, in ms. The key is the exit code of that report. The wait is needed because
- * only the primary reports the warnings about its archive and its slots. After a healthy report (code 0), all nodes should answer, so the
- * wait is the full `answerTimeoutMs`. After code 4 (not writable), no other report can be worse, so there is no wait.
+ * only the primary reports the warnings about its archive and its slots. A healthy report (code 0) shows that all nodes run and should
+ * answer, so the wait is the full `answerTimeoutMs`. After code 4 (not writable), no other report can be worse, so there is no wait.
  */
 const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 

@@ -1,5 +1,5 @@
 // Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
-// only at the next monitor, or when Corosync's token is lost.
+// only at the next monitor, or when Corosync's token timeout expires.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';

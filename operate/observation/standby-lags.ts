@@ -15,9 +15,9 @@ import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
 import { answerLimitMs } from './silent-nodes.ts';
 
 /**
- * Returns the lag of each standby that could be measured. `context`: the result of `createMonitorContext`. On the primary,
- * pg_stat_replication also lists subscribers, pg_receivewal and base backups. So a row counts as a standby only if it has a node's name and
- * a lag.
+ * Returns the lag of each standby that could be measured. `context`: the agent's connection parameters, from `createMonitorContext`. On the
+ * primary, pg_stat_replication also lists subscribers, pg_receivewal and base backups. So a row counts as a standby only if it has a node's
+ * name and a lag.
  */
 export async function measureStandbyLags(
   view: View,

@@ -45,7 +45,10 @@ const intervalMs = 5000;
  * faster during a failover.
  */
 const outageIntervalMs = 1000;
-/** The time limit for publishing this node's problem codes in its node attribute. The next run repeats a failed write. */
+/**
+ * The time limit for publishing this node's problem codes in its node attribute. Other nodes read that attribute to report problems that
+ * only this node can detect. A failed write is repeated at the next status update.
+ */
 const publishTimeoutMs = 2000;
 const hourMs = 3_600_000;
 /** The number of history entries in the status file, from which the HTTP endpoint answers /events. */
@@ -60,7 +63,7 @@ type Observation = HistorySource & {
   readonly report: Argv | undefined;
 };
 
-/** The state that the tasks of the recorder share. */
+/** The state that the tasks of the recorder share. `present`: the last poll of the region, or why it failed. `entries`: the history. */
 type RecorderState = {
   present: Observation | { readonly problem: string };
   entries: readonly HistoryEntry[];
@@ -133,6 +136,9 @@ function writeStatusRecord({ present, entries, timelines }: RecorderState, at: n
   replaceFile(statusRecordFile, formatStatusRecord(record), { uid: 0, gid: 0, mode: 0o644 });
 }
 
+/**
+ * Returns the input for the notifications. The primary's node reports region-wide problems; without a primary, the first online node does.
+ */
 function buildEventFacts({ present, entries }: RecorderState): EventFacts {
   const common = { entries, nowMs: timeOfDayMs() };
   if ('problem' in present) {
@@ -157,8 +163,8 @@ function buildEventFacts({ present, entries }: RecorderState): EventFacts {
 }
 
 /**
- * Returns the task that reads the logs. The task runs each hour, and after each change of the nodes' state. Shortly after such a change the
- * task runs again, to read lines that were logged late.
+ * Returns the task that updates the saved history from this node's logs. The task runs each hour, and after each change of the nodes'
+ * state. Shortly after such a change the task runs again, to read lines that were logged late.
  */
 function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Promise<void> {
   let last = { state: '', readMs: timeOfDayMs() - retentionMs, dueMs: 0 };

@@ -49,6 +49,7 @@ export type EventFacts = {
   readonly problems: readonly PresentProblem[];
   /** The node that sends the events about region-wide problems; undefined while the cluster does not answer. */
   readonly reporter: string | undefined;
+  /** True if PostgreSQL on this node does not answer. */
   readonly isServerSilent?: boolean;
 };
 
@@ -60,10 +61,10 @@ const debounceMs = 30_000;
 /** Older entries of the history cause no event. */
 const maxEntryAgeMs = 7 * 86_400_000;
 
-/** The codes of the warnings that every node can detect. */
+/** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
 const regionWideWarningCodes = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
 
-/** The codes of the problems that only the affected node can detect. */
+/** The codes of the problems that only the affected node can detect. That node sends their events itself. */
 const nodeLocalProblemCodes = [
   ...Object.keys(statusWarnings).filter((code) => !regionWideWarningCodes.includes(code)),
   'CERTIFICATE_EXPIRES',

@@ -14,8 +14,8 @@ import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
 
 const dayMs = 86_400_000;
 /**
- * The delays before the next test after one, two, and three or more failed tests in a row. Frequent logins with a wrong password would lock
- * the account of the device.
+ * The delays before the next test after one, two, and three or more failed tests in a row. The delays grow, because frequent logins with a
+ * wrong password would lock the account on the fence device.
  */
 const retryDelaysMs = [20_000, 600_000, 3_600_000];
 const powerQueryTimeoutSeconds = 60;

@@ -15,6 +15,7 @@ import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionR
 import { queryLocalServer } from '../local-query.ts';
 import { writeJsonIfChanged } from './saved-files.ts';
 
+/** How long the saved log lines are retained: one year. */
 export const retentionMs = 366 * 86_400_000;
 /** The maximum number of saved log lines. A failover causes about twenty lines. */
 const maxSavedLines = 20_000;
@@ -39,7 +40,7 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
   const records = parseNodeRecords(result.stdout);
   if (records === undefined) throw new OperationalError(`the logs cannot be read: ${describeProgramExit(result)}`);
   const resources = { resource: view.resource, vip: view.vip?.id };
-  const lines = selectHistoryLines([...records.lines, ...findLastWrite(source)], resources, timeOfDayMs());
+  const lines = selectHistoryLines([...records.lines, ...listLastCommitLines(source)], resources, timeOfDayMs());
   const events = parseLoggedEvents(
     lines.map((line) => ({ ...line, node })),
     resources,
@@ -54,10 +55,10 @@ export async function readOwnHistory(source: HistorySource, sinceMs: number, exe
 }
 
 /**
- * Returns a log line with the time of the last replayed commit. After its promotion, a server reports that time until it is restarted. So
- * the line shows the last commit of the former primary.
+ * Returns a log line with the time of the last replayed commit. A promoted server reports the time of the last commit that it replayed as a
+ * standby, until it is restarted. That commit is the last one that it received from the former primary.
  */
-function findLastWrite({ state }: HistorySource): readonly ClusterLogLine[] {
+function listLastCommitLines({ state }: HistorySource): readonly ClusterLogLine[] {
   const time = state?.inRecovery === false ? state.wal.replayedAt : undefined;
   return time === undefined ? [] : [createLastWriteLine(Date.parse(time))];
 }

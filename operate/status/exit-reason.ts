@@ -13,7 +13,7 @@ function findCode(name: string | undefined): ReasonCode | undefined {
 
 /**
  * Returns the code that begins with these letters, if exactly one code does. Versions of cfpgsql up to 0.1 put the code at the end of the
- * exit reason. There, Pacemaker's length limit may leave only its first letters.
+ * exit reason. Pacemaker truncates a long exit reason, so only the first letters of such a code may remain.
  */
 function findCodeByPrefix(letters: string): ReasonCode | undefined {
   const [only, ...more] = Object.keys(reasons).filter((code): code is ReasonCode => code.startsWith(letters));

@@ -54,6 +54,7 @@ function findOngoingFencing(view: View, { fencing: fencings = [] }: ChangeFacts)
   return { phase: 'fencing', node: lost.name, says: `${lost.name} has left the cluster and is being fenced${next}` };
 }
 
+/** Returns the promotion, the demotion, or the election of a new primary that is under way; undefined if there is none. */
 function findRoleChange(view: View): OngoingChange | undefined {
   const primary = findPrimaryNode(view);
   const isPending =

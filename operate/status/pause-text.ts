@@ -10,8 +10,9 @@ export function isManualMaintenance({ maintenance, pause }: Pick<View, 'maintena
 type ResourceMigrationState = Pick<View, 'resource' | 'unprobedAgent'>;
 
 /**
- * Returns the command that ends maintenance mode without a restart of PostgreSQL. After an interrupted `cfha migrate`, the result is `cfha
- * migrate` again. Merely ending maintenance mode would make Pacemaker restart PostgreSQL with the changed agent.
+ * Returns the command that ends maintenance mode without a restart of PostgreSQL. If a replacement of the resource agent was interrupted,
+ * that command is `cfha migrate`, which finishes the replacement. Merely ending maintenance mode would make Pacemaker restart PostgreSQL
+ * with the new agent.
  */
 export function formatEndMaintenanceCommand({ resource, unprobedAgent }: ResourceMigrationState): string {
   if (unprobedAgent === undefined) return 'pcs property set maintenance-mode=false';
@@ -53,13 +54,14 @@ export function describePause({ pause, nodes }: Pick<View, 'pause' | 'nodes'>, n
     ...(monitored.length === 0
       ? []
       : [
-          `not in force: Pacemaker still monitors ${monitored.join(', ')}. If that lasts, compare the clocks of the nodes (timedatectl)`,
+          `the pause is not in force: Pacemaker still monitors ${monitored.join(', ')}. If that lasts, compare the clocks of the nodes (timedatectl)`,
         ]),
     'until then Pacemaker ignores failures: no restart, no failover, no fencing; with rep_mode=sync, commits wait for a lost standby',
   ];
 }
 
 const dayMs = 86_400_000;
+/** A scheduled switchover that has no result this long after its time is reported as not finished. */
 const startToleranceMs = 60_000;
 
 /** Describes the scheduled switchover or its result; undefined if there is none, or if its time was more than a week ago. */

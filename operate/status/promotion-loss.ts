@@ -1,4 +1,4 @@
-// Calculates which WAL a promotion would lose, from the LSNs and timelines that the nodes have published.
+// Calculates which WAL a promotion would lose, from the LSNs and timelines that the nodes have published in their node attributes.
 import { isEligibleDataStatus } from '../../agent/rules/sync/standby-record.ts';
 import { parsePublishedHistory } from '../../agent/rules/election/wal-completeness.ts';
 import { parseTimelineId } from '../../agent/rules/election/timeline-record.ts';
@@ -59,7 +59,8 @@ export function listPossibleLosses(view: View, node: NodeView): readonly string[
 type PromotionTarget = { readonly node: NodeView; readonly own: PublishedLsn | undefined };
 
 function describeWalOnlyOnOtherNode(view: View, other: NodeView, { node, own }: PromotionTarget): readonly string[] {
-  // No WAL of `other` counts as lost if the data-status attributes permit the promotion of `node` and mark `other` as out of date.
+  // The data-status attributes may permit the promotion of `node` and mark `other` as out of date. In that case a primary has continued
+  // without `other`, and no WAL of `other` counts as lost.
   if (isRecordedEligible(view, node) && !isRecordedEligible(view, other)) return [];
   if (!other.online) return [`${other.name} is offline, and its WAL is unknown`];
   const [ours, theirs] = [node, other].map((one) => parsePublishedHistory(getAttribute(view, one, 'lineage')));

@@ -1,4 +1,4 @@
-// Reads from a node attribute why the agent refused to start a former primary.
+// Reads from a node attribute why the agent refused to start a former primary: that node has WAL that the present primary lacks.
 import { unknownForkSuffix } from '../../agent/rules/rejoin/divergence.ts';
 import { getNodeName, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 

@@ -50,12 +50,12 @@ export type FactsOutsideCib = {
 
 export type RegionStatus = {
   /**
-   * The exit code without regard to warnings. A scheduled switchover runs only if this code is 0. Warnings are left out so that they do not
-   * cancel that switchover.
+   * The exit code without regard to warnings; `selectExitCode` includes them. A scheduled switchover runs only if this code is 0, so a mere
+   * warning does not cancel it.
    */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
-  /** One line for each logical slot, if this node is the primary. */
+  /** One line for each logical replication slot (a feed), if this node is the primary. */
   readonly feeds: readonly string[];
   readonly backups: readonly string[];
   /** The failover, switchover or restart that is under way. */
@@ -68,7 +68,9 @@ export type RegionStatus = {
   readonly pause: readonly string[];
   /** The scheduled switchover, or the result of the last scheduled switchover; undefined if there is neither. */
   readonly scheduled: string | undefined;
-  /** `write`, `loss` and `failover` are the texts of the lines `Writable`, `Lost on a failure now` and `Failover works`. */
+  /**
+   * `write`, `loss` and `failover` are the texts that `cfha status` prints after `Writable`, `Lost on a failure now` and `Failover works`.
+   */
   readonly write: string;
   readonly loss: string;
   readonly failover: readonly string[];
@@ -278,6 +280,7 @@ function findFailoverProblems(
   ];
 }
 
+/** Returns what to do during a failover or switchover: usually to wait. */
 function findWaitAdvice(view: View, { phase }: OngoingChange): string {
   const isElection = phase === 'election' || phase === 'promotion';
   const advice = isElection && findPrimaryNode(view) === undefined ? findRemedyWithoutPrimary(view) : undefined;

@@ -97,7 +97,8 @@ function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
 
 /**
  * Returns why the agent refused to start a former primary; undefined if it did not. The agent also records its reason in the node attribute
- * `evidence`. That attribute is read if the exit reason lacks one of `lockedStartCodes`, because Pacemaker truncates long exit reasons.
+ * `evidence`. Pacemaker truncates long exit reasons, which can remove the code. So the attribute decides if the exit reason has none of
+ * `lockedStartCodes`.
  */
 function describeStartRefusal(view: View, node: NodeView, reason: ExitReason | undefined): string | undefined {
   const evidence = node.failures > 0 ? describeDivergence(view, node) : undefined;
@@ -108,6 +109,7 @@ function describeDivergence(view: View, node: NodeView): string | undefined {
   return describeDivergedWal(view, node)[0] ?? getAttribute(view, node, 'evidence');
 }
 
+/** Turns the name of a Pacemaker operation into `started`, `stopped`, `promoted` or `demoted`. */
 function formatParticiple(operation: string): string {
   return operation === 'start' ? 'started' : operation === 'stop' ? 'stopped' : `${operation}d`;
 }
@@ -208,7 +210,7 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
   if (awaited.length > 0)
     return `wait: ${awaited.map(({ name, pendingOperation: what }) => `${what ?? ''} on ${name}`).join(', ')} is under way`;
   if (standbys.length === 0) return undefined;
-  const ofPair = findSitePromotionBan(view);
+  const ofPair = findStandbySiteObjection(view);
   if (ofPair !== undefined) return `${ofPair.says}: ${ofPair.todo}`;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
   if (out.length < standbys.length)
@@ -219,14 +221,15 @@ export function findRemedyWithoutPrimary(view: View): string | undefined {
 
 /**
  * Returns why this region must have no primary; undefined if Pacemaker may promote a node. Two regions can be the two sites of a pair, in
- * which one replicates from the other. Only the region that holds Pacemaker's ticket may then have a primary.
+ * which one replicates from the other. Only the region that holds the Pacemaker ticket, the permission to promote a node, may then have a
+ * primary.
  */
-export function findSitePromotionBan({ siteRole }: View): FailoverObjection | undefined {
+export function findStandbySiteObjection({ siteRole }: View): FailoverObjection | undefined {
   if (siteRole === undefined || siteRole === 'leading') return undefined;
   const state =
     siteRole === 'following'
-      ? 'follows the other site of its pair'
-      : 'waits for the ticket that makes it the primary site';
+      ? 'follows the other site of its pair as a standby'
+      : 'waits for the Pacemaker ticket that makes it the primary site';
   return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
 }
 

@@ -93,7 +93,10 @@ function listLostSynchronousStandbys(view: View): readonly string[] {
   return synchronous.length - lost.length < needed ? lost.map(({ name }) => name) : [];
 }
 
-/** Formats the node attribute `NODE since SECONDS: why`, where SECONDS counts from 1970. Other text is returned unchanged. */
+/**
+ * Formats the primary's node attribute that names the standby for which commits wait: `NODE since SECONDS: why`. SECONDS counts from 1970.
+ * Other text is returned unchanged.
+ */
 function formatRecordedWait(value: string, now: Date): string {
   const [, node, since, why] = /^(\S+) since (\d{9,11}): (.*)$/.exec(value) ?? [];
   if (node === undefined) return value;

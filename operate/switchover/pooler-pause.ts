@@ -1,7 +1,7 @@
-// Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. A pooler that
-// stays paused is an outage. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the pause. That unit waits for a
-// file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this process ends, so the poolers are
-// resumed even if this process is killed.
+// Pauses the connection poolers (PgBouncer) of a region during a switchover, so that their clients wait and see no error. If a pooler
+// stayed paused, its clients could not reach the database. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the
+// pause. That unit waits for a file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this
+// process ends, so the poolers are resumed even if this process is killed.
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
@@ -22,22 +22,19 @@ const guardUnit = 'cfha-resume-poolers.service';
 /** After this time `guardUnit` resumes the poolers, even if cfha still holds the lock. */
 const maxPauseSeconds = 100;
 
-/**
- * The time limit that is passed to `runCheckpoint`. That function gives the checkpoint a third of the limit, so the checkpoint gets one
- * minute.
- */
+/** Limits the checkpoint to one minute: `runCheckpoint` gives the checkpoint a third of the time until its deadline. */
 const checkpointDeadlineMs = 180_000;
 
 /**
- * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. Paused clients then need not wait for a long
- * checkpoint during the demotion.
+ * Runs CHECKPOINT if this node is the primary, and waits at most a minute for the result. The checkpoint during the demotion then has
+ * little to write, which shortens the pause of the poolers.
  */
 export async function checkpointBeforePause(view: View, exec: Exec, report: (line: string) => void): Promise<void> {
   const isPrimaryHere = findNode(view, await readLocalName(exec)) === findPrimaryNode(view);
   const context = isPrimaryHere ? await createMonitorContext(view, exec) : undefined;
   if (context === undefined)
     return report(
-      'clients of the poolers also wait for the checkpoint; to avoid that, run this command on the primary',
+      'this node cannot write a checkpoint before the poolers pause, so their clients wait longer; to avoid that, run this command on the primary',
     );
   report('write a checkpoint while clients continue');
   await runCheckpoint({ ...context, deadline: monotonicMs() + checkpointDeadlineMs });

@@ -143,7 +143,8 @@ export function findDueSchedule(
 
 /**
  * Returns the command that installs the systemd timer and its service. With `Persistent=true`, a node that was off at the scheduled time
- * runs the service at its next boot. The service then cancels the switchover if the delay exceeds `maxStartDelayMs`. See systemd.timer(5).
+ * runs the service at its next boot. The service then cancels the switchover if it is more than five minutes late (`maxStartDelayMs` in
+ * scheduled-run.ts). See systemd.timer(5).
  */
 function createTimerArgv(resource: string, at: number, program: string): Argv {
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];
@@ -174,7 +175,9 @@ systemctl restart ${unitName}.timer`;
   return ['sh', '-euc', script, unitName, service, timer];
 }
 
-/** Removes the timer of the switchover and its service. The service runs this command itself, and is not stopped by it. */
+/**
+ * Removes the systemd timer of the switchover and its service file. The service runs this command itself, and keeps running until it ends.
+ */
 export const removeTimerArgv: Argv = [
   'sh',
   '-euc',

@@ -1,4 +1,5 @@
-// Finds what would delay the primary's shutdown during a switchover. The standbys of the cluster are not examined here.
+// Finds what would delay the primary's shutdown during a switchover. PostgreSQL's shutdown waits for the archiver, and until each WAL
+// receiver has confirmed all WAL. The standbys of the cluster are not examined here.
 import type { Row } from '../../lib/postgres/client/session.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseJson } from '../../lib/json.ts';

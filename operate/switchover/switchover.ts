@@ -33,11 +33,14 @@ import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/tem
 
 /** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
-/** The ID of the constraint that forbids the promotion of all nodes except the target. A two-node region does not need this constraint. */
+/**
+ * The ID of the constraint that forbids the promotion of all nodes except the target, the standby that must become the primary. A two-node
+ * region does not need this constraint.
+ */
 export const targetConstraintId = 'cfha-switchover-target';
 /**
- * `target`: how long only the target may be promoted. The other values limit the waits for the promotion, for any primary after a
- * cancellation, and for the old primary to stream.
+ * The time limits of a switchover. `target`: how long only the chosen standby may be promoted. `promotion`: the wait for its promotion.
+ * `cancelled`: the wait for any primary after a cancellation. `standby`: the wait until the old primary streams.
  */
 const limitSeconds = { target: 30, promotion: 120, cancelled: 90, standby: 60 } as const;
 
@@ -70,6 +73,7 @@ export function createSwitchoverCommand(
   };
 }
 
+/** Refuses a plan if `cfha scan` has found damaged data on the node to promote. */
 function refuseIfTargetDamaged(plan: CommandPlan, view: View, to: string | undefined): CommandPlan {
   const damage = findDamagedNodes(view).find(({ node }) => node === findSwitchoverTarget(view, to)?.name);
   return 'plan' in plan && damage !== undefined
@@ -191,7 +195,7 @@ function nextSwitchoverStep(view: View, progress: CommandProgress, { to, until }
   const pair = { old: getNodeName(findPrimaryNode(before)), target: getNodeName(findSwitchoverTarget(before, to)) };
   if (done.includes('end')) return waitForFormerPrimary(view, progress, pair);
   if (done.includes('begin'))
-    return selectTargetBanStep(view, progress, pair) ?? waitForPromotion(view, progress, pair);
+    return selectTargetOnlyStep(view, progress, pair) ?? waitForPromotion(view, progress, pair);
   if (stopping) return endCommand(1, 'interrupted; nothing was changed');
   const argv = createBanArgv(before, {
     id: constraintId,
@@ -207,10 +211,10 @@ type SwitchedNodes = { readonly old: string; readonly target: string };
 
 /**
  * Returns the step that adds or removes the constraint that lets only the target be promoted; undefined if no step is due. Without the
- * constraint, another standby with the same WAL could win the election. The constraint expires after 30 s, so that another standby can be
- * promoted if the target fails.
+ * constraint, the agents could elect another standby that has the same WAL. The constraint expires after 30 s, so that another standby can
+ * be promoted if the target fails.
  */
-function selectTargetBanStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
+function selectTargetOnlyStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
   const { before, done, nowMs } = progress;
   if (before.nodes.length <= 2 || done.includes('release')) return undefined;
   if (done.includes('reserve'))
@@ -253,6 +257,7 @@ function waitForFormerPrimary(view: View, progress: CommandProgress, pair: Switc
     : endCommand(1, `${target} is the primary, but ${old} does not stream`, 'see cfha status for the remedy');
 }
 
+/** True if the agent restarts a demoted primary as a standby. Otherwise the demoted server stays stopped. */
 function demotesToStandby(view: View): boolean {
   return view.parameters['demote_to'] === 'standby';
 }

@@ -1,6 +1,6 @@
 // cfha watcher, the unit cfha-watcher.service: shortens a failover by some seconds. The watcher reports a dead postmaster to Pacemaker,
-// kills a frozen one, and fences a primary whose node is powered off. Unlike Pacemaker, the watcher waits neither for the next monitor nor
-// for priority-fencing-delay. See docs/tuning.md.
+// kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
+// priority-fencing-delay. See docs/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
@@ -8,7 +8,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
-import { answerMonitors, createMonitorCheck, throttleMonitorCheck } from './monitors.ts';
+import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
 import { watchFencings } from './power-on.ts';
@@ -50,7 +50,7 @@ export async function runWatcher(
       : repeat(() =>
           answerMonitors(
             locateMonitorChannel(watcherDirectory, resource),
-            throttleMonitorCheck(createMonitorCheck(log)),
+            leaveSomeMonitorsToAgent(createMonitorCheck(log)),
             context,
           ),
         ),

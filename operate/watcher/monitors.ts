@@ -16,8 +16,8 @@ import type { WatcherContext } from './region.ts';
 export type MonitorCheck = (pid: number) => Promise<HealthyMonitorExit | undefined>;
 
 /**
- * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. The interval limits the harm if the
- * watcher's check ever gives another result than the agent's.
+ * Once in this interval, the watcher lets the agent run a monitor even if PostgreSQL is healthy. If the watcher's check ever misses a
+ * failure, the agent then still detects that failure within this time.
  */
 const forcedAgentRunIntervalMs = 60_000;
 /**
@@ -71,10 +71,10 @@ export function createMonitorCheck(log: WatcherContext['log']): MonitorCheck {
 }
 
 /**
- * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever another check is in progress. The
- * agent also runs for `agentOnlyPeriodMs` after a check without a timely result.
+ * Wraps a check so that the agent still runs some monitors. The agent runs once a minute, and whenever the watcher is still busy with an
+ * earlier monitor. The agent also runs for `agentOnlyPeriodMs` after a check without a timely result.
  */
-export function throttleMonitorCheck(
+export function leaveSomeMonitorsToAgent(
   checkMonitor: MonitorCheck,
   readClockMs: () => number = monotonicMs,
 ): MonitorCheck {

@@ -1,6 +1,6 @@
-// Fences the primary's node without priority-fencing-delay if that node is powered off. The delay only decides which node wins when two
-// nodes try to fence each other, and a node without power cannot fence. Pacemaker merges its own fencing request with the watcher's
-// request. See docs/decisions/0029.
+// Fences the primary's node without priority-fencing-delay if that node is powered off. That delay only decides which node wins when two
+// nodes try to fence each other. A node without power cannot fence, so the delay is needless. Pacemaker merges its own fencing request with
+// the watcher's request. See docs/decisions/0029.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -11,7 +11,7 @@ import { watcherName } from '../../meta/watcher.ts';
 import { queryPower } from '../recorder/fence-proof.ts';
 import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
-import { findDelayedFenceTarget, parseLinkChange } from './rules.ts';
+import { findFenceablePrimary, parseLinkChange } from './rules.ts';
 
 /**
  * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not fence it again,
@@ -25,8 +25,8 @@ const toleranceSeconds = 10;
 const retryMs = 600_000;
 
 /**
- * Reads Corosync's log continuously. Corosync logs an unreachable node after half of the token timeout. Such a line is no proof of a
- * failure: it only makes the watcher query the node's power state.
+ * Follows Corosync's log, and fences the other node if it is the primary, unreachable and powered off. Corosync logs an unreachable node
+ * after half of the token timeout. Such a line is no proof of a failure: it only makes the watcher query the node's power state.
  */
 export async function watchPeer(context: WatcherContext): Promise<void> {
   // Without --merge, journalctl shows only lines with the current boot ID. In a container, the watcher's systemd sandbox has another boot
@@ -55,7 +55,7 @@ function ignoreUnavailableCluster(error: unknown): undefined {
 async function fenceIfPoweredOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
   const { exec, log, readRegion } = context;
   const region = await readRegion().catch(ignoreUnavailableCluster);
-  const target = region && findDelayedFenceTarget(region);
+  const target = region && findFenceablePrimary(region);
   if (region === undefined || target === undefined) return true;
   const queries = listPowerOffProofQueries(region.cib, target);
   if (queries.length === 0) return true;

@@ -77,8 +77,9 @@ function readPostmasterPid({ identity, user }: Pick<WatchedServer, 'identity' | 
 }
 
 /**
- * Reports a dead postmaster to Pacemaker. Every clean shutdown removes postmaster.pid, so a clean stop or restart is never reported. The
- * report is postponed while an action of the agent runs, because that action might report the failure itself.
+ * Reports a dead postmaster to Pacemaker. The report is sent only if postmaster.pid still names the dead process. Every clean shutdown
+ * removes that file, so a clean stop or restart is never reported. The report is postponed while an action of the agent runs, because that
+ * action might report the failure itself.
  */
 async function reportDeadPostmaster(server: WatchedServer, context: WatcherContext): Promise<void> {
   const { exec, log, signal, readRegion } = context;

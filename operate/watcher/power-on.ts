@@ -37,12 +37,12 @@ export async function watchFencings(context: WatcherContext): Promise<void> {
   const argv = ['journalctl', '--follow', '--merge', '--lines=1', '--output=cat', '--unit=pacemaker.service'] as const;
   let isFirst = true;
   for await (const line of followLines(argv, context.signal)) {
-    if (isFirst || /\breboot\b/.test(line)) await finishReboots(context);
+    if (isFirst || /\breboot\b/.test(line)) await switchFencedNodesOn(context);
     isFirst = false;
   }
 }
 
-async function finishReboots({ exec, log }: WatcherContext): Promise<void> {
+async function switchFencedNodesOn({ exec, log }: WatcherContext): Promise<void> {
   const history = await exec({ argv: fenceHistoryArgv, timeoutMs: 10_000 });
   if (history.code !== 0) throw new OperationalError('Pacemaker does not report its fencing history yet');
   const events = parsePowerHistory(history);

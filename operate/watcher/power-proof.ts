@@ -8,15 +8,16 @@ import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
 
 /**
  * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if the
- * cluster's fencing action is not `reboot`. The watcher always requests a reboot, which would override that setting.
+ * cluster's fencing action is not `reboot`. The watcher always requests a reboot, and would switch on a node that the action `off` must
+ * leave off.
  */
 export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
   const plugs = descendants(cib.resources, 'primitive')
     .map(readPrimitive)
     .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
-  // A query covers only the first plug of a device, and only a device that reports the power state. With fewer queries than plugs, an
-  // unchecked plug might still power the node.
+  // A plug is an outlet or a machine that a fence device switches. A query covers only the node's first plug of a device, and only a device
+  // that reports the power state. With fewer queries than plugs, an unchecked plug might still power the node.
   const queries = listPowerQueries(cib, [node]).filter(({ device }) => !isSbdDevice(device));
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }

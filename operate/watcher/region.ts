@@ -1,4 +1,4 @@
-// Reads the region for the watcher.
+// Reads the CIB for the watcher (cfha-watcher.service), which shortens failovers.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';

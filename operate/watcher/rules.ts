@@ -15,7 +15,8 @@ function findUnmanagedReason({ view, node }: LocalView): string | undefined {
 }
 
 /**
- * Returns why the watcher must leave the server of this node alone; undefined if the server is a primary that Pacemaker counts as healthy.
+ * Returns why the watcher must neither kill nor report the server of this node. Returns undefined if the server is a primary that Pacemaker
+ * counts as healthy.
  */
 export function findReasonNotToAct({ view, node }: LocalView): string | undefined {
   const own = findNode(view, node);
@@ -40,7 +41,7 @@ export function findReasonNotToReport(local: LocalView): string | undefined {
  * that node only after priority-fencing-delay. With three nodes, the majority fences without a delay. A node that has shut down cleanly is
  * no longer the primary, and is never returned. Fencing would reboot that node, and so undo the shutdown.
  */
-export function findDelayedFenceTarget({ view, node }: LocalView): string | undefined {
+export function findFenceablePrimary({ view, node }: LocalView): string | undefined {
   const target = findPrimaryNode(view)?.name;
   if (target === undefined || findNode(view, target) === findNode(view, node)) return undefined;
   const isFenceable = view.nodes.length === 2 && view.stonith;

@@ -1,4 +1,5 @@
-// Reads the settings for `cfha backup`. A node of a Pacemaker cluster has them in jobs.json, but a site of a pair has only global.yaml.
+// Reads the settings for `cfha backup`. A node of a Pacemaker cluster has them in jobs.json, which `cfha bootstrap` writes. A site of a
+// pair has only global.yaml, the configuration of the pair.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

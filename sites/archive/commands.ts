@@ -73,7 +73,10 @@ export function findOwnArchiveProblem(write: string, site: Pick<Site, 'user' | '
   return probeOwnArchive(write, site).then((isWritable) => (isWritable ? undefined : missing), describeError);
 }
 
-/** Returns whether the service user can write the site's own archive, and records a success. Throws if the file system does not answer. */
+/**
+ * Returns whether the service user can write the site's own archive. If so, creates the file that `hasHadOwnArchive` tests. Throws if the
+ * file system does not answer.
+ */
 async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
   const { code, failure } = await exec({ argv: asUserArgv(user, ['test', '-w', `${write}/`]), timeoutMs: 20_000 });
   if (failure !== undefined)
@@ -83,12 +86,16 @@ async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' 
 }
 
 /**
- * Runs `cfha sites prune` on a site that has just become a standby, which moves the WAL of abandoned timelines out of its archive. That WAL
- * could block archiving after the next promotion. The command runs in its own systemd unit. The caller holds the site's lock, and so must
- * not hang if the archive's file server does not answer.
+ * Runs `cfha sites prune` on a site that has just become a standby, which moves the WAL of abandoned timelines out of its archive. The
+ * site's next promotion may reuse such a timeline's number, and archiving would then fail, because the file names are taken. The command
+ * runs in its own systemd unit. So the caller, which holds the site's lock, does not hang if the archive's file server does not answer.
  */
 export async function prepareArchiveOfStandby({ spec, exec, log }: Site): Promise<void> {
   if (spec.archive === undefined) return;
   const { code } = await exec({ argv: ['systemctl', 'start', pruneUnitName], timeoutMs: 30_000 });
-  if (code !== 0) log(['WARNING', 'The WAL archive may still have WAL of the former data: run cfha sites prune']);
+  if (code !== 0)
+    log([
+      'WARNING',
+      'The WAL archive may still have WAL of timelines that this site has abandoned: run cfha sites prune',
+    ]);
 }

@@ -15,11 +15,13 @@ import type { ArchiveContents } from './contents.ts';
 
 export const formerFolderPrefix = 'former-';
 
+/** The system identifier and the timeline history of the database that the site has now. */
 type PresentData = { readonly systemId: string; readonly history: HistoryFile };
 
 /**
  * Returns the paths, relative to the archive, of all files of another database cluster, or of timelines outside the primary's history. The
- * history files and cfha-archive.json come last, because the next run needs them to recognise and complete an interrupted move.
+ * history files and cfha-archive.json (the file with the archive's system identifier) come last. The next run needs them to recognise and
+ * complete an interrupted move.
  */
 export function listFormerFiles(archive: ArchiveContents, { systemId, history }: PresentData): readonly string[] {
   const { directory, catalog, listing } = archive;

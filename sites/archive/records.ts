@@ -8,12 +8,12 @@ const remediesFile = `${stateFolder}/global-archive.todo`;
 const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
 
 /**
- * Whether `archive.write` has ever been writable on this host. If so, an unwritable archive counts as a failure. If not, a second site may
- * have been set up without an archive on purpose.
+ * Whether `archive.write` has ever been writable on this host. If so, an unwritable archive counts as a failure. If not, the second site
+ * skips archiving, because it may have been set up without an archive on purpose.
  */
 export const hasHadOwnArchive = (): boolean => exists(ownArchiveMarkFile);
 
-export const recordOwnArchive = (): void => createRecord(ownArchiveMarkFile);
+export const recordOwnArchive = (): void => createMarkFile(ownArchiveMarkFile);
 
 /**
  * Whether the mirror of the other site's archive has ever had a backup. From then on, the site prunes only while the mirror is readable,
@@ -21,9 +21,9 @@ export const recordOwnArchive = (): void => createRecord(ownArchiveMarkFile);
  */
 export const hasHadMirroredBackups = (): boolean => exists(mirroredBackupsMarkFile);
 
-export const recordMirroredBackups = (): void => createRecord(mirroredBackupsMarkFile);
+export const recordMirroredBackups = (): void => createMarkFile(mirroredBackupsMarkFile);
 
-function createRecord(file: string): void {
+function createMarkFile(file: string): void {
   makeDirectory(stateFolder, { ...readableForAll, mode: 0o755 });
   createFile(file, '', readableForAll);
 }

@@ -70,6 +70,7 @@ function summarizeArchive(archive: ArchiveContents | UnreadableArchive): Archive
   };
 }
 
+/** Returns the gaps in the WAL of both archives after the oldest backup. `isNewestBackupCut`: a gap also follows the newest backup. */
 function findHistoryGaps({ own, mirror, systemId, history }: ArchiveFacts) {
   const archives = [own, mirror].flatMap((one) => ('problem' in one || one.systemId !== systemId ? [] : one));
   const segmentBytes = archives.find(({ listing }) => listing.files.some(isSegmentFile))?.segmentBytes ?? 1;
@@ -101,8 +102,8 @@ function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveF
 }
 
 /**
- * Returns the repairs that the mirror needs. The first site is allowed to have no mirror of the other site's archive, as in the Red Hat
- * setup that cfha replaces.
+ * Returns the repairs that the mirror needs. The first site is allowed to have no mirror of the other site's archive. Pairs that were set
+ * up for Red Hat's `pgsql-*` scripts have none there.
  */
 function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
   if ('problem' in mirror)

@@ -18,13 +18,13 @@ export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): P
   const { listing, catalog, history, mirrored } = found;
   // The age counts from the newest file, so that no file expires only because the clock has jumped ahead.
   const nowMs = Math.min(found.nowMs, listing.files.reduce((newest, { at }) => Math.max(newest, at), 0)); // prettier-ignore
-  // A lost site no longer removes its old backups, so they stay in the mirror. This site must treat them as expired, or it would retain
-  // their WAL for ever.
+  // If the other site is lost, nothing removes its old backups from the mirror, this site's copy of its archive. So this site decides
+  // itself which of these backups have expired. Otherwise this site would retain their WAL for ever.
   const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));
   const { expired } = planExpiry({ backups: all, unreadable: [] }, history, nowMs - days * dayMs);
   const backups = all.filter((backup) => catalog.backups.includes(backup) || !expired.includes(backup.id));
-  // Each base backup for a standby leaves a NAME.backup file in the archive. In a pair without regular backups, the newest such file would
-  // also retain WAL for ever.
+  // Each base backup for a standby leaves a NAME.backup file in the archive. Pruning retains the WAL after the newest such file, which in a
+  // pair without regular backups would be for ever. So a file that is older than twice `archive.days` is ignored.
   const isStale = ({ wal, at }: WalFile): boolean => wal.kind === 'backup' && nowMs - at > 2 * days * dayMs;
   const pruning = selectFilesToPrune(
     {

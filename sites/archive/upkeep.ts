@@ -27,7 +27,10 @@ export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
   readonly isWritable: boolean;
 };
 
-/** Moves abandoned WAL into a subdirectory, creates cfha-archive.json in a new archive, and removes the files that nothing needs. */
+/**
+ * Moves abandoned WAL into a subdirectory, creates cfha-archive.json (the archive's identity) in a new archive, and removes the files that
+ * nothing needs.
+ */
 export function maintainArchive(site: SiteArchive, server: SiteServer): void {
   // Only a streaming standby certainly has the current primary's timeline history. A server that runs as a primary may have been replaced
   // in a failover, and then has an outdated history.

@@ -23,7 +23,7 @@ export type Installation = {
   readonly inputs: readonly WantedFile[];
   /** The files that the installation command writes. */
   readonly units: readonly HostFile[];
-  /** A file with a hash of cfha and `inputs`, which is written after the installation command has succeeded. */
+  /** A file with a hash of the cfha executable and `inputs`. Bootstrap writes this file after the installation command has succeeded. */
   readonly record: WantedFile;
 };
 

@@ -19,12 +19,13 @@ export type MemberFacts = {
   readonly status: SiteStatus | undefined;
   /** The last epoch (turn of a primary) in which this site streamed as a standby; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
-  /** Whether the data have standby.signal, and no rewind of them was interrupted. */
+  /** Whether the data directory has standby.signal, and no interrupted pg_rewind has left it inconsistent. */
   readonly startsAsStandby: boolean;
   /** Whether the service user can write in `archive.write`. */
   readonly canArchive: boolean;
-  /** The site's own public ssh key, and the keys of other sites that it accepts, in base64. */
+  /** The public ssh key with which this site logs in to the other site, in base64. */
   readonly loginKey: string | undefined;
+  /** The public keys that cfha has added to authorized_keys on this site, in base64. */
   readonly authorizedKeys: readonly string[];
 };
 

@@ -15,13 +15,19 @@ import { getMember, isPairBuilt, lacksData, listPrimaries, type PairFacts } from
 import { serviceUnit, voterSecretPath } from './paths.ts';
 import { formatConfigHeader } from './sites-file.ts';
 
-/** The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports missing data with its own code. */
+/**
+ * The findings that a pair ignores. A pair uses no cluster software and no name resolution, and reports an empty data directory as
+ * SITE_DATA_MISSING instead.
+ */
 const regionOnlyCodes: readonly Message['code'][] = [
   ...(['SYSTEM_TOO_OLD', 'VERSIONS_DIFFER', 'UNIT_MASKED', 'WATCHDOG_NONE', 'SUPPORT_AGENT'] as const),
   ...(['NAME_ELSEWHERE', 'NAME_IS_LOOPBACK', 'HOST_DATA_MISSING'] as const),
 ];
 
-/** Whether a finding of a region's preflight is a problem on a site too. The pair's own unit is allowed to start PostgreSQL. */
+/**
+ * Whether a finding of a region's preflight is a problem on a site too. In a region only Pacemaker may start PostgreSQL, but on a site the
+ * unit cfha-postgresql.service does.
+ */
 export function appliesToSite(finding: Message): boolean {
   return finding.code === 'STARTED_ELSEWHERE' ? finding.what !== serviceUnit : !regionOnlyCodes.includes(finding.code);
 }
@@ -47,8 +53,8 @@ function parseInstalledConfig(text: string | undefined): PairSpec | undefined {
 }
 
 /**
- * The sections of global.yaml that must always be equal on both sites. Each entry also names the keys of the sites file that set the
- * section.
+ * The sections of global.yaml that must always be equal on both sites, and that bootstrap therefore refuses to change in an installed pair.
+ * Each entry also names the keys of the sites file that set the section.
  */
 const fixedSections = [
   ['first', 'first'],
@@ -78,7 +84,10 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
   ];
 }
 
-/** Whether failed checks alone promote the second site. A changed password could then cause a failover, because the checks would fail. */
+/**
+ * Whether the second site promotes itself, without a vote, when it repeatedly cannot query the first site. A changed password could then
+ * cause a failover, because these queries would fail.
+ */
 const canFailOverWithoutWitnesses = ({ witnesses, failover }: PairSpec): boolean =>
   witnesses === undefined && failover.automatic !== false;
 

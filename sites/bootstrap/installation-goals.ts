@@ -27,8 +27,8 @@ export function buildExecutablesGoal(context: PairContext): Goal<PairFacts> {
 }
 
 /**
- * Creates the archive's directory, unless the site has had an archive before. In that case a mount is probably missing, and the next mount
- * would hide any WAL in a new local directory.
+ * Creates the archive's directory `$1`, unless the file `$3` shows that the site has had an archive before. In that case a mount is
+ * probably missing, and the next mount would hide any WAL in a new local directory.
  */
 const archiveFolderScript = `if [ -e "$3" ]; then echo "this site has had an archive in $1: mount it, or remove $3" >&2; exit 1; fi
 make_directory "$1" "$2" 0700`;
@@ -69,7 +69,9 @@ function listInstallationProblems(facts: PairFacts, name: string, { inputs, unit
   if (differing.length > 0) return differing.map(({ path }) => `${path} is missing or differs`);
   return [
     ...stopped.map((unit) => `${unit} does not run or is not enabled`),
-    ...(isFileUpToDate(record, host) ? [] : ['the services have not been restarted with the present cfha and files']),
+    ...(isFileUpToDate(record, host)
+      ? []
+      : ['the services have not been restarted since cfha or its configuration was changed']),
   ];
 }
 
@@ -117,8 +119,8 @@ export function buildWitnessesInstalledGoals(context: PairContext): Goal<PairFac
 }
 
 /**
- * Returns the goal that cfha's services run on both sites. The primary is installed last, because it then accepts clients only while the
- * other site or the witnesses vote for it.
+ * Returns the goal that cfha's services run on both sites. The primary is installed last, because after its installation it accepts clients
+ * only while the other site or the witnesses vote for it.
  */
 export function buildSitesInstalledGoal(context: PairContext): Goal<PairFacts> {
   const { first, second } = context.config;

@@ -8,8 +8,8 @@ import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import { executableFactsScript, formatLookScript, unitLinesFilter } from '../../bootstrap/look/look-script.ts';
-import { fileFactsScript, serviceUserLookPrograms } from '../../bootstrap/look/owner-files-script.ts';
+import { executableFactsScript, formatHostFactsScript, unitLinesFilter } from '../../bootstrap/look/look-script.ts';
+import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/owner-files-script.ts';
 import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
@@ -45,8 +45,8 @@ echo end
 const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some((node) => node.name === name);
 
 /**
- * Returns the script that prints the facts of one site or witness. `known`: the executable's hash, as the previous run of the script
- * printed it.
+ * Returns the script that prints the facts of one site or witness. `known`: the executable's hash from the previous run of the script, so
+ * that an unchanged executable is not hashed again.
  */
 export function formatMemberScript(context: PairContext, name: string, known = ''): string {
   const { secretFiles, installations } = context;
@@ -56,7 +56,7 @@ export function formatMemberScript(context: PairContext, name: string, known = '
     files: [...files, installationRecordPath, agentPath].join(' '),
     units: [serviceUnit, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
     user: serviceUser,
-    hashing: serviceUserLookPrograms.hashing,
+    hashing: serviceUserFactsPrograms.hashing,
     executable: executablePath,
   };
   const script = isSite(context, name)
@@ -67,7 +67,9 @@ export function formatMemberScript(context: PairContext, name: string, known = '
 
 function formatSiteScript({ spec, layout, config }: PairContext, name: string, known: string): string {
   const variables = { data: layout.data, write: config.archive?.write ?? '', login: spec.ssh.user };
-  return formatAssignments(variables) + siteScript + formatLookScript(spec, layout, { name, known, functions: '' });
+  return (
+    formatAssignments(variables) + siteScript + formatHostFactsScript(spec, layout, { name, known, functions: '' })
+  );
 }
 
 const savedStateSchema = z.object({ followed: z.number() }).catch({ followed: 0 });
@@ -102,7 +104,7 @@ function omitStandbySettings(host: HostFacts): HostFacts {
 type MemberAnswer = { readonly name: string; readonly host: HostFacts; readonly member: MemberFacts };
 
 /** Returns the function that collects the facts of all hosts at the same time. */
-export function createPairFactsCollector(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['look'] {
+export function createPairFactsCollector(context: PairContext, hosts: Hosts): SideEffects<PairFacts>['collectFacts'] {
   const known = new Map<string, string>();
   const lookAt = async (name: string): Promise<MemberAnswer | Message> => {
     const result = await runScript(hosts, name, formatMemberScript(context, name, known.get(name)));

@@ -1,5 +1,5 @@
 // Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. A goal is one state that bootstrap establishes and
-// checks. Most goals up to `nodes/labels` are shared with `cfha bootstrap`.
+// checks. Most goals up to the SELinux labels are shared with `cfha bootstrap`.
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';
@@ -39,7 +39,7 @@ const goalBuilders: readonly GoalBuilder[] = [
   buildDatabasesPresentGoal,
   roles.buildStandbyClonedGoal,
   roles.buildStandbyRunningGoal,
-  roles.buildBootGoal,
+  roles.buildStartAtBootGoal,
   roles.buildPairHealthyGoal,
   // The other site's archive is mounted late, so that a missing or hanging mount cannot prevent the repair of the pair.
   (context) => provision.buildSiteArchiveMountedGoals(context, 'read'),
@@ -63,7 +63,10 @@ function buildSiteSettingsGoal(context: PairContext): Goal {
   return { ...server.buildSettingsWrittenGoal(context), title: 'settings match the sites file' };
 }
 
-/** Returns the goal that creates the database, but only in a new pair. Later, a first site without data must become a standby instead. */
+/**
+ * Returns the goal that creates the database, but only in a new pair. In an existing pair, a first site without data is cloned from the
+ * second site instead.
+ */
 function buildFirstInstanceGoal(context: PairContext): Goal<PairFacts> {
   const goal = buildInstanceInitialisedGoal(context);
   return { ...goal, lacks: (facts) => (isPairBuilt(facts) ? [] : goal.lacks(facts)) };

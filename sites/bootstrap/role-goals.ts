@@ -3,7 +3,7 @@
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
-import { listMissingOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { listProblemsOnNodes, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { describePendingSettings } from '../../bootstrap/plan/goals/server.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { lockFile } from '../paths.ts';
@@ -18,8 +18,8 @@ import { serviceUnit } from './paths.ts';
 const roleWaitSeconds = 180;
 
 /**
- * Returns a systemctl command for PostgreSQL's unit. The command takes the site's lock, so that it starts no server that
- * `cfha sites rejoin` or a job is working on.
+ * Returns a systemctl command for PostgreSQL's unit. The command takes the site's lock file, so that it starts no server that another
+ * `cfha sites` command, such as `rejoin`, is working on.
  */
 const systemctlCommand = (on: string, verb: 'start' | 'enable' | 'disable'): Command => ({
   on,
@@ -40,8 +40,8 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
     lacks: (facts) => {
       const [primary] = listPrimaries(facts);
       if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
-      // The goal waits until the witnesses have granted the primary its first epoch (turn as the primary). A standby may take over only
-      // after it has streamed in that epoch, which a later clone does at once.
+      // The goal waits until the witnesses have granted the primary its first epoch (turn as the primary). A standby may be promoted
+      // automatically only if it has streamed during that epoch. A standby that is cloned after this wait meets that condition at once.
       const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
       return awaitsEpoch ? [`${primary}: the witnesses have not voted yet; is port ${witnesses.port} open?`] : [];
     },
@@ -103,8 +103,11 @@ export function buildStandbyRunningGoal(context: PairContext): Goal<PairFacts> {
   };
 }
 
-/** Returns the goal that PostgreSQL's unit is disabled at boot on the first site, and enabled on the second. */
-export function buildBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
+/**
+ * Returns the goal that PostgreSQL's unit is disabled at boot on the first site, and enabled on the second. On the first site,
+ * `cfha sites check-start` starts PostgreSQL instead, unless the second site has been promoted meanwhile.
+ */
+export function buildStartAtBootGoal({ config: { first, second } }: PairContext): Goal<PairFacts> {
   const listChanges = (facts: PairFacts) => {
     const isEnabled = (name: string) => getMember(facts, name).units[serviceUnit]?.enabled === true;
     // A stopped second site is not enabled, because `cfha sites watch` may have stopped and disabled it as a former primary.
@@ -130,7 +133,7 @@ function listHealthProblems(facts: PairFacts, name: string): string[] {
   const isStandby = server.state === 'standby';
   const epochs = listPrimaries(facts).map((primary) => getMember(facts, primary).status?.here.epoch);
   const checks = [
-    [isStandby && here.gate !== 'closed', `the gate of the standby is ${here.gate}`],
+    [isStandby && here.gate !== 'closed', `the packet filter (gate) of the standby is ${here.gate}`],
     [witnesses?.answer !== witnesses?.of, 'a witness does not answer'],
     [isStandby && witnesses !== undefined && !epochs.includes(followedEpoch), 'the standby cannot take over yet'],
   ] as const;
@@ -142,7 +145,7 @@ export function buildPairHealthyGoal(context: PairContext): Goal<PairFacts> {
     id: 'pair/healthy',
     title: 'the pair is healthy: only the primary accepts clients, the standby streams, every witness answers',
     withinSeconds: roleWaitSeconds,
-    lacks: (facts) => listMissingOnNodes(listNodeNames(context), facts, (_, name) => listHealthProblems(facts, name)),
+    lacks: (facts) => listProblemsOnNodes(listNodeNames(context), facts, (_, name) => listHealthProblems(facts, name)),
     commands: () => [],
   };
 }
@@ -159,7 +162,7 @@ export function buildSettingsInForceGoal(context: PairContext): Goal<PairFacts> 
     id: settingsInForceGoalId,
     title: 'no setting waits for a restart',
     lacks: (facts) =>
-      listMissingOnNodes(listNodeNames(context), facts, ({ pendingRestart }) =>
+      listProblemsOnNodes(listNodeNames(context), facts, ({ pendingRestart }) =>
         pendingRestart.length === 0 ? [] : [describePendingSettings(pendingRestart)],
       ),
     commands: () => [],

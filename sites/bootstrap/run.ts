@@ -31,7 +31,7 @@ import { listPairGoals } from './plan.ts';
 import { buildSettingsInForceGoal, settingsInForceGoalId } from './role-goals.ts';
 import { parseSitesFile, type SitesFile } from './sites-file.ts';
 
-type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly world: SideEffects<PairFacts> };
+type PairRun = BootstrapRunContext & { readonly context: PairContext; readonly sideEffects: SideEffects<PairFacts> };
 
 /** Builds a pair of sites, corrects its differences from the sites file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapPair(request: BootstrapRequest): Promise<ExitCode> {
@@ -75,7 +75,7 @@ async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, ho
   const findings = join(listSurveyFindings(request, spec, surveys));
   const refuse = (all: readonly Message[]) =>
     reportFailedPreflight({ request, installedPackages }, classifyFindings(all, accepted));
-  // The goals of a pair depend on the facts of every host.
+  // An unusable host ends the run here, because the remaining checks and the plan need the facts of every host.
   if (findings.some(showsUnusableHost)) return refuse(findings);
   const { executable, removeForeign } = request;
   const input = { spec, passwords, certificates, executable, removeForeign };
@@ -86,17 +86,20 @@ async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, ho
   return runWithLog({ request, installedPackages, locateKey, certificates, context, hosts }, findings);
 }
 
-async function runWithLog(given: Omit<PairRun, 'world' | 'log'>, findings: readonly Message[]): Promise<ExitCode> {
+async function runWithLog(
+  given: Omit<PairRun, 'sideEffects' | 'log'>,
+  findings: readonly Message[],
+): Promise<ExitCode> {
   const { request, context, hosts } = given;
   const { logFile, mode, printer, shouldStop: stopping } = request;
   const secrets = listSecrets(context);
   const log = logFile === undefined || mode !== 'apply' ? discardingLog : await openLogFile(logFile, secrets);
-  const world = {
+  const sideEffects = {
     ...createCommandSideEffects({ hosts, printer, log, secrets, stopping, mayRestart: false }),
-    look: createPairFactsCollector(context, hosts),
+    collectFacts: createPairFactsCollector(context, hosts),
     clusterStatus: () => Promise.resolve(''),
   };
-  const run = { ...given, world, log };
+  const run = { ...given, sideEffects, log };
   try {
     return await runPreflightAndGoals(run, describePairSteps(run), findings);
   } finally {
@@ -105,13 +108,14 @@ async function runWithLog(given: Omit<PairRun, 'world' | 'log'>, findings: reado
 }
 
 function describePairSteps(run: PairRun): RunSteps<PairFacts> {
-  const { context, world, request } = run;
+  const { context, sideEffects, request } = run;
   return {
-    world,
+    sideEffects,
     hostNames: Object.keys(context.installations),
     collectFindings: (facts) => collectPairFindings(run, facts),
     findObstacle: (facts) => listPairFindings(context, facts)[0],
-    // Bootstrap restarts no server, so it cannot reach the goal `settingsInForceGoalId`. `reportSuccess` reports the pending settings instead.
+    // Bootstrap restarts no server, so a run that changes the hosts omits the goal "no setting waits for a restart". `reportSuccess`
+    // reports the pending settings instead.
     listGoals: ({ certificateFiles }) =>
       listPairGoals({ ...context, certificateFiles }).filter(
         ({ id }) => request.mode !== 'apply' || id !== settingsInForceGoalId,

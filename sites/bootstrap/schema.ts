@@ -46,7 +46,8 @@ const needsArchiveText = 'the key archive must name the mount points';
 
 /** Keys that a sites file must not have, each with the reason that the error message gives. */
 const reasonsByRefusedKey: Readonly<Record<string, string>> = {
-  fencing: 'only the power drills use a fence device, so add this key to the copy of global.yaml from which they run',
+  fencing:
+    'only the power drills of cfha sites verify use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
   'postgres.parameters': 'a pair has no resource agent',
   'postgres.replication.synchronous_standbys': asynchronousText,

@@ -56,7 +56,8 @@ export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
     {
       id: 'pair/login',
       title: 'each site accepts the ssh key of the other site',
-      lacks: (facts) => listLockedOut(facts).map((site) => `${keys[site].host}: the other site accepts no key of it`),
+      lacks: (facts) =>
+        listLockedOut(facts).map((site) => `${keys[site].host}: the other site does not accept its ssh key`),
       commands: (facts) => listLockedOut(facts).flatMap(listCommands),
     },
   ];

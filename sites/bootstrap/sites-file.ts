@@ -84,7 +84,8 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
   const mounts = Object.fromEntries(sites.map((site) => [site.host, site.mounts]));
   return {
     ...regionFileSchema.pick({ cluster: true, agent: true, verify: true }).parse({}),
-    // No region has a dot in its name, so `cfha bootstrap` never mistakes the data of a pair for those of a region.
+    // The name of a real region cannot contain a dot. So with this suffix, `cfha bootstrap` never mistakes the data directory of a pair for
+    // that of a region.
     region: `${pair}.pair`,
     pair: { name: pair, witnesses, archives: archive && { write: archive.write, read: archive.read, mounts } },
     nodes: sites.map(({ host, ...site }) => ({ name: host, ...site })),

@@ -1,5 +1,6 @@
 // Creates directories next to the data directory: as root if only root can write there, otherwise as the service user.
-// docs/decisions/0019 explains why.
+// If root worked in a directory that the service user can change, that user could redirect root with a symbolic link. See
+// docs/decisions/0019.
 import { lchownSync, mkdirSync } from 'node:fs';
 import { removeDirectoryTree } from '../../lib/host/files/directories.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';

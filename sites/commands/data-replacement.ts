@@ -1,6 +1,6 @@
 // The jobs standby-initialize, standby-release and primary-initialize, which copy data from one site to the other. standby-initialize
-// clones the first site. The other two perform a failback: the second site sends its data, and the first site starts with them. Each job
-// can run again after an interruption.
+// clones the first site. The other two perform a failback: the second site sends its data, and the first site starts with them as the
+// primary. Each job can run again after an interruption.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -26,6 +26,7 @@ async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site)
   return exit === 0 && steps.length > 0 && takeSteps(steps, site);
 }
 
+/** Whether this site's PostgreSQL is a standby with a running WAL receiver. */
 export async function isStreaming(site: Site): Promise<boolean> {
   const { server, says } = await lookAtOwnServer(site);
   return server === 'standby' && says?.walReceiver === true;
@@ -65,8 +66,9 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
 }
 
 /**
- * Saves the epoch (the number of the primary's turn) in which this standby streams, because a standby is promoted automatically only with
- * that record. Otherwise `cfha sites watch` would save the epoch only at its next check.
+ * Saves the epoch (the number of the primary's turn) in which this standby streams. With witnesses, a standby is promoted automatically
+ * only if it has saved the last epoch. Without this call, a failover would be impossible until `cfha sites watch` saves the epoch at its
+ * next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);

@@ -30,7 +30,8 @@ export const parseBackupDescription = (text: string): FailbackBackup | undefined
   backupDescriptionSchema.safeParse(parseJson(text)).data;
 
 /**
- * Returns the path of the backup for a failback. Red Hat's script `pgsql-standby-release`, which cfha replaces, uses the same file name.
+ * Returns the path of the backup for a failback. The file name is the one that administrators know from Red Hat's script
+ * `pgsql-standby-release`, which cfha replaces.
  */
 export const getBackupPath = ({ failback }: Pick<PairSpec, 'failback'>): string => `${failback.folder}/pgbackup.tar.gz`;
 

@@ -62,8 +62,8 @@ export async function failOverToSite(
 }
 
 /**
- * Makes this site the only one that accepts clients, because an administrator confirms that `host` is off. Returns the same exit codes as
- * `failOverToSite`.
+ * Runs `cfha sites confirm-off`: an administrator confirms that the other site, `host`, is off, and this site then accepts clients as the
+ * primary. Returns the same exit codes as `failOverToSite`.
  */
 export async function confirmOtherSiteOff(
   site: Site,
@@ -87,6 +87,7 @@ export async function confirmOtherSiteOff(
 
 const probeTimeoutMs = 3000;
 
+/** Tests whether the other site's PostgreSQL and ssh ports are open. If only ssh is open, asks that site for its status. */
 async function lookForSignsOfLife(site: Site): Promise<SignsOfLife> {
   const { postgres, ssh } = site.spec;
   const isOpen = (port: number) => canConnect({ host: getOtherSiteSpec(site).address, port }, probeTimeoutMs);

@@ -1,5 +1,5 @@
-// `cfha sites install`: writes and enables the systemd units of a host, and creates a link to cfha in /usr/sbin for each job. Each link has
-// the name of the Red Hat `pgsql-*` script that the job replaces.
+// `cfha sites install`: writes and enables the systemd units of a host, and creates links to cfha in /usr/sbin. The links have the names of
+// Red Hat's `pgsql-*` failover scripts. Through such a link, cfha runs the job (subcommand) that replaces that script.
 import { existsSync, lstatSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
@@ -13,7 +13,7 @@ import { openFirewallPort } from '../gate/host-firewall.ts';
 import { createCheckJobLogs } from '../log.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
-import { findReferenceProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
+import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
@@ -40,7 +40,7 @@ export function findHostRole({ spec, site }: PairHost): HostRole | undefined {
   return site ?? (spec.witnesses?.hosts.some(isOwnAddress) === true ? 'witness' : undefined);
 }
 
-/** Returns this host's site if that site is a region; otherwise undefined. */
+/** Returns this host's site if that site is a region (a Pacemaker cluster); otherwise undefined. */
 export function findOwnRegion({ spec, site, exec }: PairHost & { exec: Exec }): RegionSite | undefined {
   return site !== undefined && isRegion(spec[site]) ? { spec, site, exec } : undefined;
 }
@@ -81,7 +81,7 @@ async function findInstallProblems(options: InstallOptions, host: HostRole | und
   const problem =
     '--cron is not possible with witnesses: the lease expires within seconds, but cron runs only once a minute';
   const ofSite =
-    host === 'witness' ? [] : [...(await findSiteProblems(options)), ...findReferenceProblems(options.cfha)];
+    host === 'witness' ? [] : [...(await findSiteProblems(options)), ...findOldScriptProblems(options.cfha)];
   const unfinished = host === 'second' && options.isMigrating !== true ? findUnfinishedMigration() : [];
   return [
     ...ofSite,
@@ -127,8 +127,8 @@ const cronOnFirstSiteText =
   '--cron is for the second site. This site still runs cfha sites watch: nothing else opens its port to clients.';
 
 /**
- * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, the job check-start decides whether PostgreSQL starts
- * at boot.
+ * Prints how to disable PostgreSQL's unit, if the unit is enabled. On the first site, only `cfha sites check-start` may start PostgreSQL at
+ * boot, because the second site may have been promoted meanwhile.
  */
 async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: InstallOptions): Promise<void> {
   const { service } = postgres;
@@ -142,7 +142,10 @@ async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: Ins
   if (exists(startConf)) out(`  Also run: echo manual > ${startConf}\n`);
 }
 
-/** Tests the site's archive, and creates the log file of archive-wal. That job runs as the service user, who cannot create the file. */
+/**
+ * Tests the site's archive, and creates the log file of `cfha sites archive-wal`. That command runs as the service user, who cannot create
+ * the file.
+ */
 async function prepareArchiving({ spec, exec, out }: InstallOptions): Promise<void> {
   const user = await findServiceUser(spec, exec);
   createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, user);
@@ -183,8 +186,9 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
 }
 
 /**
- * Creates the voter's record, the file with its last granted lease, at the first installation. If the record is missing at a later
- * installation, prints a warning and creates no new record. A voter that has lost its record could grant both sites a lease.
+ * At the first installation, creates the file in which this host's voter records its last granted lease (a site's right to accept clients).
+ * If the file is missing at a later installation, prints a warning and creates no new file. A voter that has forgotten a running lease
+ * could grant the other site a lease too.
  */
 export function prepareVoterRecord(leaseMs: number, out: InstallOptions['out']): void {
   const mark = `${voterFile}.made`;

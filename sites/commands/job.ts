@@ -1,4 +1,5 @@
-// Runs a job, such as `cfha sites check-start`: takes the site's lock, decides, takes the steps, and returns the exit code.
+// Runs a job: takes the site's lock, decides, takes the steps, and returns the exit code. A job is a subcommand that replaces one of Red
+// Hat's `pgsql-*` failover scripts, such as `cfha sites check-start`.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';

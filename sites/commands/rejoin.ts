@@ -58,6 +58,9 @@ function removeRewindMarks(site: Site): void {
   asPathOwner(getLegacyRewindMarkPath(site), site.user, () => deleteFile(getLegacyRewindMarkPath(site)));
 }
 
+/**
+ * Makes this site a standby of the other site. `clone`: take a base backup instead of rewinding. Returns 0: done; 1: failed; 2: refused.
+ */
 export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
   const facts = await lookAtSiteForCommand(site);
   const decision = planRejoin(facts, { clone, interrupted: isRewindInterrupted(site) });

@@ -24,8 +24,8 @@ export async function removeInstallation(
 ): Promise<{ gone: readonly string[]; left: readonly string[] }> {
   const { service, cfha, exec, dropSlot } = removing;
   const files = listPossibleHostFiles({ cfha, service });
-  // `cfha sites watch` stops first, because it would recreate a removed gate. Then the gate must be removed at once: the gate's opening has
-  // a timeout, and without that service the gate would cut off the clients.
+  // `cfha sites watch` stops first, because it would recreate a removed gate. Then the gate must be removed at once. An open gate closes by
+  // itself unless that service keeps extending its timeout, and would then cut off the clients.
   const byCron = await removeHostFiles(
     files.filter(({ path }) => path.startsWith('/etc/cron.d/')),
     exec,

@@ -2,7 +2,7 @@
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
 import { readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import {
-  authRequirements,
+  requireAuthByMethod,
   firstVersionWithRequireAuth,
   type PasswordMethod,
 } from '../../lib/postgres/client/authentication.ts';
@@ -50,7 +50,7 @@ export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, 
  * 16, because their libpq lacks the option.
  */
 function buildRequireAuthOption(data: string, passwords: PasswordMethod): string {
-  const value = authRequirements[passwords];
+  const value = requireAuthByMethod[passwords];
   const isOlder = Number(readFirstLine(`${data}/PG_VERSION`, 16) ?? 0) < firstVersionWithRequireAuth;
   return value === undefined || isOlder ? '' : ` require_auth=${value}`;
 }

@@ -20,7 +20,7 @@ import type { Facts, Step } from '../rules/facts.ts';
 import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import { remoteCommand } from '../paths.ts';
-import { promoteOwnNode, readHandoverCheckpoint, withoutTakeover } from '../region/switchover.ts';
+import { promoteOwnNode, readRegionLastCheckpoint, withoutTakeover } from '../region/switchover.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 
@@ -28,7 +28,7 @@ import { getOtherSiteSpec, type Site } from '../config/site.ts';
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
  * ssh port is open.
  */
-async function findOtherSiteLogin(site: Site): Promise<string> {
+async function findOtherSshAddress(site: Site): Promise<string> {
   const other = getOtherSiteSpec(site);
   if (!isRegion(other)) return other.address;
   const { host, server } = await lookAtOtherHosts(site);
@@ -42,7 +42,7 @@ async function findOtherSiteLogin(site: Site): Promise<string> {
 export async function runOnOtherSite(site: Site, command: readonly string[], seconds: number): Promise<Result> {
   const { ssh } = site.spec;
   const remote = remoteProgramArgv(ssh.user, [...remoteCommand, ...command]);
-  const target = buildSshTarget(await findOtherSiteLogin(site), ssh);
+  const target = buildSshTarget(await findOtherSshAddress(site), ssh);
   return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
 }
 
@@ -71,6 +71,7 @@ async function findCurrentSwitchoverObstacle(site: Site): Promise<string | undef
   return findSwitchoverObstacle(facts, calculateLagBytes(facts, { here: says?.received, sent: undefined }));
 }
 
+/** Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was changed. */
 export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
   const because = await findCurrentSwitchoverObstacle(site);
   if (because !== undefined) {
@@ -98,8 +99,9 @@ async function exchangeRoles(site: Site): Promise<0 | 1 | 2> {
 }
 
 /**
- * Runs `cfha sites hand-over` on the primary, which stops there, and returns the command's output. After a failure, returns an exit code.
- * 2: nothing was changed. 1: the primary may have stopped, and this function has tried to start it again.
+ * Runs `cfha sites hand-over` on the other site, which stops the primary. Returns the command's output, with the LSN of the shutdown
+ * checkpoint. After a failure, returns an exit code. 2: nothing was changed. 1: the primary may have stopped, and this function has tried
+ * to start it again.
  */
 async function requestHandover(site: Site): Promise<string | 1 | 2> {
   const result = await runOnOtherSite(site, ['hand-over'], 1000);
@@ -186,7 +188,7 @@ async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch):
   if (server === 'standby') await takeStep({ do: 'promote' }, site);
   const obstacle = site.spec.failover.automatic === false ? findGateOpeningObstacle(await lookAtSite(site)) : undefined;
   if (obstacle !== undefined) throw new OperationalError(obstacle);
-  // If this command is interrupted between the promotion and the next step, `cfha sites watch` opens the port to clients instead.
+  // If this command is interrupted after the promotion and before the step below, `cfha sites watch` opens the port to clients instead.
   await takeStep(site.spec.witnesses === undefined ? { do: 'open gate' } : { do: 'renew lease', epoch }, site);
 }
 
@@ -230,7 +232,7 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     site.user,
     site.exec,
   )({ argv: controlDataArgv(`${programs}/pg_ctl`, data), timeoutMs: 10_000 });
-  const checkpoint = await (facts.region === undefined ? findShutdownCheckpoint(control) : readHandoverCheckpoint(site, control)); // prettier-ignore
+  const checkpoint = await (facts.region === undefined ? findShutdownCheckpoint(control) : readRegionLastCheckpoint(site, control)); // prettier-ignore
   if (checkpoint === undefined) throw new OperationalError('the database was not shut down cleanly: start it again');
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
   out(`checkpoint ${formatLsn(checkpoint)}\n`);

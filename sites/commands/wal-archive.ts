@@ -1,4 +1,5 @@
-// Copies WAL files into the archive of this site (archive_command: `cfha sites archive-wal %p %f`), by the rules of `cfha wal archive`.
+// Copies WAL files into the archive of this site (archive_command: `cfha sites archive-wal %p %f`), with the same checks as
+// `cfha wal archive` in a region.
 // https://www.postgresql.org/docs/current/continuous-archiving.html
 import { accessSync, constants } from 'node:fs';
 import { hostname } from 'node:os';

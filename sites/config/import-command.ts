@@ -1,7 +1,7 @@
 // `cfha sites import`: converts the configuration of Red Hat's `pgsql-*` failover scripts, which cfha replaces, and prints the result as a
 // global.yaml.
 import { lookup } from 'node:dns/promises';
-import { formatImportedConfig, parseSysconfig, referenceLibraryFile } from './import-sysconfig.ts';
+import { formatImportedConfig, parseSysconfig, scriptLibraryFile } from './import-sysconfig.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser } from '../../lib/host/identity.ts';
@@ -38,7 +38,7 @@ export async function importCommand(file: string, { out, err }: Pick<Terminal, '
     err(`cfha: ${file} ${read.problem}\n`);
     return 2;
   }
-  const sysconfig = parseSysconfig(read.text, readText(referenceLibraryFile));
+  const sysconfig = parseSysconfig(read.text, readText(scriptLibraryFile));
   for (const problem of sysconfig.problems) err(`${file}: ${problem}\n`);
   const { PRIMARY_HOST, STANDBY_HOST } = sysconfig.values;
   const [first, second] = await Promise.all([PRIMARY_HOST, STANDBY_HOST].map(lookUpAddress));

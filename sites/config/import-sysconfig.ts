@@ -21,7 +21,7 @@ export type Sysconfig = {
 
 export const sysconfigFile = '/etc/sysconfig/pgsql-replication';
 /** The shell library that each of Red Hat's `pgsql-*` scripts loads. The library sets variables, and reads `sysconfigFile`. */
-export const referenceLibraryFile = '/usr/libexec/pgsql-replication.sh';
+export const scriptLibraryFile = '/usr/libexec/pgsql-replication.sh';
 
 /**
  * Returns the values that Red Hat's `pgsql-*` scripts get from the sysconfig file `text` and from their `library`. $NAME is expanded to the
@@ -65,7 +65,7 @@ const valuePattern = /^(?:"([^"`\\]*)"|'([^']*)'|([\w./:@%+${}-]*))(?:\s+#.*|\s*
 /** Returns a value without its quotes, with $NAME and ${NAME} replaced; undefined for an unknown variable or any other expansion. */
 function expandValue(text: string, variables: ReadonlyMap<string, string>): string | undefined {
   const [, quoted, literal, bare] = valuePattern.exec(text) ?? [];
-  // After the split, each second part is a variable.
+  // After the split, the parts with an odd index are the variables.
   const parts = (quoted ?? bare)?.split(/(\$\{\w+\}|\$\w*)/);
   if (parts === undefined) return literal;
   const expanded = parts.map((part, n) => (n % 2 === 0 ? part : variables.get(part.replaceAll(/[${}]/g, ''))));

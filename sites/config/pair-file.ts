@@ -43,7 +43,7 @@ export function findKeyConflicts({
       const path = `witnesses.hosts[${index}]`;
       if (host === first.address || host === second.address)
         return [not(path, host, 'a site: a witness must be on a third host')];
-      return all.indexOf(host) === index ? [] : [not(path, host, 'a witness twice')];
+      return all.indexOf(host) === index ? [] : [not(path, host, 'a witness that is listed already')];
     }),
     ...findFailoverConflicts({ failover, witnesses }),
     ...(inData ? [not('archive.write', archive.write, 'in the data directory, which a base backup replaces')] : []),
@@ -63,6 +63,9 @@ function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Pr
   return machines.size === 2 ? [] : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
 }
 
+/**
+ * Returns the problems of a pair in which a site is a region (a Pacemaker cluster): such a pair needs witnesses, and supports fewer keys.
+ */
 function findRegionConflicts(spec: PairSpec): readonly Problem[] {
   if (!hasRegion(spec)) return [];
   const { witnesses, archive, fencing } = spec;
@@ -74,7 +77,7 @@ function findRegionConflicts(spec: PairSpec): readonly Problem[] {
   ];
 }
 
-/** Returns the names and addresses of nodes that also belong to a site, a witness or an earlier node. */
+/** Returns a problem for each node whose name or address is also that of a site, a witness or an earlier node. */
 function findRepeatedNodeValues(spec: PairSpec): readonly Problem[] {
   const taken = siteNames.flatMap((site) => [spec[site].host, spec[site].address]).concat(spec.witnesses?.hosts ?? []);
   const values = siteNames.flatMap((site) =>

@@ -46,15 +46,18 @@ const siteSection = mapping({
 const databaseSection = mapping({
   name: key(
     text('a database name: letters, digits, _ and -', /^[A-Za-z_][A-Za-z0-9_-]{0,62}$/),
-    'database to which the checks of the other site connect',
+    'database to which each site connects to check the other site',
   ),
-  user: key(roleNameSchema, 'role with which the checks of the other site log in'),
+  user: key(roleNameSchema, 'role with which each site logs in to check the other site'),
   replication_user: key(
     roleNameSchema.default('replicator'),
     'role for streaming replication, pg_basebackup and pg_rewind',
     'replicator',
   ),
-  passfile: key(absolutePath, 'password file with both roles for both hosts; owned by `postgres.user`, mode 0600'),
+  passfile: key(
+    absolutePath,
+    'password file with `user` and `replication_user` for both hosts; owned by `postgres.user`, mode 0600',
+  ),
   ca: key(
     absolutePath.optional(),
     'certificate of the CA that has signed the certificates of both servers',
@@ -86,7 +89,7 @@ const failoverSection = mapping({
     'number of consecutive failed checks of the first site after which the second site is promoted',
     '2',
   ),
-  interval: key(integer(1, 3600).default(60), 'seconds between two checks', '60'),
+  interval: key(integer(1, 3600).default(60), 'seconds between two checks of the other site', '60'),
   automatic: key(
     trueOrFalse.optional(),
     'false, in a pair without witnesses: a site takes over only after `cfha sites confirm-off`',
@@ -126,7 +129,7 @@ const sshSection = mapping({
 const failbackSection = mapping({
   folder: key(
     absolutePath.default('/var/lib/cfha/failback'),
-    'the first site’s folder for the backup of `standby-release`; only root may write there',
+    'the first site’s folder for the data that `cfha sites standby-release` sends in a failback; only root may write there',
     '/var/lib/cfha/failback',
   ),
 });
@@ -146,7 +149,7 @@ const witnessesSection = mapping({
     z.array(address, { error: 'a list of IPv4 addresses' }).refine((list) => list.length % 2 === 1, {
       error: 'an odd number of witnesses: an even number tolerates no additional failure',
     }),
-    'IPv4 addresses of an odd number of other hosts, which run `cfha sites keeper`',
+    'IPv4 addresses of an odd number of other hosts, which run the voting service, `cfha sites keeper`',
   ),
 });
 

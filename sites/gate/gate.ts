@@ -39,7 +39,7 @@ async function changeAndVerifyGate(
   if (code !== 0) throw new OperationalError(`nft: ${failure ?? stderr.trim().slice(0, 200)}`);
   const now = await readGateState(exec, port);
   if (now !== expected)
-    throw new OperationalError(`the gate is ${now}, but should be ${expected} after the call of nft`);
+    throw new OperationalError(`the packet filter (gate) is ${now} after nft ran, but should be ${expected}`);
 }
 
 /**
@@ -59,8 +59,9 @@ export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Pr
 }
 
 /**
- * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. The limit is set when this
- * site first renews its lease (its right to accept clients). The caller must ensure that nothing can promote the other site until then.
+ * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. `cfha sites migrate` needs
+ * this on a running primary. The time limit is set when this site first renews its lease (its right to accept clients). The caller must
+ * ensure that nothing can promote the other site until then.
  */
 export async function createOpenGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
   const rules = buildGateRules(site);
@@ -90,10 +91,10 @@ export async function openGate(
   const forMs = until.untilMs - until.now();
   if (forMs < 50) return false;
   const { code } = await exec({ argv: nftArgv, input: buildOpenGateInput(port, forMs), timeoutMs: nftTimeoutMs });
-  // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the gate could stay open beyond the
-  // lease, so the gate is closed again.
+  // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the port could stay open after this
+  // site's lease (its right to accept clients) has expired. So the gate is closed again if the call took more than a sixth of the timeout.
   if (until.now() <= until.untilMs - forMs + forMs / 6) {
-    // A failed nft transaction changes nothing, so the gate and its state file keep the time limit of the previous renewal.
+    // A failed nft transaction changes nothing, so the gate and its state file keep the time limit of the previous call.
     if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });
     return code === 0;
   }

@@ -95,8 +95,8 @@ async function askVoters(
   const request: LeaseRequest = { site: site.site, leaseMs, attempt: '', ...operation };
   const ask = (host: string) => askVoterAndLogProblem(site, { host, port: witnesses.port }, request);
   const others = listHostAddresses(getOtherSiteSpec(site));
-  // The votes of this region's other nodes do not count. Those voters only record the epoch, so that their nodes can continue it after a
-  // failover within the region.
+  // The votes of this region's other nodes do not count. Those voters only record the epoch. So a node that Pacemaker promotes later within
+  // the region can continue in the same epoch.
   const peers = operation.operation === 'renew' ? listPeerNodes(site).map(({ address }) => address) : [];
   const hosts = [findOwnHost(site).address, ...others, ...witnesses.hosts, ...peers];
   const group = (answers: readonly (VoterAnswer | undefined)[]) =>
@@ -104,6 +104,7 @@ async function askVoters(
   return group(await waitForEnoughAnswers(hosts.map(ask), (answers) => enough(convertAnswersToVotes(group(answers)))));
 }
 
+/** Asks all voters which site they last granted the lease, and changes nothing. Returns undefined if the pair has no witnesses. */
 export async function fetchVoterReports(site: Site): Promise<VoterReports | undefined> {
   const answers = await askVoters(site, { operation: 'read', epoch: 0 });
   return answers && { ...answers, lying: selectLyingWitnessLimit(site) };
@@ -158,7 +159,8 @@ export async function releaseLease(site: Site, epoch: number): Promise<void> {
   const askedMs = monotonicMs();
   const answers = await askVoters(site, { operation: 'release', epoch });
   if (answers === undefined) return;
-  // A region's combined answer exists as soon as one node has answered. Only `granted` proves that all its nodes have answered.
+  // If the other site is a region, `answers.other` combines the answers of its nodes, and exists as soon as one node has answered. Only
+  // `granted` proves that all its nodes have answered.
   const hasOtherAnswered = isRegion(getOtherSiteSpec(site)) ? answers.other?.granted : answers.other;
   if ([answers.own, hasOtherAnswered, ...answers.witnesses].every(Boolean)) return;
   // A voter that has not answered might still process the release, and thus end a lease that this site has renewed in the meantime. So this

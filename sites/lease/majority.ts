@@ -1,8 +1,8 @@
 // Decides which voters must agree before a site renews its lease, and before a site acquires a new epoch. The lease is the time-limited
 // right to accept clients. An epoch is one site's numbered turn as the primary. Each site and each witness runs a voter.
 // A renewal needs the vote of the other site's voter, or the votes of a majority of the witnesses.
-// A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1`, a new epoch needs one
-// more witness.
+// A new epoch needs the votes of the site's own voter and of a majority of the witnesses. With `witnesses.lying: 1` (one witness may give
+// false answers), a new epoch needs one more witness.
 // So one site's renewal and the other site's new epoch have at least one honest voter in common. That voter refuses the new epoch until the
 // renewed lease expires.
 // In a region each node has a voter, and "own voter" means that of the requesting node.
@@ -26,8 +26,8 @@ export function isRenewalGranted({ other, witnesses }: Votes): boolean {
 
 /**
  * Returns the answer of a site, from the answers of its hosts' voters; undefined if none has answered. The site grants a request only if
- * all its voters do. The reason: any node of a region may take over with only its own voter and the witnesses. The other fields come from
- * the voter with the latest epoch.
+ * all its voters do. The reason: a node of a region needs only its own voter and the witnesses to take over. So each node's voter must have
+ * recorded the other site's lease. The other fields come from the voter with the latest epoch.
  */
 export function combineSiteAnswers(answers: readonly (VoterAnswer | undefined)[]): VoterAnswer | undefined {
   const [latest] = answers.filter((answer) => answer !== undefined).toSorted((a, b) => b.epoch - a.epoch);
@@ -59,8 +59,8 @@ export function hasEnoughWitnessAnswers({ witnesses, lying }: VoterReports): boo
 const maxEpochGap = 1000;
 
 /**
- * Returns the highest epoch that counts as real, for the test of implausible reports. An epoch counts as real if this site was primary or
- * streaming standby in it. The same is true if a majority of the witnesses reports that epoch or a later one.
+ * Returns the highest epoch that is known to have existed. A report far above this epoch is ignored as false. An epoch has existed if this
+ * site was primary or streaming standby in it. The same is true if a majority of the witnesses reports that epoch or a later one.
  */
 function findConfirmedEpoch(
   { witnesses }: Pick<VoterReports, 'witnesses'>,
@@ -194,8 +194,8 @@ export function isStaleRequest(sinceMs: number, leaseMs: number): boolean {
 }
 
 /**
- * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The value covers the site's own timeout and
- * the delay that `isStaleRequest` tolerates.
+ * Returns the maximum time from when a site starts a request until a voter accepts it, in ms. The factor 2.4 covers the site's own timeout,
+ * the equally long delay that `isStaleRequest` tolerates, and a margin of 20 %.
  */
 export function calculateRequestLifetimeMs(leaseMs: number): number {
   return calculateRequestTimeoutMs(leaseMs) * 2.4;

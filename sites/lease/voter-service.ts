@@ -72,8 +72,8 @@ export function writeVoterRecord(file: string, record: VoterRecord): void {
 }
 
 /**
- * Creates the record of a new voter. The new voter grants no lease during its first `leaseMs` milliseconds. An earlier voter on this
- * address may have granted a lease that is still valid.
+ * Creates the record of a new voter. The new voter grants no lease during its first `leaseMs` milliseconds. The reason: an earlier voter on
+ * this address may have granted a lease that is still valid.
  */
 export function writeInitialVoterRecord(file: string, leaseMs: number): void {
   writeVoterRecord(file, { ...emptyVoterRecord, leaseMs });

@@ -7,7 +7,7 @@ import type { SiteName } from '../config/site-name.ts';
 export type VoterRecord = {
   readonly epoch: number;
   readonly holder: SiteName | undefined;
-  /** Identifies the request that acquired the epoch. Only a cancel request with the same `attempt` can undo the acquisition. */
+  /** A random ID of the request that acquired the epoch. Only a cancel request with the same `attempt` can undo the acquisition. */
   readonly attempt: string;
   /** Whether the holder has renewed its lease. If false, the holder may have requested the epoch and never used it. */
   readonly renewed: boolean;

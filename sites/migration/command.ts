@@ -59,7 +59,7 @@ async function runAtMigratingSite(
 ): Promise<number> {
   const cfha = findOwnExecutable();
   if (cfha === undefined) return printRefusal(terminal, 'migrate needs the built executable');
-  // The steps use `localExec`, because Ctrl-C does not reach the programs that it starts.
+  // The steps start programs with `localExec`. Ctrl-C does not reach those programs, and so cannot interrupt a step halfway.
   return runAtSite({ config: undefined }, terminal, {
     log: 'cfha-global',
     work: async (site) => {
@@ -120,7 +120,7 @@ function formatPlan({ steps, problems }: MigrationPlan, spec: PairSpec): string 
 function describeConsequences({ release }: MigrationOptions, { witnesses }: PairSpec): string {
   const during = 'Clients continue to write. The pair has no automatic failover until the last step has ended.';
   return release || witnesses === undefined
-    ? `${during}\nAfterwards no witness votes, so a cut between the sites can cause two primaries.`
+    ? `${during}\nAfterwards no witness votes, so a network failure between the sites can cause two primaries.`
     : during;
 }
 

@@ -2,10 +2,10 @@
 import type { Sysconfig } from '../config/import-sysconfig.ts';
 import { parseScriptCall } from '../config/reference-calls.ts';
 import type { PairSpec } from '../config/schema.ts';
-import { archiveScriptFile, referencePruneFile } from './reference-files.ts';
+import { archiveScriptFile, pruneScriptFile } from './reference-files.ts';
 
 /** The settings with which the scripts run on a site. */
-export type ReferenceSettings = Readonly<{
+export type ScriptSettings = Readonly<{
   values: Sysconfig['values'];
   /** MAX_AGE in the scripts' daily cron job: for how many days the archive keeps WAL. */
   maxAge: string | undefined;
@@ -14,16 +14,16 @@ export type ReferenceSettings = Readonly<{
   iptables: string;
 }>;
 
-/** Returns each difference between global.yaml and the scripts' settings that would lose WAL, or make a site unreachable. */
-export function findSettingProblems(spec: PairSpec, settings: ReferenceSettings): readonly string[] {
+/** Returns each difference between global.yaml and the settings of Red Hat's scripts that would lose WAL, or make a site unreachable. */
+export function findSettingProblems(spec: PairSpec, settings: ScriptSettings): readonly string[] {
   return [
-    ...findDifferentValues(spec, settings),
+    ...findValueMismatches(spec, settings),
     ...findArchiveCommandProblems(spec, settings.archiveCommand),
     ...findFirewallProblems(spec, settings.iptables),
   ];
 }
 
-function findDifferentValues({ first, second, archive }: PairSpec, { values, maxAge }: ReferenceSettings): string[] {
+function findValueMismatches({ first, second, archive }: PairSpec, { values, maxAge }: ScriptSettings): string[] {
   const shorten = (host: string | undefined) => host?.toLowerCase().split('.')[0];
   const trim = (folder: string | undefined) => folder?.replace(/\/+$/, '');
   const pairs = [
@@ -31,7 +31,7 @@ function findDifferentValues({ first, second, archive }: PairSpec, { values, max
     ['STANDBY_HOST', shorten(values.STANDBY_HOST), 'second.host', shorten(second.host)],
     ['WAL_ARCHIVE_WRITE', trim(values.WAL_ARCHIVE_WRITE), 'archive.write', trim(archive?.write)],
     ['WAL_ARCHIVE_READ', trim(values.WAL_ARCHIVE_READ), 'archive.read', trim(archive?.read)],
-    [`MAX_AGE in ${referencePruneFile}`, maxAge, 'archive.days', archive?.days.toString()],
+    [`MAX_AGE in ${pruneScriptFile}`, maxAge, 'archive.days', archive?.days.toString()],
   ] as const;
   return pairs.flatMap(([name, former, key, value]) =>
     former === undefined || former === value
@@ -45,7 +45,9 @@ function findArchiveCommandProblems({ archive }: PairSpec, command: string): rea
   if (path === undefined) return [];
   // On a host with a merged /usr, /sbin is /usr/sbin.
   if (![path, `/usr${path}`].includes(archiveScriptFile))
-    return [`archive_command runs ${path}, which would fail without its library: let it run ${archiveScriptFile}`];
+    return [
+      `archive_command runs ${path}, which would fail after the migration has renamed the scripts’ shell library: let it run ${archiveScriptFile}`,
+    ];
   return archive === undefined
     ? ['archive_command needs the key archive, or WAL would fill the disk: add that key to global.yaml on both sites']
     : [];

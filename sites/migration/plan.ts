@@ -12,7 +12,9 @@ export const surveySchema = z.object({
   config: z.string(),
   server: z.string(),
   streams: z.boolean(),
-  /** The changes that disable the scripts, and those that enable them again. */
+  /**
+   * The changes that disable Red Hat's scripts (`toRetire`), and those that enable them again (`toRestore`), as lines of the printed plan.
+   */
   toRetire: lines,
   toRestore: lines,
   /**
@@ -20,7 +22,7 @@ export const surveySchema = z.object({
    * (right to accept clients) yet, or the standby cannot take over yet.
    */
   cfha: z.enum(['absent', 'started', 'ready']),
-  /** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. */
+  /** Whether the start at boot must change. cfha needs PostgreSQL's service disabled on the first site, and enabled on the second. */
   hasWrongBootState: z.boolean(),
   /** `problems` prevent only a migration. `conflicts` also prevent `--release`. */
   problems: lines,
@@ -29,6 +31,7 @@ export const surveySchema = z.object({
 export type Survey = Readonly<z.infer<typeof surveySchema>>;
 export type Surveys = Readonly<Record<SiteName, Survey>>;
 
+/** The steps of a migration. `retire` disables Red Hat's scripts, and `install` installs cfha. `remove` and `restore` undo those two. */
 export const stepNames = ['retire', 'install', 'remove', 'restore'] as const;
 export type StepName = (typeof stepNames)[number];
 export type MigrationStep = Readonly<{ site: SiteName; step: StepName; changes: readonly string[] }>;
@@ -40,11 +43,11 @@ const installChanges = {
   first: [
     'create the gate (packet filter), open to clients',
     'install the units and links of cfha',
-    'wait until cfha sites watch controls the gate',
+    'wait until cfha sites watch controls the packet filter',
   ],
   second: [
     'install the units and links of cfha, with the port closed to clients',
-    'wait until cfha sites watch follows the first site',
+    'wait until cfha sites watch has recognised the first site as the primary',
   ],
 } as const;
 const bootChanges = { first: 'disable PostgreSQL at boot', second: 'enable PostgreSQL at boot' } as const;
@@ -72,7 +75,7 @@ function planInstall(site: SiteName, { cfha, toRetire, hasWrongBootState }: Surv
   return { site, step: 'install', changes: cfha === 'ready' && toRetire.length === 0 ? [] : changes };
 }
 
-/** Returns the steps from cfha back to the scripts; none if no script was set aside. */
+/** Returns the steps of `--release`, from cfha back to Red Hat's scripts; none if no migration has disabled a script. */
 export function planRelease(surveys: Surveys): MigrationPlan {
   const restores = siteNames
     .map((site): MigrationStep => ({ site, step: 'restore', changes: surveys[site].toRestore }))
@@ -81,8 +84,8 @@ export function planRelease(surveys: Surveys): MigrationPlan {
   const removals = siteNames
     .toReversed()
     .map((site): MigrationStep => ({ site, step: 'remove', changes: removeChanges }));
-  // Which site is the primary is checked only if cfha runs on a site. Otherwise `--release` removes no protection against two primaries. An
-  // administrator can thus undo a migration that a failover has interrupted.
+  // Which site is the primary is checked only if cfha runs on a site. If cfha runs on neither site, `--release` removes no protection
+  // against two primaries. So an administrator can undo an unfinished migration even after a failover.
   const isProtected = siteNames.some((site) => surveys[site].cfha !== 'absent');
   return {
     steps: [...removals, ...restores],
@@ -102,7 +105,10 @@ function findConfigProblems({ first, second }: Surveys): readonly MigrationProbl
   return first.config === second.config ? [] : [{ site: 'first', problem }];
 }
 
-/** Returns a problem unless the first site is the primary, and the second site streams from it. The scripts have no other healthy state. */
+/**
+ * Returns a problem unless the first site is the primary, and the second site streams from it. Red Hat's scripts assume these roles in
+ * normal operation.
+ */
 function findRoleProblems({ first, second }: Surveys): readonly MigrationProblem[] {
   if (first.server !== 'primary')
     return [

@@ -3,28 +3,29 @@
 // the disabled lines show what was done. `root` is a prefix for all paths.
 import { basename } from 'node:path';
 import { exists, realPath, renameFile, replaceWithSymlink, rewriteFile } from '../../lib/host/files/disk.ts';
-import { referenceLibraryFile } from '../config/import-sysconfig.ts';
+import { scriptLibraryFile } from '../config/import-sysconfig.ts';
 import { findReferenceScriptCalls, readCronAndBootFiles } from '../config/reference-calls.ts';
 import { findScriptName, jobsByScriptName } from '../paths.ts';
 import { canDisableLine, disableLines, enableLines, isDisabledLine } from './call-lines.ts';
 
 /** The daily job that removes old WAL from the archive. */
-export const referencePruneFile = '/etc/cron.daily/pgsql-replication';
+export const pruneScriptFile = '/etc/cron.daily/pgsql-replication';
 export const archiveScriptFile = `/usr/sbin/${findScriptName('archive-wal')}`;
 
 /**
- * The files that a migration renames, in this order. The library is last, because the scripts need it. Without the library, a copy of a
- * script in another folder fails too.
+ * The files that a migration renames, in this order. The library is last, because the scripts need it. Renaming the library also disables
+ * any copy of a script in another folder.
  */
 const referenceFiles = [
-  referencePruneFile,
+  pruneScriptFile,
   '/etc/logrotate.d/pgsql-replication',
   ...Object.keys(jobsByScriptName).map((name) => `/usr/sbin/${name}`),
-  referenceLibraryFile,
+  scriptLibraryFile,
 ];
 
 /**
- * The suffix of a renamed file. The final ~ is one of the few endings that cron, run-parts and logrotate ignore on Enterprise Linux too.
+ * The suffix of a renamed file. The final ~ makes cron, run-parts and logrotate ignore the file. On Enterprise Linux, they ignore only a
+ * few endings.
  */
 const savedSuffix = '.before-cfha~';
 
@@ -42,23 +43,23 @@ function listFilesWithDisabledLines(root: string): readonly string[] {
 }
 
 /** Returns why `cfha sites install` must refuse this host: one line for each remaining script or call of a script, then the remedy. */
-export function findReferenceProblems(cfha: string, root = ''): readonly string[] {
+export function findOldScriptProblems(cfha: string, root = ''): readonly string[] {
   const found = [
     ...findReferenceScriptCalls(cfha, root).map(({ file, line, name }) => `${file}, line ${line}, runs ${name}`),
     ...listActiveFiles(cfha, root).map((path) => `${path} belongs to the former scripts`),
   ];
   const remedy =
-    'The former scripts ignore cfha and its witnesses, so both sites could be primary. Run cfha sites migrate on the second site.';
+    'Red Hat’s pgsql-* scripts ignore cfha and its witnesses, so both sites could be primary. Run cfha sites migrate on the second site.';
   return found.length === 0 ? [] : [...found, remedy];
 }
 
 /**
- * Returns why `cfha sites install` must not finish a migration on the second site. The first site may still accept clients without a time
- * limit, so `cfha sites watch`, which could promote this site, must not run yet.
+ * Returns why `cfha sites install` must refuse the second site while a migration is unfinished. The first site may still accept clients
+ * without a time limit. So `cfha sites watch` must not run here yet: if it promoted this site, both sites would accept clients.
  */
 export function findUnfinishedMigration(root = ''): readonly string[] {
   return listSavedFiles(root).some((path) => path.startsWith(`${root}/usr/sbin/`) && !exists(path))
-    ? ['A migration is unfinished, so the first site may accept clients without a lease. Run cfha sites migrate.']
+    ? ['A migration is unfinished, so the first site may accept clients even after a failover. Run cfha sites migrate.']
     : [];
 }
 
@@ -99,7 +100,8 @@ export function listReferenceChanges(cfha: string, root = ''): ReferenceChanges 
 
 /**
  * Disables the calls of the scripts, and renames their files. Only the script for archive_command becomes a link to cfha at once. The other
- * links come later. Through them, an unknown caller could make cfha promote this site before cfha can block the clients of the first site.
+ * links are created only by the step `install`. A caller that cfha has not found could otherwise use them to promote this site before cfha
+ * can block the first site's clients.
  */
 export function disableReferenceScripts(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);

@@ -17,7 +17,7 @@ import type { StepName } from './plan.ts';
 import { listReferenceChanges, restoreReferenceScripts, disableReferenceScripts } from './reference-files.ts';
 import { hasWrongBootState, isInstalledWithCron, listRunningScripts, readCfhaState } from './survey.ts';
 
-/** A site, and the path of its executable. */
+/** A site, and in `cfha` the path of the cfha executable there. */
 export type MigratingSite = Site & { readonly cfha: string };
 
 export const stepsByName: Readonly<Record<StepName, (site: MigratingSite) => Promise<void> | void>> = {
@@ -45,7 +45,7 @@ async function retireScripts(site: MigratingSite): Promise<void> {
   if (!(await waitUntil(() => Promise.resolve(listRunningScripts().length === 0), waitSeconds)))
     throw new OperationalError(`${listRunningScripts().join(', ')} still runs after ${waitSeconds} s: end that script`);
   if (site.site === 'first') return;
-  // pg_ctl may return before the promotion begins. Until then the file `promote` exists.
+  // A script's `pg_ctl promote` may return before the promotion begins. Until then the data directory has the file `promote`.
   const isPromoting = asServiceUser(site.user, () => exists(`${site.spec.postgres.data}/promote`));
   if (isPromoting || !(await isStreaming(site)))
     throw new OperationalError('PostgreSQL no longer streams: a script may have promoted it. Check both sites');
@@ -74,7 +74,10 @@ async function installCfha(site: MigratingSite): Promise<void> {
   )
     throw new OperationalError(`cfha sites install: ${printed.at(-1)?.trim() ?? ''}`);
   if (await waitUntil(async () => (await readCfhaState(site, await lookAtSite(site))) === 'ready', waitSeconds)) return;
-  const missing = site.site === 'first' ? 'has not obtained the lease' : 'has not found the epoch of the first site';
+  const missing =
+    site.site === 'first'
+      ? 'has not obtained the right to accept clients (lease)'
+      : 'has not recognised the first site as the primary';
   throw new OperationalError(`cfha sites watch ${missing} in ${waitSeconds} s: see /var/log/cfha-global.log`);
 }
 

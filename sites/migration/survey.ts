@@ -8,7 +8,7 @@ import { findSiteProblems } from '../commands/installation.ts';
 import {
   assignTopLevelVariables,
   parseSysconfig,
-  referenceLibraryFile,
+  scriptLibraryFile,
   sysconfigFile,
 } from '../config/import-sysconfig.ts';
 import { configFile } from '../config/site-name.ts';
@@ -20,16 +20,16 @@ import type { Facts } from '../rules/facts.ts';
 import { watchUnitName } from '../rules/host-files.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { queryRow } from '../wal-retention/slot.ts';
-import { findSettingProblems, type ReferenceSettings } from './host-problems.ts';
+import { findSettingProblems, type ScriptSettings } from './host-problems.ts';
 import type { Survey } from './plan.ts';
-import { listReferenceChanges, referencePruneFile } from './reference-files.ts';
+import { listReferenceChanges, pruneScriptFile } from './reference-files.ts';
 
 export async function surveySite(site: Site, cfha: string): Promise<Survey> {
   const { first, second, failover, witnesses, archive, postgres } = site.spec;
   const facts = await lookAtSite(site);
   const { toRetire, toRestore, conflicts, tangledCalls } = listReferenceChanges(cfha);
   const state = await readCfhaState(site, facts);
-  // After the installation, a program with the name of a script is cfha itself.
+  // Once cfha is installed, the scripts' names are links to cfha. A running program with such a name is then no script to wait for.
   const running = state === 'absent' ? listRunningScripts() : [];
   return {
     config: JSON.stringify([first, second, failover, archive, postgres.port, { ...witnesses, secret: undefined }]),
@@ -45,7 +45,7 @@ export async function surveySite(site: Site, cfha: string): Promise<Survey> {
       ...findStartConfProblems(site),
       ...findAccessProblems(site, facts),
       ...(await findVoterProblems(site, facts)),
-      ...(toRetire.length === 0 ? [] : findSettingProblems(site.spec, await readReferenceSettings(site))),
+      ...(toRetire.length === 0 ? [] : findSettingProblems(site.spec, await readScriptSettings(site))),
     ],
     conflicts,
   };
@@ -58,6 +58,7 @@ export function listRunningScripts(): readonly string[] {
 /** Whether the second site was installed with `--cron`. */
 export const isInstalledWithCron = (): boolean => exists('/etc/cron.d/cfha-global');
 
+/** Returns how far cfha is installed here. `absent`: `cfha sites watch` does not run. `ready`: it controls the site. `started`: not yet. */
 export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['cfha']> {
   const watch = await readOutput(site, ['systemctl', 'is-active', watchUnitName]);
   if (!watch.startsWith('activ') && !isInstalledWithCron()) return 'absent';
@@ -69,8 +70,8 @@ export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['c
  * With witnesses, a standby must have saved the primary's epoch (the number of its turn), without which it cannot take over.
  */
 function isControlledByWatch({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
-  // With `failover.automatic: false`, a closed port opens to clients only after the second site's installation, so waiting here would be
-  // useless.
+  // With `failover.automatic: false`, the first site opens a closed port only after it has reached the second site's standby. That is
+  // possible only after the second site's installation, which comes later, so the migration must not wait here.
   if (needsConfirmation === true) return true;
   if (reports === undefined) return server !== 'primary' || gate === 'open';
   if (server !== 'primary') return state.followed > 0 && state.followed === reports.other?.epoch;
@@ -78,6 +79,7 @@ function isControlledByWatch({ server, gate, reports, state, needsConfirmation }
   return isGateOpen(record, monotonicMs()) && !isGateOpen(record, Infinity);
 }
 
+/** Whether PostgreSQL's service is enabled at boot on the first site, or disabled on the second. cfha needs the opposite. */
 export async function hasWrongBootState(site: Site): Promise<boolean> {
   const state = await readOutput(site, ['systemctl', 'is-enabled', `${site.spec.postgres.service}.service`]);
   return state === (site.site === 'first' ? 'enabled' : 'disabled');
@@ -97,11 +99,11 @@ async function readOutput({ exec }: Site, argv: readonly [string, ...string[]]):
   return (await exec({ argv, timeoutMs: 20_000 })).stdout.trim();
 }
 
-async function readReferenceSettings(site: Site): Promise<ReferenceSettings> {
+async function readScriptSettings(site: Site): Promise<ScriptSettings> {
   const command = (await queryRow(site, `select current_setting('archive_command') as command`))?.['command'];
   return {
-    values: parseSysconfig(readText(sysconfigFile) ?? '', readText(referenceLibraryFile)).values,
-    maxAge: assignTopLevelVariables(readText(referencePruneFile) ?? '').get('MAX_AGE'),
+    values: parseSysconfig(readText(sysconfigFile) ?? '', readText(scriptLibraryFile)).values,
+    maxAge: assignTopLevelVariables(readText(pruneScriptFile) ?? '').get('MAX_AGE'),
     archiveCommand: typeof command === 'string' ? command : '',
     iptables: await readOutput(site, ['iptables', '-w', '-S', 'INPUT']),
   };
@@ -125,7 +127,9 @@ async function findVoterProblems(site: Site, { reports }: Facts): Promise<readon
   const { host, address } = getOtherSiteSpec(site);
   const problems: string[] = [];
   if (!hasEnoughWitnessAnswers(reports))
-    problems.push('too few witnesses answer, so no site would get the lease: run cfha sites install on each witness');
+    problems.push(
+      'too few witnesses answer, so no site would get the right to accept clients (lease): run cfha sites install on each witness',
+    );
   if (await isPortFiltered(address, port))
     problems.push(`a firewall blocks port ${port} of ${host}, so no failover would be possible: open that port there`);
   return problems;

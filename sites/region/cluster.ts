@@ -45,6 +45,7 @@ export async function lookAtRegion(site: RegionSite, timeoutMs: number): Promise
   }
 }
 
+/** Returns what the failover rules need from the CIB. A region without the ticket constraint has no `siteRole`, and counts as `leading`. */
 export function summarizeRegion(view: View, node: string): RegionFacts {
   const own = findNode(view, node);
   const switching = view.nodes.find((one) => one !== own && one.online && switchoverAttribute.name in one.attributes);
@@ -88,7 +89,8 @@ export async function stopRegion(site: RegionSite): Promise<void> {
     );
   if (!(await waitUntil(isStopped, stopTimeoutSeconds)))
     throw new OperationalError(`the region has not stopped within ${stopTimeoutSeconds} s: run cfha status`);
-  // The Pacemaker ticket is revoked last, because `cfha sites watch` on a node with a running standby would grant a missing ticket again.
+  // The ticket, without which Pacemaker promotes no node, is revoked last. While a standby still runs, `cfha sites watch` on its node could
+  // grant a missing ticket again.
   await runClusterProgram(site, revokeTicketArgv);
 }
 
@@ -98,8 +100,9 @@ export async function startRegion(site: RegionSite): Promise<void> {
 }
 
 /**
- * Lets Pacemaker promote a node, and returns without waiting. If the nodes stream from the other site, Pacemaker restarts them first,
- * because their parameters change. `primary`: the node to promote; without it, the nodes elect the one with the most WAL.
+ * Lets Pacemaker promote a node, and returns without waiting. If the nodes stream from the other site, this function removes that site's
+ * address from the resource's parameters, so Pacemaker restarts the nodes first. `primary`: the node to promote; without it, the nodes
+ * elect the one with the most WAL.
  */
 export async function promoteRegion(site: RegionSite, primary?: string): Promise<void> {
   const view = await readRegionView(site);

@@ -42,8 +42,8 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
 }
 
 /**
- * Adds the constraint that forbids a promotion without Pacemaker's ticket. The first site gets the ticket, and keeps its primary. The
- * second site gets none, so Pacemaker demotes its primary.
+ * Adds the constraint that lets Pacemaker promote a node only while the region has the ticket, as in a geo cluster. The first site gets the
+ * ticket, and keeps its primary. The second site gets none, so Pacemaker demotes its primary.
  */
 export async function addTicketConstraint(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);

@@ -19,7 +19,7 @@ import {
 } from './cluster.ts';
 import { addTicketConstraint } from './membership.ts';
 
-/** The rejoin fails if a node still does not stream after this time without any rewind or clone, in ms. */
+/** The rejoin fails if a node does not stream, and no node has run a rewind or clone for this time, in ms. */
 const maxIdleMs = 300_000;
 /** Time limit for the whole rejoin, in seconds. A node may need a base backup. */
 const rejoinTimeoutSeconds = 24 * 3600;
@@ -87,6 +87,6 @@ function throwIfStuck(view: View, { detached, idleMs }: { detached: readonly str
     );
   if (idleMs > maxIdleMs)
     throw new OperationalError(
-      `no stream reaches ${detached.join(', ')} after ${maxIdleMs / 1000} s: check PostgreSQL’s log there, then run cfha sites rejoin again`,
+      `no WAL is streamed to ${detached.join(', ')} after ${maxIdleMs / 1000} s: check PostgreSQL’s log there, then run cfha sites rejoin again`,
     );
 }

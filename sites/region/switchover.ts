@@ -14,8 +14,8 @@ const promotionTimeoutSeconds = 600;
 
 /**
  * Runs `work`, and meanwhile sets a node attribute that forbids this region's other nodes to take over from the other site. Those nodes
- * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. This node cannot take over
- * either, because the command holds the lock that `cfha sites watch` needs.
+ * would otherwise treat the stopped primary as lost, and promote the region before the last WAL has arrived. On this node,
+ * `cfha sites watch` cannot start a takeover either, because the command holds the lock that the service needs.
  */
 export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T>): Promise<T> {
   const node = findNode(await readRegionView(site), findOwnHost(site).host)?.name ?? '';
@@ -46,10 +46,11 @@ export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
 }
 
 /**
- * Returns the LSN of the shutdown checkpoint of a stopped region; undefined unless this node was its last primary and has shut down cleanly.
- * `control`: the output of pg_controldata on this node. The node may have run as a standby between its demotion and its stop.
+ * Returns the LSN of the shutdown checkpoint of a stopped region; undefined unless this node was its last primary and has shut down
+ * cleanly. `control`: the output of pg_controldata on this node. A clean shutdown in recovery counts too, because Pacemaker's demotion may
+ * restart the node as a standby before the stop.
  */
-export async function readHandoverCheckpoint(site: RegionSite, control: Result): Promise<Lsn | undefined> {
+export async function readRegionLastCheckpoint(site: RegionSite, control: Result): Promise<Lsn | undefined> {
   const view = await readRegionView(site);
   const wasLastPrimary = getAttribute(view, findNode(view, findOwnHost(site).host), 'dataStatus') === 'LATEST';
   return wasLastPrimary && wasShutDownCleanly(control) ? findLastCheckpoint(control) : undefined;

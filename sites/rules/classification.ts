@@ -29,6 +29,7 @@ export type Situation =
   | 'waiting for a majority'
   | 'promotion';
 
+/** Returns the name of the state that the pair is in, as this site sees it. docs/site-situations.md has an example of each. */
 export function findSituation(facts: Facts): Situation {
   return facts.gate === 'absent' ? 'no gate' : (findRegionSituation(facts) ?? findServerSituation(facts));
 }
@@ -64,9 +65,9 @@ function findPrimarySituation(facts: Facts): Situation {
   if (isOtherPrimaryPromotedLater(facts)) return 'later timeline there';
   if (reports === undefined) return findSituationWithoutWitnesses(facts);
   if (isSupersededByOtherSite(facts)) return 'later epoch there';
-  // This primary was interrupted after the voters had granted its requested epoch, and before it saved that epoch.
+  // The voters have granted the epoch that this primary requested, but cfha was interrupted here before it saved that epoch.
   if (state.requested > state.epoch && isRequestedEpochGranted(facts, reports)) return 'epoch granted';
-  return state.epoch === 0 && isFirstEpochFree(facts, reports) ? 'first epoch' : 'primary';
+  return state.epoch === 0 && isNewPair(facts, reports) ? 'first epoch' : 'primary';
 }
 
 const findSituationWithoutWitnesses = (facts: Facts): Situation =>
@@ -76,7 +77,7 @@ const findSituationWithoutWitnesses = (facts: Facts): Situation =>
  * Whether the pair is new. In a new pair no voter has recorded an epoch (a site's turn as the primary). An epoch that this site has
  * requested itself does not count.
  */
-function isFirstEpochFree({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
+function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
   return [own, other, ...witnesses].every(
     (report) =>
       report === undefined || report.epoch === 0 || (report.holder === site && report.epoch <= state.requested),
@@ -94,7 +95,7 @@ function findStandbySituation(facts: Facts): Situation {
   return findSituationAtFailureLimit(facts, reports);
 }
 
-/** Whether the voters have granted the epoch that this site requested before it was interrupted. */
+/** Whether the voters have granted the last epoch (turn as the primary) that this site has requested. */
 function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports): boolean {
   return isEpochGranted(reports, site, state.requested);
 }

@@ -41,8 +41,9 @@ export type RegionFacts = {
   /** The name of this node. */
   readonly node: string;
   /**
-   * Undefined if Pacemaker does not answer or has no quorum. Also undefined while this node accepts clients: the CIB is then not read, so
-   * that a slow Pacemaker cannot delay the lease renewal.
+   * `leading`: the region may have a primary. `following`: its nodes stream from the other site. `waiting`: neither. Undefined if Pacemaker
+   * does not answer or has no quorum. Also undefined while this node accepts clients: the CIB is then not read, so that a slow Pacemaker
+   * cannot delay the lease renewal.
    */
   readonly role: SiteRole | undefined;
   /** Whether Pacemaker has promoted this node. */
@@ -73,8 +74,8 @@ export type Facts = {
   readonly reports: VoterReports | undefined;
   readonly gate: GateStatus;
   /**
-   * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a region adds its index
-   * in `nodes`, so that the nodes do not try to take over at the same time.
+   * `failover.failures`: the number of consecutive failed checks after which the second site is promoted. A node of a region adds its
+   * position in the list `nodes` of global.yaml. So the nodes do not try to take over at the same time.
    */
   readonly limit: number;
   /**
@@ -84,6 +85,7 @@ export type Facts = {
   readonly needsConfirmation?: boolean;
   /** Undefined if this site is a single server. */
   readonly region?: RegionFacts;
+  /** Whether the other site is a region (a Pacemaker cluster), and not a single server. */
   readonly isOtherRegion?: boolean;
   readonly passfile: 'private' | 'missing' | 'open to others';
 };

@@ -1,6 +1,6 @@
 // The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration. The units call
 // `cfha global`, the former name of `cfha sites`, so that they also work after a downgrade.
-import { buildAdministrativeSandbox, buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
+import { buildSiteManagerSandbox, buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import type { SiteName } from '../config/site-name.ts';
 import { stateFolder, witnessFile } from '../paths.ts';
 
@@ -17,7 +17,10 @@ export type HostFileOptions = {
    * service, because nothing else opens PostgreSQL's port to clients there.
    */
   readonly cron: boolean;
-  /** On a node of a region, Pacemaker starts PostgreSQL, and the region has its own archive. */
+  /**
+   * On a node of a region, Pacemaker starts PostgreSQL, and the region prunes its own WAL archive. So such a node gets no units for these
+   * tasks.
+   */
   readonly isRegionNode?: boolean;
 };
 
@@ -50,7 +53,7 @@ After=nftables.service firewalld.service iptables.service netfilter-persistent.s
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=${cfha} global gate make
-${buildAdministrativeSandbox()}
+${buildSiteManagerSandbox()}
 [Install]
 WantedBy=multi-user.target
 RequiredBy=${service}.service
@@ -125,7 +128,7 @@ const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
     formatServiceUnit({
       what: 'The pair of sites: watches both',
       command: `${cfha} global watch`,
-      sandbox: buildAdministrativeSandbox(),
+      sandbox: buildSiteManagerSandbox(),
       after: ' cfha-global-gate.service',
       more: watchdogLines,
     }),
@@ -144,7 +147,7 @@ Type=oneshot
 ExecStart=${cfha} global ${job}
 # 1: the job had nothing to do here.
 SuccessExitStatus=1
-${buildAdministrativeSandbox()}
+${buildSiteManagerSandbox()}
 [Install]
 WantedBy=multi-user.target
 `,
@@ -155,7 +158,7 @@ export const pruneUnitName = 'cfha-global-prune.service';
 const buildPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
   {
     path: `/etc/systemd/system/${pruneUnitName}`,
-    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\nTimeoutStartSec=30min\n${buildAdministrativeSandbox()}`,
+    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\nTimeoutStartSec=30min\n${buildSiteManagerSandbox()}`,
   },
   buildUnitFile(
     'cfha-global-prune.timer',

@@ -1,5 +1,6 @@
-// Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Additional
-// rules ensure that both sites do not accept clients at the same time. The gate is the packet filter on PostgreSQL's port.
+// Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Unlike the
+// scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time. The gate is the packet filter on
+// PostgreSQL's port.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
 import { decideSiteSteps } from './situations.ts';
@@ -87,7 +88,7 @@ export function decideCheckAccess(facts: Facts, port: number): Decision {
   };
 }
 
-/** Decides `check-promote`, which cron runs every minute on the second site: whether the second site is promoted. */
+/** Decides `check-promote`: whether the second site is promoted. After `cfha sites install --cron`, cron runs this job every minute. */
 export function decideCheckPromote(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
   return decideIfPassfileUsable(facts, passfile, () =>
@@ -98,9 +99,9 @@ export function decideCheckPromote(facts: Facts, passfile: string): Decision {
 }
 
 /**
- * Returns the lines that `cfha sites watch`, which does the work of the job `check-promote`, adds to that job's log in one check.
- * `decided`: the lines of the service's own decision. Without a usable password file the job would log an error and exit, but the service
- * continues. The log then gets both that error and `decided`.
+ * Returns the lines that `cfha sites watch` adds to the log of the job `check-promote` in one check. The service replaces that job, but
+ * monitoring may still read the job's log. `decided`: the lines of the service's own decision. Without a usable password file the job would
+ * log an error and exit, but the service continues. The log then gets both that error and `decided`.
  */
 export function listPromotionCheckLines(
   facts: Facts,

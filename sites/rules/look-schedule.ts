@@ -9,14 +9,15 @@ export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[
 type FailoverTiming = { readonly interval: number; readonly failures: number };
 
 /**
- * `beganMs`: when the latest look started. `countedMs`: the start of the latest look for which `isFailureCountDue` was true. Both are times
- * of the monotonic clock, in ms.
+ * `beganMs`: when the latest look started. `countedMs`: the start of the latest look in which a failed check would have counted toward
+ * `failover.failures`. Both are times of the monotonic clock, in ms.
  */
 export type LookTimes = { readonly beganMs: number; readonly countedMs: number };
 
 /**
  * Whether a failed check in this look counts toward `failover.failures`. `cfha sites watch` may check more often than `failover.interval`,
- * but counts only one failure per interval. 90 % of the interval counts as a whole interval.
+ * but counts only one failure per interval. 90 % of the interval (900 ms per second) is enough, so that a slightly early check still
+ * counts.
  */
 export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, countedMs }: LookTimes): boolean {
   return beganMs - countedMs >= interval * 900;

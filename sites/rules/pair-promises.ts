@@ -2,7 +2,7 @@
 
 export type PairPromises = { readonly promised: readonly string[]; readonly notPromised: readonly string[] };
 
-const automaticPromises: PairPromises = {
+const automaticFailoverPromises: PairPromises = {
   promised: [
     'the second site takes over when its checks of the first site fail',
     'when two primaries reach each other, the one with the older timeline stops',
@@ -13,9 +13,9 @@ const automaticPromises: PairPromises = {
   ],
 };
 
-const confirmedPromises: PairPromises = {
+const manualFailoverPromises: PairPromises = {
   promised: [
-    'at most one site accepts clients, if each cfha sites confirm-off is true',
+    'at most one site accepts clients, if the other site was really off at each cfha sites confirm-off',
     'a site that was confirmed off accepts no clients when it returns',
   ],
   notPromised: [
@@ -27,7 +27,7 @@ const confirmedPromises: PairPromises = {
 
 /** Returns the promises of a pair without witnesses. `needsConfirmation`: whether `failover.automatic` is false. */
 export const listPairPromises = (needsConfirmation: boolean): PairPromises =>
-  needsConfirmation ? confirmedPromises : automaticPromises;
+  needsConfirmation ? manualFailoverPromises : automaticFailoverPromises;
 
 export const formatPairPromises = (promises: PairPromises | undefined): readonly string[] => [
   ...(promises?.promised ?? []).map((text) => `promised   ${text}`),

@@ -16,7 +16,7 @@ import { isWaitingForConfirmation } from './classification.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
 import {
   canFollowOtherSite,
-  isRegionServing,
+  isPeerAcceptingClients,
   isStandbyWithinRegion,
   selectRegionAction,
   type ActionHint,
@@ -67,7 +67,7 @@ export type PairStatus = {
   readonly outside?: PortReachability;
   /** The WAL that this site retains so that the other site can be rewound. */
   readonly kept?: RetentionStatus;
-  /** The repairs that the last inspection of the WAL archives has recommended. These findings do not change `code`. */
+  /** The repairs that the last inspection of the WAL archives has recommended. These findings do not change the exit code. */
   readonly archive?: readonly string[];
   /** Where clients can write: on this host, on another node of this region, on the other site, or nowhere. */
   readonly writable: 'here' | 'in this region' | 'there, if its gate is open' | 'nowhere';
@@ -184,7 +184,7 @@ function findWritableSite(facts: Facts): PairStatus['writable'] {
   const { server, gate, other } = facts;
   if (server === 'primary' && gate === 'open') return 'here';
   if (isOtherSiteRogue(facts) || holdsUnusedEpoch(facts)) return 'nowhere';
-  if (isRegionServing(facts)) return 'in this region';
+  if (isPeerAcceptingClients(facts)) return 'in this region';
   return other.answers && !other.inRecovery ? 'there, if its gate is open' : 'nowhere';
 }
 
@@ -221,7 +221,9 @@ function selectActionWithoutPrimary(facts: Facts): string {
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;
 
-/** Returns the command that starts PostgreSQL on a site. Only the first site has the job check-start. */
+/**
+ * Returns the command that starts PostgreSQL on a site. The first site starts through `cfha sites check-start`, the second through systemd.
+ */
 const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): string =>
   `${hosts[site]}: ${site === 'first' ? 'cfha sites check-start' : 'systemctl start, with the service in postgres.service'}`;
 
@@ -249,8 +251,8 @@ function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion
 }
 
 /**
- * Whether both sites run as primaries, and this site accepts no clients. If the witnesses disagree about which site was promoted last,
- * neither site stops by itself.
+ * Whether both sites run as primaries, and this site accepts no clients. This state can last: if the witnesses disagree about which site
+ * was promoted last, neither site stops by itself.
  */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
   reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;

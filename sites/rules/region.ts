@@ -37,9 +37,9 @@ export function findRegionSituation(facts: Facts): RegionSituation | 'primary' |
 }
 
 /**
- * Whether the other site is a region that has acquired a later epoch. This primary then stops renewing its lease. Otherwise a node of that
- * region whose voter has missed the later epoch would grant every renewal. The lease would never expire at that voter. That node could then
- * never acquire an epoch, because it needs its own voter's vote.
+ * Whether the other site is a region that has acquired a later epoch. This primary then stops renewing its lease. If the primary continued,
+ * a node of that region whose voter has missed the later epoch would grant every renewal. The lease would never expire at that voter. That
+ * node could then never acquire an epoch, because it needs its own voter's vote.
  */
 function isBlockedByOtherRegion(facts: Facts): boolean {
   const { isOtherRegion, server, reports, site, state } = facts;
@@ -52,12 +52,13 @@ function findPrimarySituation(
   { role, isPromoted }: RegionFacts,
   reports: VoterReports,
 ): RegionSituation | 'primary' | undefined {
-  // Without the CIB, a primary only renews the epoch that it has saved.
+  // If the CIB was not read, Pacemaker's view is unknown. The primary then only renews its lease in the saved epoch, and acquires no new
+  // one.
   if (role === undefined) return 'primary';
   if (role !== 'leading' || !isPromoted) return 'not promoted by Pacemaker';
   if (findRenewedEpoch(reports, site) > state.epoch) return 'epoch of the region';
-  // Another node of this region may have acquired a later epoch without renewing it, and could still cancel that epoch. This node therefore
-  // does not use that epoch, and acquires a new one.
+  // Another node of this region may have acquired a later epoch. Until the first renewal of its lease, that node could still cancel the
+  // epoch. This node therefore does not use that epoch, and acquires a new one.
   return isHolderByMajority(reports, site, state.epoch) ? 'unused epoch of the region' : undefined;
 }
 
@@ -70,8 +71,8 @@ function findStandbySituation(facts: Facts, region: RegionFacts, reports: VoterR
 }
 
 /**
- * Whether this node must not take over although the other site does not answer. In maintenance mode Pacemaker would promote no node, but
- * the voters would already have replaced the other site as the primary, and refuse its lease. During a switchover, the other site was
+ * Whether this node must not take over although the other site does not answer. There are two such cases. In maintenance mode, a takeover
+ * would end the other site's right to accept clients, but Pacemaker would promote no node here. During a switchover, the other site was
  * stopped on purpose.
  */
 function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: RegionFacts): boolean {
@@ -80,7 +81,8 @@ function isTakeoverSuspended({ other }: Facts, { isPaused, switchingNode }: Regi
 
 function findTakeoverSituation(facts: Facts, reports: VoterReports): RegionSituation | undefined {
   if (reports.own?.holder !== facts.site || !isHolderByMajority(reports, facts.site)) return undefined;
-  // A node of this region has won the vote for a takeover. That node has until its lease expires to start the promotion.
+  // A node of this region has won the vote for a takeover. That node must start the promotion before its lease expires. After that time,
+  // this node continues the takeover instead.
   return reports.own.waitMs > 0 ? 'takeover of the region' : 'takeover interrupted';
 }
 
@@ -94,7 +96,10 @@ function mayRegionHavePrimary({ site }: Facts, reports: VoterReports): boolean {
   return holder === site || (site === 'first' && reports.witnesses.every((report) => report?.epoch === 0));
 }
 
-/** Returns the answer that represents a site: that of its primary, else that of its standby with the most WAL, else the first failure. */
+/**
+ * Chooses one answer from those of a site's PostgreSQL servers. The choice is that of its primary, else that of its standby with the most
+ * WAL, else the first failure.
+ */
 export function selectRepresentativeAnswer(answers: readonly (OtherServer | undefined)[]): OtherServer {
   const running = answers.filter((one) => one?.answers === true);
   const [best] = running.toSorted(
@@ -116,7 +121,10 @@ export function isBehindRegionFailover({ isOtherRegion, other, timeline }: Facts
   return isOtherRegion === true && other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
 }
 
-/** Whether this host is a standby that is set to stream from the other site, and has not missed a failover there. */
+/**
+ * Whether this host is a standby that is set to stream from the other site. False if the standby is still on the timeline from before a
+ * failover within that site.
+ */
 export function canFollowOtherSite(facts: Facts): boolean {
   const { server, region } = facts;
   return (
@@ -125,7 +133,7 @@ export function canFollowOtherSite(facts: Facts): boolean {
 }
 
 /** Whether another node of this region renews the lease, and so accepts clients. */
-export function isRegionServing(facts: Facts): boolean {
+export function isPeerAcceptingClients(facts: Facts): boolean {
   const { reports, site } = facts;
   return isStandbyWithinRegion(facts) && reports !== undefined && isLeaseRunning(reports, site, site);
 }
@@ -134,7 +142,7 @@ export function isRegionServing(facts: Facts): boolean {
 export function selectRegionAction(facts: Facts, isWatchStopped: boolean): string | undefined {
   if (isWatchStopped) return undefined;
   if (needsNewEpoch(facts))
-    return `cfha sites failover on ${facts.region?.node ?? facts.hosts[facts.site]}: the voters refuse the epoch of this primary, and the other site has no primary`;
+    return `cfha sites failover on ${facts.region?.node ?? facts.hosts[facts.site]}: the voters no longer let this primary accept clients, and the other site has no primary`;
   const hints = [...listOwnRegionHints(facts), ...listOtherRegionHints(facts)];
   return hints.find(([applies]) => applies)?.[1];
 }
@@ -142,7 +150,7 @@ export function selectRegionAction(facts: Facts, isWatchStopped: boolean): strin
 /** One row of a table of advice for an administrator. The first row that applies is the next action in `cfha sites status`. */
 export type ActionHint = readonly [applies: boolean, action: string];
 
-const isOtherSiteLeading = ({ other, site }: Facts, reports: VoterReports): boolean =>
+const isOtherSiteVotedPrimary = ({ other, site }: Facts, reports: VoterReports): boolean =>
   other.answers && !other.inRecovery && isHolderByMajority(reports, findOtherSite(site));
 
 function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
@@ -151,10 +159,10 @@ function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
   const { node, role, disabledClone } = region;
   const isFollowing = role === 'following' && disabledClone === undefined;
   return [
-    [isOtherSiteLeading(facts, reports) && !isFollowing && server !== 'primary', `cfha sites rejoin on ${node}`],
+    [isOtherSiteVotedPrimary(facts, reports) && !isFollowing && server !== 'primary', `cfha sites rejoin on ${node}`],
     [disabledClone !== undefined, `start the region here, which is disabled: pcs resource enable ${disabledClone}`],
     [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
-    [isRegionServing(facts), selectActionForRegionStandby(facts, reports)],
+    [isPeerAcceptingClients(facts), selectActionForRegionStandby(facts, reports)],
     [region.isPaused === true && role === 'following', 'cfha resume: a paused region does not take over'],
     [isStandbyWithinRegion(facts), `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`], // prettier-ignore
   ];
@@ -200,7 +208,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
  * The rule for a node that Pacemaker has just promoted in a failover within the region. The node continues the region's epoch (its turn as
  * the primary site), so no new vote is needed.
  */
-export function useRegionEpoch({ reports, site }: Facts): Decision {
+export function continueRegionEpoch({ reports, site }: Facts): Decision {
   const epoch = reports === undefined ? 0 : findRenewedEpoch(reports, site);
   return createDecision(
     ['INFO', `This node is the primary of its region now: continuing with epoch ${epoch}`],

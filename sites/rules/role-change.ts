@@ -110,7 +110,7 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
 }
 
 const tooFewVotersText =
-  'too few witnesses answer, or this site’s own voter does not, so no site can acquire the next epoch: cfha sites status shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
+  'too few witnesses answer, or this site’s own voter does not, so this site cannot win the vote for a promotion: cfha sites status shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
 
 type FailoverOptions = {
   /** The end of WAL on this standby; undefined if unknown. */
@@ -136,7 +136,10 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
   return facts.server === 'primary' ? undefined : findRoleOrWalObstacle(facts, options);
 }
 
-/** Whether this site is a primary that needs no failover: it was not promoted outside cfha, and needs no new vote of the witnesses. */
+/**
+ * Whether this site is a primary on which `cfha sites failover` has nothing to do. On a primary that was promoted outside cfha, or that the
+ * voters block, the command obtains a new vote.
+ */
 const isLegitimatePrimary = (facts: Facts): boolean =>
   facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);
 
@@ -168,9 +171,9 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
 }
 
 /**
- * Returns the obstacle that applies if the other site is on a later timeline, because that site must be promoted instead. The exception is
- * a region that waits for a rejoin (`needsNewEpoch`). That region cannot take over from a running primary, so an administrator may give up
- * its timeline.
+ * Returns the obstacle that applies if the other site is on a later timeline, because that site must be promoted instead. The exception:
+ * the other site is a region with only standbys that waits for a rejoin (`needsNewEpoch`). That region cannot take over from this running
+ * primary, so `--accept-loss` is allowed to give up the region's timeline.
  */
 function buildTimelineObstacle(facts: Facts, acceptLoss: boolean): Obstacle {
   const here = facts.hosts[facts.site];

@@ -11,7 +11,7 @@ import {
   isBehindRegionFailover,
   grantRegionTicket,
   suspendTakeover,
-  useRegionEpoch,
+  continueRegionEpoch,
 } from './region.ts';
 import { calculateEpochWaitMs, calculateNextEpoch } from '../lease/majority.ts';
 
@@ -40,7 +40,7 @@ export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   promotion:                   promoteAtFailureLimit,
 
   'not promoted by Pacemaker':  waitInRegion('WARNING', 'Pacemaker has not promoted this primary: its port stays closed to clients'),
-  'epoch of the region':        useRegionEpoch,
+  'epoch of the region':        continueRegionEpoch,
   'unused epoch of the region': beginEpoch('Another node of this region has requested an epoch: beginning epoch'),
   'standby within the region':  waitInRegion('DEBUG', 'This node is a standby within its region, nothing to do.'),
   'region needs the ticket':    grantRegionTicket,
@@ -132,6 +132,7 @@ function beginEpoch(text: string): SituationRule {
   };
 }
 
+/** The rule for a primary that the voters have granted an epoch, but that was interrupted before it saved the epoch. */
 function useGrantedEpoch({ state: { requested: epoch } }: Facts): Decision {
   const steps: readonly Step[] = [
     { do: 'save state', state: { epoch } },
@@ -159,6 +160,7 @@ function continuePromotion(facts: Facts): Decision {
   return createDecision(['INFO', 'Continuing an interrupted promotion'], ...steps);
 }
 
+/** The rule for a standby whose primary answers: blocks clients, resets the count of failed checks, and saves the primary's epoch. */
 function followPrimary(facts: Facts): Decision {
   const epoch = findStreamedEpoch(facts);
   const { failures, followed } = facts.state;
@@ -172,8 +174,8 @@ function followPrimary(facts: Facts): Decision {
 
 /**
  * Returns the epoch (turn as the primary) whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless
- * this site streams from the other site. Returns 0 after a failover within the other site that this standby has not followed: the epoch is
- * the same, but the data are not.
+ * this site streams from the other site. Returns 0 if the other site is a region that has promoted another node, and this standby has not
+ * reached the new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic promotion.
  */
 function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;

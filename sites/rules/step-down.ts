@@ -1,12 +1,13 @@
 // Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on which site the
-// witnesses name for the last epoch. An epoch is one site's numbered turn as the primary. The role that the other site's PostgreSQL reports
-// is then only an additional condition.
+// witnesses name for the last epoch. An epoch is one site's numbered turn as the primary. The other site's PostgreSQL must also answer as a
+// primary, but that answer alone stops nothing.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
+/** Whether the other site answers as a primary with the same system identifier as this site. */
 function isOtherPrimary({ other, systemId }: Facts): boolean {
   return other.answers && !other.inRecovery && other.systemId === systemId;
 }

@@ -40,7 +40,7 @@ const readModifiedMs = (file: string): number => statSync(file, { throwIfNoEntry
 
 /** Returns when the state was last saved: the file's modification time, in ms. */
 export const readStateChangedMs = (): number => readModifiedMs(stateFile);
-/** Returns when a job last called `wakeWatch`: the modification time of the wake file, in ms. */
+/** Returns when a command last asked `cfha sites watch` for an immediate check: the modification time of `wakeFile`, in ms. */
 export const readWakeRequestedMs = (): number => readModifiedMs(wakeFile);
 
 /**

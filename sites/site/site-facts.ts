@@ -106,8 +106,8 @@ export async function lookAtOtherServer(site: Site): Promise<OtherServer> {
 
 /**
  * Returns the facts that only a node of a region has. The CIB is not read while this node accepts clients, so that a slow Pacemaker cannot
- * delay the renewal of the lease. Each node waits for one more failed check than the node before it in `nodes`. The nodes therefore do not
- * try to take over at the same time.
+ * delay the renewal of the lease. Before a takeover, each node waits for one more failed check than the node before it in global.yaml. The
+ * nodes therefore do not try to take over at the same time.
  */
 async function lookAtOwnRegion(site: Site, gate: Promise<GateStatus>): Promise<Partial<Facts>> {
   const { nodes } = site.spec[site.site];

@@ -92,7 +92,8 @@ async function renewLeaseAndOpenGate(epoch: number, site: Site): Promise<boolean
 /** Asks the voters to make this site the primary, with `epoch` as the number of its turn. Returns whether they agree. */
 async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   const isAcquired = await acquireLease(site, epoch);
-  if (!isAcquired) site.log(['WARNING', `Epoch ${epoch} was not granted to this site: trying again`]);
+  if (!isAcquired)
+    site.log(['WARNING', `Epoch ${epoch} (a turn as the primary) was not granted to this site: trying again`]);
   return isAcquired;
 }
 

@@ -18,7 +18,10 @@ import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
 import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
 
-/** Collects the facts once, decides, and takes the steps. Returns undefined if another program holds the site's lock. */
+/**
+ * Collects the facts once, decides, and takes the steps. `counted`: whether a failed check of the other site counts toward
+ * `failover.failures`. `checks`: the log of the job `check-promote`. Returns undefined if another program holds the site's lock.
+ */
 async function lookAndActOnce(site: Site, counted: boolean, checks: LookLog): Promise<LookResult | undefined> {
   const lock = await takeFileLock(site.lock ?? lockFile, 'cfha sites watch');
   if ('holder' in lock) {
@@ -102,7 +105,7 @@ async function handleGateChange(
   { site, wasOpen }: { site: Site; wasOpen: boolean },
 ): Promise<boolean> {
   if (wasOpen && gate === 'closed') await resetClientConnections(site);
-  // A region's virtual IP starts only after the promotion, so the test would come too early.
+  // A region is not tested: the witnesses would connect to its virtual IP, which Pacemaker may not have started yet.
   if (!wasOpen && gate === 'open' && region === undefined) reportUnreachablePort(site);
   return gate === 'open';
 }

@@ -29,7 +29,7 @@ const listStatuses = (sites: readonly SiteReport[]): readonly PairStatus[] =>
 export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
   const statuses = listStatuses(sites);
   const serving = statuses.filter(({ writable }) => writable === 'here').map(({ here }) => here.host);
-  const writable = serving.length > 0 || (sites.some((site) => maySilentSiteServe(site, statuses)) ? null : false);
+  const writable = serving.length > 0 || (sites.some((site) => maySilentSiteBeWritable(site, statuses)) ? null : false);
   const isHealthy = serving.length === 1 && sites.every((site) => 'status' in site && site.status.code === 0);
   const twoGates = `${serving.join(' and ')} both accept clients: run cfha sites status again; if that stays so, stop PostgreSQL on one site`;
   return {
@@ -44,7 +44,7 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
  * Whether a site that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check by the other
  * site. The result is false only if another host reports that this site is a standby, or has no valid lease (right to accept clients).
  */
-function maySilentSiteServe(site: SiteReport, statuses: readonly PairStatus[]): boolean {
+function maySilentSiteBeWritable(site: SiteReport, statuses: readonly PairStatus[]): boolean {
   const holder = site.region ?? site.host;
   // `there.host` names a whole site, never one node of a region. So only the lease can prove that such a node accepts no clients.
   const provesClosed = ({ there, lease, witnesses }: PairStatus): boolean =>

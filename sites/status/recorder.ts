@@ -1,6 +1,6 @@
 // `cfha sites status --record`, which cfha-site-status.service runs: saves the status of the pair for the health endpoint. This process is
-// separate from `cfha sites watch`, so it cannot delay that service's lease renewals. This process can also report that the service has
-// stopped.
+// separate from `cfha sites watch`, so it cannot delay that service's lease renewals. As a separate process, it can also report that
+// `cfha sites watch` has stopped.
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { makeDirectory, replaceFile } from '../../lib/host/files/disk.ts';

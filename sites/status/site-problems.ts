@@ -15,7 +15,7 @@ function listServerRules({ here, there, outside, watch }: PairStatus): readonly 
     [
       'PORT_UNREACHABLE',
       gate === 'open' && outside?.reached === 0,
-      `the gate of ${host} is open, but no witness reaches the port`,
+      `the packet filter of ${host} admits clients, but no witness reaches the port`,
       `check the other firewalls of ${host}`,
     ],
     [
@@ -27,7 +27,7 @@ function listServerRules({ here, there, outside, watch }: PairStatus): readonly 
     [
       'WATCH_STOPPED',
       watch === 'stopped',
-      `the watch of ${host} does not run`,
+      `the failover service of ${host} does not run`,
       `systemctl start cfha-global-watch, on ${host}`,
     ],
     [

@@ -1,6 +1,6 @@
 // Decides how much WAL a site retains, so that pg_rewind can later rewind a former primary. A physical replication slot retains this WAL.
-// No standby streams through the slot, so `cfha sites watch` has to advance it. The standby site has such a slot too, because that site
-// might be promoted later.
+// No standby streams through the slot, so PostgreSQL never advances it, and `cfha sites watch` does that instead. The standby site has such
+// a slot too. After a promotion of that site, the rewound former primary needs WAL from before the promotion.
 import {
   requireRow,
   readBoolean,
@@ -14,6 +14,7 @@ import type { LogLine } from '../rules/facts.ts';
 
 export const retentionSlotName = 'cfha_global';
 
+/** The state of the slot that retains WAL for the other site, with the settings and LSNs that decide how far the slot may advance. */
 export type RetainedWal = {
   /** max_slot_wal_keep_size in bytes; undefined if it has no limit. */
   readonly limit: bigint | undefined;

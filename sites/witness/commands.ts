@@ -117,7 +117,7 @@ export async function removeWitnessCommand(yes: boolean, terminal: CommandTermin
   const what = 'This witness stops voting. If too few witnesses remain, no site can take over.';
   if (!(await askToContinue(yes, terminal, what))) return 2;
   return runReportingErrors(terminal, async () => {
-    // `cfha sites install` writes a unit of the same name, which this command must not remove.
+    // Only a unit that mentions witness.json is removed. `cfha sites install` writes a unit of the same name, which must stay.
     const own = [buildWitnessUnit('', [])].filter(({ path }) => readText(path)?.includes(witnessFile) === true);
     const gone = await removeHostFiles(own, createSpawnExec());
     deleteFile(witnessFile);

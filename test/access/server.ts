@@ -5,7 +5,7 @@ import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootst
 import { buildRegionContext, type RegionContext } from '../../bootstrap/context.ts';
 import { findNodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
-import { formatLookScript } from '../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript } from '../../bootstrap/look/look-script.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import { formatMessage, type Message } from '../../bootstrap/messages/messages.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
@@ -65,7 +65,7 @@ export async function must(argv: Argv, input?: string): Promise<string> {
 /** Looks at this host as cfha bootstrap does. The second node has no data yet. */
 export async function look({ spec, layout }: RegionContext): Promise<Facts> {
   const { host } = parseHostFacts(
-    await run(['sh', '-s'], formatLookScript(spec, layout, { name: 'db1' })),
+    await run(['sh', '-s'], formatHostFactsScript(spec, layout, { name: 'db1' })),
     'postgresql',
   );
   return { hosts: { db1: host, db2: { ...host, data: { state: 'absent' }, server: { state: 'stopped' } } } };
@@ -95,7 +95,7 @@ export async function reach(
 ): Promise<readonly string[]> {
   const done: string[] = [];
   const world: SideEffects = {
-    look: async () => ({ facts: await look(context) }),
+    collectFacts: async () => ({ facts: await look(context) }),
     act: async (command) => {
       const { summary, run: argv, input } = command;
       done.push(summary);

@@ -46,11 +46,11 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     { argv: renameCompleteDirectoryArgv(building, `${home}/new`) },
   ],
   look: async () => {
-    const { formatLookScript } = await import('../../bootstrap/look/look-script.ts');
+    const { formatHostFactsScript } = await import('../../bootstrap/look/look-script.ts');
     const { aContext, aSpec } = await import('../unit/bootstrap/pretend-hosts.ts');
     const spec = aSpec({ agent: { parameters: { socketdir: socket } } });
     const layout = { ...aContext(spec).layout, data, bindir, home, building, passfile: `${home}/.cfha/replication.pgpass` }; // prettier-ignore
-    return [script(formatLookScript(spec, layout))];
+    return [script(formatHostFactsScript(spec, layout))];
   },
   report: async () => {
     const { createNodeScript } = await import('../../verify/static/node-script.ts');

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pruneServiceFile, formatPruneService } from '../../bootstrap/files/wal-archive.ts';
-import { unitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../health/systemd-unit.ts';
-import { buildSiteRecorderUnit, siteRecorderUnitFile } from '../../health/site-recorder.ts';
+import { serveUnitFile, buildServeUnit, buildStatusUnit, statusUnitFile } from '../../health/systemd-unit.ts';
+import { buildSiteStatusUnit, siteStatusUnitFile } from '../../health/site-recorder.ts';
 import { listPossibleHostFiles } from '../../sites/rules/host-files.ts';
 import { expectThat, type Case } from './server/case.ts';
 import { formatWatcherService } from '../../bootstrap/files/watcher.ts';
@@ -16,9 +16,9 @@ type Unit = Readonly<{ path: string; text: string }>;
 const executable = '/usr/sbin/cfha';
 
 const units: readonly Unit[] = [
-  { path: unitFile, text: buildServeUnit({ user: 'postgres', argv: [executable, 'serve'] }) },
+  { path: serveUnitFile, text: buildServeUnit({ user: 'postgres', argv: [executable, 'serve'] }) },
   { path: statusUnitFile, text: buildStatusUnit(executable) },
-  { path: siteRecorderUnitFile, text: buildSiteRecorderUnit(executable) },
+  { path: siteStatusUnitFile, text: buildSiteStatusUnit(executable) },
   { path: pruneServiceFile, text: formatPruneService('/var/lib/pgsql/archive') },
   { path: 'cfha-watcher.service', text: formatWatcherService({ failover: 'normal', resource: 'postgresql' }, '') },
   ...Object.entries(jobServiceTexts).map(([job, text]) => ({ path: `cfha-${job}.service`, text })),

@@ -2,9 +2,9 @@
 import { firewallPrograms, formatFirewallScript } from '../../bootstrap/files/firewall.ts';
 import type { Command } from '../../bootstrap/plan/goal.ts';
 import { holdLockScript } from '../../bootstrap/hosts/nodes-lock.ts';
-import { formatLookScript } from '../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript } from '../../bootstrap/look/look-script.ts';
 import { serviceUserPrograms, formatSettingTest } from '../../bootstrap/look/setting-test.ts';
-import { formatRequirementsScript, formatSourceScript, sourcePrograms } from '../../bootstrap/look/source-script.ts';
+import { formatSourceSupportScript, formatSourceScript, sourcePrograms } from '../../bootstrap/look/source-script.ts';
 import { measureArchiveSpaceProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
 import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
@@ -60,12 +60,12 @@ function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
   const context = aContext(spec);
   const storage = deriveNodeStorage(spec, context.layout, 'db1');
   return {
-    [`look-${index}`]: formatLookScript(spec, context.layout, { name: 'db1' }),
+    [`look-${index}`]: formatHostFactsScript(spec, context.layout, { name: 'db1' }),
     [`probe-${index}`]: formatProbeScript(context),
     [`settings-${index}`]: formatSettingTest(context),
     capacity: formatCapacityScript(spec),
     source: formatSourceScript(context),
-    requirements: formatRequirementsScript(context, ['pg_trgm']),
+    requirements: formatSourceSupportScript(context, ['pg_trgm']),
     ...(storage === undefined ? {} : { storage: formatStorageScript(storage) }),
   };
 }

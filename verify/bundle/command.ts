@@ -1,4 +1,5 @@
-// cfha report: collects what a colleague needs to examine a region, removes the secrets, and writes one .tar.gz file.
+// cfha report: collects the status, configuration and logs of a region for a support case, removes the secrets, and writes one .tar.gz
+// file.
 import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';

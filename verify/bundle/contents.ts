@@ -1,4 +1,5 @@
-// Selects the time ranges that the logs in a report cover, and formats the report's first page. No function here does I/O.
+// Selects the time ranges of the logs that `cfha report` collects, and formats README.txt, the first page of its tar file. No function here
+// does I/O.
 import type { HistoryEntry } from '../../operate/history/entries.ts';
 import { formatHistory } from '../../operate/history/report.ts';
 import type { Diagnosis } from '../diagnosis/diagnosis.ts';

@@ -7,7 +7,10 @@ import { openDrillSession, type Session, type DatabaseTarget } from './session.t
 
 const probeIntervalMs = 250;
 
-/** This query succeeds only on a primary. Unlike a real write, the query does not wait for a synchronous standby. */
+/**
+ * This query succeeds only on a primary. Unlike a real write, the query does not wait for a synchronous standby, so it also detects a
+ * primary whose commits hang.
+ */
 const probeSql = 'select txid_current()';
 /** SQLSTATEs with which a standby, or a server that is starting, reports that it accepts no writes. */
 const readOnlySqlStates = /^(25006|55000|57P03)$/;
@@ -15,7 +18,7 @@ const readOnlySqlStates = /^(25006|55000|57P03)$/;
 /**
  * Starts to test each server for writes. The returned function ends the test and returns the result of every attempt. `hasPacketFilters` is
  * true for a pair of sites, where a packet filter keeps clients from every server but the primary. A server that does not answer then
- * counts as not writable. In a region, no result is recorded for such a server.
+ * counts as not writable. In a region, such a server might still accept writes from other clients, so no result is recorded.
  */
 export function startWriteProber(
   targets: Readonly<Record<string, DatabaseTarget>>,

@@ -30,7 +30,7 @@ function describeNodeLossReaction(output: string, view: View, lost: string): str
   if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
   // With several standbys, the simulation shows no promotion: the agents set a promotion score only after they have compared the standbys'
   // WAL. crm_simulate runs no agents.
-  return `${fencing}; ${view.nodes.length > 2 ? 'a promotion depends on the election of the standbys' : 'NO node is promoted'}`;
+  return `${fencing}; ${view.nodes.length > 2 ? 'the standbys would first have to elect a primary' : 'NO node is promoted'}`;
 }
 
 /** Returns the node that the simulation promotes, from a line such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */

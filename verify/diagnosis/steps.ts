@@ -1,5 +1,6 @@
-// The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in the CloudForms reference architecture (Appendix C).
-// Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is reported.
+// The steps of `cfha diagnose`, as data, in the order of the troubleshooting guide in Red Hat's reference architecture for CloudForms
+// databases (Appendix C). Each step lists problem codes of `cfha status` and `cfha verify`. The step fails if one of these codes is
+// reported.
 
 export type DiagnosisStep = {
   /**
@@ -76,7 +77,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   },
   {
     section: 'C.3',
-    says: 'no lock prevents the start of a former primary',
+    says: 'no PGSQL.lock prevents the start of a former primary',
     codes: ['LOCK', 'FORMER_PRIMARY_LOCKED'],
     command: 'cfha unlock NODE',
   },

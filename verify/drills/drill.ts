@@ -67,6 +67,7 @@ export type DrillStep<State> =
 /** A script that undoes a failure. The script must succeed when it runs twice, and when there was no failure. */
 export type UndoScript = { readonly on: string; readonly script: string };
 
+/** What must be true after a drill. `primary`: whether the same node must stay the primary, or another node must be promoted. */
 export type ExpectedOutcome<Baseline> = {
   readonly primary: 'stays' | 'moves' | 'either';
   /** Returns the nodes that must reboot during the drill; any other reboot fails the drill. With `any`, reboots are not checked. */

@@ -1,4 +1,5 @@
-// Reads the evidence of a drill: the hosts' journals and the client's writes. Journal times are converted to the local clock.
+// Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes. Journal times are
+// converted to the local clock.
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';

@@ -1,5 +1,5 @@
-// Runs one drill while a client writes: causes the failure, undoes it, and waits until the region or pair is healthy. Before the failure,
-// the scripts that undo it are stored on the hosts.
+// Runs one drill, a deliberate failure, while a test client writes: causes the failure, undoes it, and waits until the region or pair is
+// healthy. Before the failure, the scripts that undo it are stored on the hosts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startWriteProber } from '../client/prober.ts';
 import { startWriter } from '../client/writer.ts';

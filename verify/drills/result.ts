@@ -16,11 +16,14 @@ export type DrillMeasurements = {
   /** Why the region or pair was not healthy when the time limit for recovery expired; empty if it recovered. */
   readonly lacks: readonly string[];
   readonly primaryAfter: string | undefined;
+  /** The hosts that have rebooted during the drill. */
   readonly rebooted: readonly string[];
   readonly measure: WriteSummary;
   /** The number of acknowledged writes in each second of the drill, for the chart in the HTML report. */
   readonly perSecond: readonly number[];
+  /** Two servers that accepted writes at the same time; undefined if that never happened. */
   readonly overlap: WriteOverlap | undefined;
+  /** The time spans in which each server accepted writes. */
   readonly spans: readonly WritableSpan[];
   readonly phases: readonly FailoverPhase[];
   readonly lines: readonly LogLine[];
@@ -68,6 +71,7 @@ export function judgeDrill<S extends DrillBaseline>(
   };
 }
 
+/** True if the loss of acknowledged writes does not fail this drill. */
 function mayLoseCommits<S extends DrillBaseline>(
   { expected }: DrillToJudge<S>,
   { baseline, limits }: BaselineAndLimits<S>,

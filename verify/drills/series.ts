@@ -50,7 +50,10 @@ function forbidsFurtherDrills({ verdict, played, name }: DrillResult): boolean {
   return isDamaged || (name === 'fence' && verdict === 'broken');
 }
 
-/** Returns why a drill must not run on a healthy system; undefined if it may run. `results`: the results of the earlier drills. */
+/**
+ * Returns why a drill must not run although the region or pair is healthy; undefined if it may run. `results`: the results of the earlier
+ * drills.
+ */
 function findRefusal<S, State>(
   { refuse, needs }: Drill<S, State>,
   baseline: S,

@@ -6,6 +6,7 @@ import type { DrillBaseline, DrillObservation, DrillStep } from './drill.ts';
 import { observeSystem, waitForNextPoll, StepFailed, type DrillRun } from './drill-run.ts';
 import { runRecordedUndo } from './undo.ts';
 
+/** The number of additional clients that a `load` step starts. */
 export const loadClientCount = 8;
 
 type StepOfKind<State, Do> = Extract<DrillStep<State>, { do: Do }>;

@@ -9,7 +9,7 @@ import type { DrillResult } from './result.ts';
 /** A drill's access to the hosts, the database and the terminal. */
 export type DrillContext = {
   readonly hosts: ReachableHosts;
-  /** Where the client writes: the virtual IP, or both sites. */
+  /** Where the test client writes: the virtual IP of a region, or the addresses of both sites of a pair. */
   readonly writeTargets: WriteTargets;
   /** The connection parameters of each PostgreSQL server at its host's own address, by host name. */
   readonly ownTargets: Readonly<Record<string, DatabaseTarget>>;
@@ -18,11 +18,13 @@ export type DrillContext = {
 };
 
 export type SystemUnderTest<Baseline extends DrillBaseline, State> = {
+  /** The word for the system in messages. */
   readonly subject: 'region' | 'pair';
   readonly context: DrillContext;
   readonly observe: () => Promise<HostStates<State>>;
   /** Returns the reasons why the system is not healthy; an empty list if it is healthy. */
   readonly problems: (states: HostStates<State>, baseline: Baseline) => readonly string[];
+  /** Returns the host that is the primary in these states; undefined if there is none. */
   readonly primaryIn: (states: HostStates<State>) => string | undefined;
   readonly rebooted: (now: HostStates<State>, before: HostStates<State>) => readonly string[];
   /** Returns the observation in one line, for the error message of a step. */

@@ -1,5 +1,6 @@
-// Records the undo scripts of a drill on the hosts before any failure is caused, and runs the scripts afterwards. In case cfha is killed or
-// loses its connection, a systemd timer on each host runs the script 20 minutes after it was stored.
+// An undo script repairs the failure that a drill causes, such as a blocked network. This file stores these scripts on the hosts before the
+// failure, and runs the scripts afterwards. In case cfha is killed or loses its connection, a systemd timer on each host runs the script 20
+// minutes after it was stored.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';

@@ -8,7 +8,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { selectRegionDrills, regionDrills, warnOfUntestedFencing } from './drills/order.ts';
+import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from './drills/order.ts';
 import type { RegionDrill } from './drill.ts';
 import type { GapAndLossLimits } from '../drills/result.ts';
 import type { DrillContext } from '../drills/system.ts';
@@ -81,7 +81,7 @@ async function verifyWithDrills(
     limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
     confirm: ({ primary }) => {
-      const warning = warnOfUntestedFencing(selected);
+      const warning = findUntestedFencingWarning(selected);
       if (warning !== undefined) terminal.err(`cfha: warning: ${warning}\n`);
       const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
       const prompt = 'Type the name of the region to start: ';

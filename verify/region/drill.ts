@@ -4,7 +4,7 @@ import type { Drill, DrillObservation, HostStates, DrillStep } from '../drills/d
 import type { CibFacts } from '../static/facts.ts';
 import type { GapLimits } from './gap-limits.ts';
 
-/** A healthy region, before a drill starts. */
+/** The nodes, roles and settings of a healthy region before a drill starts. */
 export type RegionBaseline = {
   readonly primary: string;
   readonly standbys: readonly string[];

@@ -1,5 +1,6 @@
-// The longest time that clients may wait in a drill. If every node runs the watcher (cfha-watcher.service), which shortens failovers, the
-// limits follow from the region's timeouts (docs/tuning.md). Other regions, such as those with the pgsql agent, have wider limits.
+// The longest time for which clients may be unable to write during a drill (the gap). If every node runs the watcher
+// (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts (docs/tuning.md). Other regions, such as
+// those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fence-device.ts';
 import { readFencingProperty } from '../static/cib-queries.ts';
@@ -21,8 +22,8 @@ const fencingSeconds = 15;
 const freezeDetectionSeconds = 10;
 
 /**
- * Returns how long clients may wait in each kind of drill. The limits depend on the mode of cfha-watcher.service on the nodes, Corosync's
- * timeouts and the fencing delay.
+ * Returns how long clients may wait in each kind of drill. The limits depend on whether and how cfha-watcher.service runs on the nodes, on
+ * Corosync's timeouts, and on the fencing delay.
  */
 export function calculateGapLimits(cib: CibFacts, nodes: readonly NodeFacts[]): GapLimits {
   const sbdSeconds = calculateSbdFencingSeconds(cib);

@@ -1,4 +1,5 @@
-// Builds the baseline of a drill: the region's roles and settings before the drill, from the facts of the static checks.
+// Builds the baseline of a drill: the region's roles and settings before the drill, from the facts that were collected for the read-only
+// checks.
 import { isArchiveConfigured } from '../static/archive-settings.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';

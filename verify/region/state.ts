@@ -40,7 +40,10 @@ function describeCib(cib: CibFacts): readonly string[] {
   ];
 }
 
-/** Returns the state of the region as lines. `last-lrm-refresh` is left out, because Pacemaker itself changes it. */
+/**
+ * Returns the configuration, roles and files of the region as lines of text. The cluster property `last-lrm-refresh` is left out, because
+ * Pacemaker itself changes it.
+ */
 export async function readRegionInventory(hosts: ReachableHosts, cib: CibFacts): Promise<readonly string[]> {
   const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;

@@ -1,4 +1,5 @@
-// Verifies a region: static checks, then the drills, then a comparison of the state before and after the drills.
+// Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
+// drills.
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';

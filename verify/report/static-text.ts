@@ -29,6 +29,7 @@ export function formatChecks(judged: readonly JudgedCheck[], all: boolean): stri
   return [...rest.map(formatCheck), ...bad.flatMap(formatBrokenCheck), formatVerdictCounts(judged), ''].join('\n');
 }
 
+/** Returns how many checks have each verdict. `held` counts passed checks, and `advised` counts failed checks of the severity `advice`. */
 export function formatVerdictCounts(judged: readonly JudgedCheck[]): string {
   const count = (verdict: JudgedCheck['verdict']) => judged.filter((one) => one.verdict === verdict).length;
   const fails = judged.filter(isFailedCheck).length;

@@ -33,6 +33,7 @@ const createBothSitesJudge =
       : judge(first, second, facts);
   };
 
+/** Returns a `judge` function that passes if both sites report the same value for `key`. `name` labels that value in the report. */
 const createEqualValueJudge = (key: string, name: string) =>
   createBothSitesJudge((first, second) =>
     passIfEqual(
@@ -57,6 +58,7 @@ const judgeEachSite = (
 
 const splitFields = (text: string | undefined): readonly string[] => (text ?? '').split(' ').filter(Boolean);
 
+/** True if the site's replication slot retains WAL for the other site, is not lost, and has a limit of at least max_wal_size. */
 const retainsWal = (kept: SiteFacts['status']['kept']): boolean =>
   typeof kept?.from === 'string' && !kept.lost && !kept.small;
 
@@ -104,7 +106,7 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createBothSitesJudge((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
   },
   {
-    code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses, and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
+    code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses (third hosts that vote on which site may accept clients), and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',
     judge: createBothSitesJudge((a, b, { hasWitnesses }) => hasWitnesses ? judgeEachSite([a, b], ({ status: { witnesses } }) => witnesses === undefined || witnesses.answer < witnesses.of ? `${String(witnesses?.answer ?? 0)} of ${String(witnesses?.of ?? 0)} witnesses answer` : undefined, 'both sites reach all witnesses') : passIf(false, 'no witnesses: after a partition both sites can be primaries')),
   },
   {
@@ -116,7 +118,7 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createBothSitesJudge((a) => a.status.outside === undefined ? createInapplicableVerdict('no witness can test the port') : passIf(a.status.outside.reached === a.status.outside.tried, `${String(a.status.outside.reached)} of ${String(a.status.outside.tried)} witnesses reach the port`)),
   },
   {
-    code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch runs on each site, and starts at boot', source: 'CloudForms reference architecture, 5.1.3, where cron jobs check the sites', remedy: 'run cfha sites install',
+    code: 'WATCH', severity: 'critical', says: 'the service cfha-global-watch, which detects failures and fails over, runs on each site and starts at boot', source: 'CloudForms reference architecture, 5.1.3, in which cron jobs do the work of this service', remedy: 'run cfha sites install',
     judge: createBothSitesJudge((a, b) => judgeEachSite([a, b], ({ answers }) => answers['cron'] === 'yes' || answers['watch'] === 'active enabled' ? undefined : `cfha-global-watch is ${answers['watch'] ?? ''}`, 'the sites are checked by cfha-global-watch or by cron')),
   },
   {

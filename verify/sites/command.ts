@@ -57,7 +57,7 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
   if (hasRegion(pair.spec))
     return printRefusal(
       terminal,
-      'a site is a region, and these drills need two single servers: run cfha sites status --both, and cfha verify for the region',
+      'a site is a region (a Pacemaker cluster), and these drills need two single servers: run cfha sites status --both, and cfha verify for the region',
     );
   try {
     return await withBothSites(pair, (hosts) => runVerification(options, { ...pair, drills, hosts }, terminal));
@@ -78,7 +78,8 @@ async function runVerification(
   const { targets } = found;
   if (options.undo) return undoDrills(hosts, targets, terminal);
   const runsOnSite = site !== undefined;
-  const fencing = !runsOnSite && drills.some(usesFenceDevice) ? requireFenceDevice(spec, options.config) : undefined;
+  const fencing =
+    !runsOnSite && drills.some(usesFenceDevice) ? readFenceDeviceOrThrow(spec, options.config) : undefined;
   const { host } = spec.first;
   const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again:`;
   const findings = await verifyPair({
@@ -96,8 +97,11 @@ function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {
   return 2;
 }
 
-/** Returns the fence device of global.yaml, if there is one. Throws `OperationalError` if its password cannot be read. */
-function requireFenceDevice(spec: PairSpec, config = configFile): PairFenceDevice | undefined {
+/**
+ * Returns the fence device from global.yaml, the configuration file of the pair, if there is one. Throws `OperationalError` if its password
+ * cannot be read.
+ */
+function readFenceDeviceOrThrow(spec: PairSpec, config = configFile): PairFenceDevice | undefined {
   const read = readFenceDevice(spec, dirname(config), secretInput);
   if ('problems' in read) throw new OperationalError(formatFileProblems(config, read.problems));
   return read.device;

@@ -12,6 +12,10 @@ export type PairFenceDevice = {
   readonly hosts: Readonly<Record<string, string>>;
 };
 
+/**
+ * The roles and settings of a healthy pair before a drill. `service`, `user` and `data`: PostgreSQL's systemd unit, user and data
+ * directory.
+ */
 export type PairBaseline = {
   readonly primary: string;
   readonly standby: string;
@@ -54,5 +58,5 @@ export const firewallTable = 'cfha_verify';
  */
 export const refuseIfRunningOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
   runsOnSite
-    ? 'a client on a site passes both gates, so it cannot measure this drill: run cfha on a third host'
+    ? 'a client on a site passes both gates (the sites’ packet filters), so it cannot measure this drill: run cfha on a third host'
     : undefined;

@@ -76,7 +76,7 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'for the same time as in the drill "stop"',
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md',
-    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate, so it could accept writes after SIGCONT'),
+    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate (its packet filter for clients), so that server could accept writes after SIGCONT'),
     steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
     undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.user)} postgres || true` }],
     expected: { ...roleChangeOutcome, loss: 'async' },
@@ -89,7 +89,7 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'cfha sites watch creates the packet filter again',
     source: 'docs/sites.md, The gate',
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the gate of ${s.primary} is removed`, breaks: true, script: 'nft delete table inet cfha_global' },
+      { do: 'run', on: s.primary, says: `the gate of ${s.primary}, its packet filter for clients, is removed`, breaks: true, script: 'nft delete table inet cfha_global' },
       { do: 'wait', says: 'the gate exists again and is open', seconds: s.failoverSeconds + 30, until: ({ states }) => states[s.primary]?.here.gate === 'open' },
     ],
     undo: listNoUndoScripts,

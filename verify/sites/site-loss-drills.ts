@@ -1,5 +1,5 @@
-// The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The fence agent runs on the
-// second site, so that the undo script there can switch the first site on even if cfha is killed.
+// The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
+// agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
 import { buildFenceAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
 import type { PowerAction } from '../drills/power-scripts.ts';
 import {
@@ -64,7 +64,7 @@ table inet ${firewallTable} {
 }
 E`;
 
-const rebootOutcome = {
+const siteLossOutcome = {
   primary: 'moves',
   loss: 'async',
   rebooted: ({ primary }: PairBaseline) => [primary],
@@ -84,10 +84,10 @@ export const siteLossDrills: readonly PairDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: `${s.primary} reaches no other host`, breaks: true, script: buildIsolationCommand(s.sshPort) },
       buildPromotionWaitStep(s),
-      { do: 'wait', says: `${s.primary} reports a closed gate`, seconds: 60, until: ({ states }) => states[s.primary]?.here.gate === 'closed' && acceptsWrites(states[s.standby]) },
+      { do: 'wait', says: `${s.primary} reports a closed gate: it blocks clients`, seconds: 60, until: ({ states }) => states[s.primary]?.here.gate === 'closed' && acceptsWrites(states[s.standby]) },
     ],
     undo: (s) => [{ on: s.primary, script: `nft delete table inet ${firewallTable} 2>/dev/null || true` }],
-    expected: { ...rebootOutcome, rebooted: () => [] },
+    expected: { ...siteLossOutcome, rebooted: () => [] },
   },
   {
     name: 'fence',
@@ -106,7 +106,7 @@ export const siteLossDrills: readonly PairDrill[] = [
       ...buildPowerOnSteps(s),
     ],
     undo: listPowerOnScripts,
-    expected: rebootOutcome,
+    expected: siteLossOutcome,
     seconds: bootTimeoutSeconds,
   },
   {
@@ -126,7 +126,7 @@ export const siteLossDrills: readonly PairDrill[] = [
       ...buildPowerOnSteps(s),
     ],
     undo: listPowerOnScripts,
-    expected: rebootOutcome,
+    expected: siteLossOutcome,
     seconds: bootTimeoutSeconds,
   },
 ];

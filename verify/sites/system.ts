@@ -1,4 +1,4 @@
-// Lets the drills observe a pair of sites, judge whether it is healthy, and fail back.
+// Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
 import { remoteCommand } from '../../sites/paths.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { pollUntilGood } from '../drills/polling.ts';
@@ -30,7 +30,7 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
     rebooted: listRebootedSites,
     describe: describePair,
     waitUntilHealthy: () => waitUntilHealthy(context, baseline),
-    failback: { proceed: (states) => continueFailback(states, context, baseline), notes: describeFailback },
+    failback: { proceed: (states) => continueFailback(states, context, baseline), notes: listFailbackNotes },
     hasPacketFilters: true,
     journal: { services: 'cfha', signs: siteLogPatterns, vip: undefined },
     limits: { firstWrites: 30, scriptSeconds: 60, healthySeconds: 300, maxWriteGapMs: 2000 },
@@ -66,7 +66,7 @@ async function continueFailback(
 }
 
 /** Returns a note for the report: the drill has failed back by itself, but after a real failover an administrator must fail back. */
-function describeFailback({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
+function listFailbackNotes({ name, played }: DrillResult, { primary, standby }: PairBaseline): readonly string[] {
   if (played?.primaryAfter !== standby || name === 'switchover') return [];
   return [
     `after a real failure an administrator must fail back: cfha sites rejoin, then cfha sites switchover, on ${primary} (this drill has done both)`,

@@ -1,4 +1,5 @@
-// The types of a static check and of its verdict. The table of checks in docs/verify.md is generated from values of type `Check`.
+// The types of a static check, which only reads and causes no failure, and of its verdict. The table of checks in docs/verify.md is
+// generated from values of type `Check`.
 import type { VerifyFacts } from './facts.ts';
 
 /** How serious a failed check is. `advice` does not change the exit code. */
@@ -10,6 +11,7 @@ export type Severity = 'critical' | 'warning' | 'advice';
  */
 export type RequiredFacts = 'configuration' | 'status' | 'nodes' | 'region';
 
+/** The result of a check. `held`: passed. `broken`: failed. `evidence`: the values that the check has found. */
 export type CheckVerdict =
   | { readonly verdict: 'held' | 'broken'; readonly evidence: readonly string[] }
   /** `unknown`: facts are missing. `without object`: the check does not apply. */

@@ -1,4 +1,5 @@
-// The facts that the static checks judge: types only. node-script.ts collects them; node-facts.ts and cib-facts.ts parse them.
+// The facts that the read-only (static) checks of `cfha verify` judge: types only. node-script.ts collects them; node-facts.ts and
+// cib-facts.ts parse them.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { PlatformFacts } from './platform-facts.ts';
@@ -19,6 +20,7 @@ export type Primitive = {
 export type CibFacts = {
   readonly view: View;
   readonly properties: Values;
+  /** The resource defaults of the cluster (rsc_defaults). */
   readonly defaults: Values;
   readonly operationDefaults: Values;
   readonly primitives: readonly Primitive[];
@@ -82,6 +84,7 @@ export type NodeFacts = {
   readonly corosyncConf: { readonly hash: string; readonly text: string };
   /** The configuration values with which corosync runs, by their keys in corosync-cmapctl. */
   readonly corosync: Values;
+  /** The state of Corosync's links to the other nodes. */
   readonly links: readonly ConnectionTest[];
   /** The state of each systemd unit, such as `active enabled`. */
   readonly units: Values;
@@ -89,6 +92,7 @@ export type NodeFacts = {
   readonly clockMs: number;
   /** The largest possible error of `clockMs`, in milliseconds: half the round-trip time to the node. */
   readonly clockErrorMs: number;
+  /** Whether a time service synchronises the clock; undefined if timedatectl does not report that. */
   readonly synchronised: boolean | undefined;
   readonly server: ServerFacts | undefined;
   /** True if PGSQL.lock exists on the node. */

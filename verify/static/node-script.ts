@@ -19,6 +19,7 @@ import { isOwnAgent } from '../../meta/agent-names.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
+/** Selects one JSON object with the settings and the replication state of a server. node-facts.ts parses it into `ServerFacts`. */
 export const serverFactsQuery = `SELECT json_build_object(
   'standby', pg_is_in_recovery(),
   'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN (${checkedSettings.map((name) => `'${name}'`).join(', ')})),

@@ -81,8 +81,8 @@ function findTimelineProblem(
 
 /**
  * Returns why the server must not get this history file; undefined if it may. A starting server gets only a timeline that its data can
- * reach and that is in the primary's history. A started server is denied only a reachable timeline that can never become part of the
- * primary's history.
+ * reach and that is in the primary's history. A started server is denied a timeline only if two conditions hold. The server could switch to
+ * that timeline, and the primary has continued on the parent timeline beyond the fork.
  */
 function findHistoryProblem(
   history: HistoryFile,

@@ -1,4 +1,5 @@
-// Distinguishes the WAL of a server's own timeline history from WAL that a failover has abandoned.
+// Distinguishes the WAL of a server's own timeline history from abandoned WAL, which a former primary wrote after a failover had forked the
+// timeline.
 import { join } from 'node:path';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildHistoryFileName, buildSegmentName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';

@@ -13,6 +13,7 @@ export type ArchiveMark = {
 
 export const markFileName = 'cfha-archive.json';
 
+/** Returns the content of the archive's cfha-archive.json. Throws `ExpectedError` if that file is missing or damaged. */
 export function readArchiveMark(disk: FileSystem, directory: string): ArchiveMark {
   return parseArchiveMark(directory, readMarkText(disk, directory));
 }

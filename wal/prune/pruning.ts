@@ -19,7 +19,10 @@ export type PruningFacts = {
   readonly catalog: BackupCatalog;
   readonly server: ServerWalState;
   readonly notes: readonly StandbyNote[];
-  /** The name of this node. This node's entry in `notes` is ignored, because the entry dates from the time when this node was a standby. */
+  /**
+   * The name of this node, the primary. `notes` has the oldest WAL that each standby needs. This node's own entry is ignored, because the
+   * entry dates from the time when this node was a standby.
+   */
   readonly node: string;
   readonly nowMs: number;
 };

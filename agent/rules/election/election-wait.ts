@@ -61,8 +61,8 @@ export function findElectionObstacle(context: RuleArguments): Reason | undefined
 }
 
 /**
- * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing costs no time, because Pacemaker promotes no
- * node before the fencing.
+ * Returns true if the node is lost and Pacemaker has yet to fence it. Waiting for that fencing does not delay the failover, because
+ * Pacemaker promotes no node before the fencing.
  */
 function isAwaitingFencing(peer: string, { snapshot }: RuleArguments): boolean {
   const node = findNode(snapshot, peer);

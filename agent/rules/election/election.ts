@@ -54,14 +54,16 @@ function postponeElection(answer: ServerStatus, context: RuleArguments): Decisio
 
 /**
  * With quorum commit (`synchronous_standbys`), returns true if this standby has not replayed all of its local WAL since its start. The
- * replay position may then be below a commit that only this standby has confirmed. The sign is a missing received position: PostgreSQL
- * reports one only when it tries to stream, which is after that replay. A server with PGSQL.lock is exempt: it was started without a
- * primary_conninfo, so it never tries to stream. That server has replayed its WAL in a crash recovery.
+ * replay position may then be below a commit that only this standby has confirmed. The sign is that pg_last_wal_receive_lsn() is null.
+ * PostgreSQL sets that value only when it tries to stream, which is after that replay. The result is false for a former primary that still
+ * has PGSQL.lock. That server was started without a primary_conninfo, so it never tries to stream. That server has replayed its WAL in a
+ * crash recovery.
  */
 function isQuorumStandbyReplaying({ received }: ServerStatus, { snapshot, call }: RuleArguments): boolean {
   return call.parameters.synchronous_standbys > 0 && received === undefined && !snapshot.lock;
 }
 
+/** Returns a message with the WAL of other nodes that this node lacks; undefined if not all nodes have been compared. */
 function findPromotionLossReason(context: RuleArguments): Reason | undefined {
   const lost = findPromotionLosses(context);
   return lost === undefined ? undefined : { code: 'INCOMPLETE', losses: lost.join('; ') };
@@ -79,8 +81,9 @@ type Candidate = {
 };
 
 /**
- * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined if the rounds must
- * decide: a position is still missing after the wait, or this node still receives WAL.
+ * With election=published, decides the election as soon as all nodes have published their positions. Returns undefined if the election must
+ * fall back to counting rounds, one in each monitor. That happens if a position is still missing after the wait, or if this node still
+ * receives WAL.
  */
 function holdElectionWithoutRounds(candidate: Candidate, context: RuleArguments): Decision | undefined {
   const { position, published, isReceiving } = candidate;
@@ -110,8 +113,9 @@ function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArgume
 }
 
 /**
- * Ends the election. The node with the newest WAL gets the promotion score 1000. A loser marks itself as out of date, except with quorum
- * commit, where a later election may still need its position.
+ * Ends the election. The node with the newest WAL gets the promotion score 1000. A loser marks itself as out of date (DISCONNECT), except
+ * with quorum commit (`synchronous_standbys`). With quorum commit, a later election needs a minimum number of synchronous standbys, and
+ * this node may have to be one of them.
  */
 function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
   const { position } = candidate;

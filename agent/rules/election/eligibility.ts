@@ -14,8 +14,8 @@ import { findHistoryMismatch } from './timeline-record.ts';
 import { hasAllPeerWal } from './wal-completeness.ts';
 
 /**
- * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingHandover` checks
- * separately that this node has all WAL of a demoted primary.
+ * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingDemotionWal`
+ * checks separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   return findIneligibility(answer, context) ?? findMissingNodesReason(context);
@@ -25,8 +25,7 @@ export function findPromotionRefusal(answer: ServerStatus, context: RuleArgument
 export function findIneligibility(answer: ServerStatus, { snapshot, call }: RuleArguments): Reason | undefined {
   if (hasAllPeerWal({ snapshot, call })) return undefined;
   const mismatch = findHistoryMismatch(answer, { snapshot, call });
-  // The administrator's consent to an unlimited loss (`--accept-loss all`) overrides every objection, except a mismatch of the system
-  // identifier.
+  // If an administrator has accepted any loss (`--accept-loss all`), only a different system identifier still prevents the promotion.
   if (readAcceptedLoss(snapshot, call) === Infinity) return mismatch?.code === 'FOREIGN_SYSTEM' ? mismatch : undefined;
   const dataStatus = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   if (!isEligibleDataStatus(dataStatus, call)) return { code: 'OUT_OF_DATE', dataStatus: dataStatus ?? '' };
@@ -50,8 +49,9 @@ export function findMissingNodesReason(context: RuleArguments): Reason | undefin
  */
 function listAwaitedNodes(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
-  // An unfinished promotion of another node may have recorded some synchronous standbys as out of date. The attributes `data-status` then
-  // no longer show all standbys that may have confirmed commits. So the election waits for that node.
+  // A promotion of another node that has started and not finished (attribute `promoting`) may have recorded some synchronous standbys as
+  // out of date. The attributes `data-status` then no longer show all standbys that may have confirmed commits. So the election waits for
+  // that node.
   const promoting = listPeers(call).filter(
     (node) => readAttribute(snapshot, call, { node, key: 'promoting' }) !== undefined,
   );
@@ -76,15 +76,15 @@ export type Handover = { readonly node: string; readonly at: string };
  * Returns the end of WAL of a demoted primary if this standby does not have all of that WAL. Returns undefined if the standby has that WAL,
  * or if an administrator has accepted the loss.
  */
-export function findMissingHandover(answer: ServerStatus, context: RuleArguments): Handover | undefined {
-  const last = findLastHandover(context);
+export function findMissingDemotionWal(answer: ServerStatus, context: RuleArguments): Handover | undefined {
+  const last = findLastDemotionWalEnd(context);
   return last === undefined || hasLastWalRecord(answer, last.at) || isLossAccepted(answer, last.at, context)
     ? undefined
     : last;
 }
 
 /** Returns the highest end of WAL that any online peer has published after its demotion. */
-function findLastHandover({ snapshot, call }: RuleArguments): Handover | undefined {
+function findLastDemotionWalEnd({ snapshot, call }: RuleArguments): Handover | undefined {
   const ends = listPeers(call).flatMap((node): readonly Handover[] => {
     const at = readAttribute(snapshot, call, { node, key: 'handover' });
     return at === undefined || findNode(snapshot, node)?.online !== true ? [] : [{ node, at }];

@@ -1,5 +1,5 @@
-// A switchover loses no commit. A demoted primary publishes its end of WAL in the node attribute `handover`, and the next primary must have
-// all of that WAL.
+// Ensures that a switchover loses no commit. A demoted primary publishes its end of WAL in the node attribute `handover`, and the next
+// primary must have all of that WAL.
 import { formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import type { AgentCall } from '../../invocation.ts';
@@ -7,7 +7,7 @@ import { calculateElapsedMs, exitAfter, lookAgainAfter, type Decision } from '..
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute } from '../attributes.ts';
-import { findMissingHandover } from './eligibility.ts';
+import { findMissingDemotionWal } from './eligibility.ts';
 import { banThisNode, electPeer } from '../promotion-score.ts';
 
 /**
@@ -33,9 +33,12 @@ export function publishHandover(snapshot: Snapshot, call: AgentCall): readonly S
   });
 }
 
-/** Returns the decision to wait for missing WAL or to refuse the promotion; undefined if no WAL is missing. */
-export function awaitHandover(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
-  const end = findMissingHandover(answer, { snapshot, call });
+/**
+ * If this standby lacks WAL of the demoted primary, returns the decision to wait for that WAL or, later, to refuse the promotion. Returns
+ * undefined if no WAL is missing.
+ */
+export function awaitDemotionWal(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision | undefined {
+  const end = findMissingDemotionWal(answer, { snapshot, call });
   if (end === undefined) return undefined;
   const waited = calculateElapsedMs({ snapshot, call });
   if (snapshot.remainingMs > refusalReserveMs && waited < Math.min(maxWalWaitMs, call.timeoutMs / 2))

@@ -10,13 +10,14 @@ import { needsRecordProof } from '../sync/record-proof.ts';
 import { findNode, setAttribute, readAttribute } from '../attributes.ts';
 import { formatTimelineId } from './timeline-record.ts';
 
+/** Returns true if the parameter maximum_lag_on_failover applies. */
 function isLagLimited(call: AgentCall): boolean {
   return call.parameters.rep_mode === 'async' && call.parameters.maximum_lag_on_failover > 0;
 }
 
 /**
- * Returns the steps that record the primary's end of WAL as an attribute of each standby. An attribute of the primary's own node would be
- * deleted when that node fails.
+ * Returns the steps that record the primary's end of WAL as an attribute of each standby. A transient attribute of the primary's own node
+ * would not do, because Pacemaker deletes it when that node fails.
  */
 export function recordPrimaryPosition(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   if (!isLagLimited(call) || answer.written === undefined) return [];
@@ -67,8 +68,8 @@ export function hasLastWalRecord({ received, replayed }: ServerStatus, at: strin
 }
 
 /**
- * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has its last record. The result can be
- * false during a promotion: if the former primary is offline, or if an administrator has accepted the loss.
+ * Returns true if the primary of this standby's timeline has shut down cleanly, and the standby has that primary's last WAL record. A
+ * promotion can proceed although the result is false: if the former primary is offline, or if an administrator has accepted the loss.
  */
 function hasWalOfLastPrimary(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): boolean {
   return listPeers(call).some((node) => {

@@ -23,8 +23,8 @@ type PromotionIntent = { readonly history: string; readonly before: ReadonlyMap<
 
 /**
  * Returns the promotion that has started on this node; undefined if there is none. Also returns undefined if the attribute `promoting` has
- * the value `yes`, which lacks the nodes' earlier data status. Older versions of the agent write that value, and so does a probe that
- * adopts a running primary.
+ * the value `yes`, which lacks the nodes' earlier data status. Older versions of the agent write that value, and so does a probe that finds
+ * a running primary and accepts it (monitor.ts).
  */
 export function readPromotionIntent({ snapshot, call }: RuleArguments): PromotionIntent | undefined {
   const [history = '', ...pairs] = (readAttribute(snapshot, call, { node: call.node, key: 'promoting' }) ?? '').split(
@@ -80,13 +80,13 @@ export function concludePromotion(context: RuleArguments): PromotionConclusion {
   const now = findCurrentTimeline(intent, snapshot);
   if (intent === undefined || now === undefined) return { steps: [] };
   const end = setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined });
-  // This node records its new timeline even if it has meanwhile been recorded as out of date. Otherwise another node could start a timeline
-  // with the same number.
+  // This node writes its attribute `timeline` even if another node has meanwhile marked this node as out of date. Otherwise another node
+  // could start a timeline with the same number.
   if (now > intent.history && isPromotionOrdered(snapshot))
     return { steps: [...recordOwnTimeline(now, context), ...end] };
-  if (isIntentSuperseded(intent, context)) return { steps: end };
+  if (isPromotionSuperseded(intent, context)) return { steps: end };
   return snapshot.postmaster === undefined
-    ? undoPromotionRecords(intent, now > intent.history, context)
+    ? undoPromotionAttributes(intent, now > intent.history, context)
     : { steps: [] };
 }
 
@@ -105,7 +105,7 @@ function findCurrentTimeline(
 }
 
 /** Returns true if another node was promoted to a later timeline, or has recorded this node as out of date since this promotion started. */
-function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleArguments): boolean {
+function isPromotionSuperseded({ history, before }: PromotionIntent, context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const own = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' });
   // An administrator can force the promotion of a node that is out of date (`--accept-loss all`). So an out-of-date `data-status` shows
@@ -121,7 +121,7 @@ function isIntentSuperseded({ history, before }: PromotionIntent, context: RuleA
  * promotion. With restart_on_promote the function changes nothing, because a promotion by a restart keeps the timeline. An unchanged
  * timeline then does not prove that the promotion has failed.
  */
-function undoPromotionRecords(
+function undoPromotionAttributes(
   { before }: PromotionIntent,
   isRogue: boolean,
   { snapshot, call }: RuleArguments,

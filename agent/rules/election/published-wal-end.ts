@@ -20,8 +20,8 @@ export function formatWalEnd(answer: ServerStatus): string | undefined {
 
 /**
  * Returns the end of WAL that another node has published in this election; undefined if that node has published none. The value of an
- * offline node is ignored, because Pacemaker 3.0.2 and later keeps the attribute when the node is lost. A value from before the last
- * promotion is ignored too, if the node's instance has not started since that promotion.
+ * offline node is ignored, because Pacemaker 3.0.2 and later keeps the attribute when the node is lost. A value is ignored too if its
+ * timeline is older than the last promotion, and Pacemaker runs no instance on that node.
  */
 export function readPublishedPosition(node: string, context: RuleArguments): string | undefined {
   const { snapshot, call } = context;

@@ -15,7 +15,7 @@ import {
   findNodePromotedAfterServer,
 } from './timeline-record.ts';
 
-/** Returns why a running primary is a rogue; undefined if it is the region's primary. */
+/** Returns why a running primary is a rogue, that is, was not promoted by the cluster; undefined if it is the region's primary. */
 export function findRogueReason(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const why = describeRogueCause(answer, context);
   return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
@@ -25,8 +25,8 @@ function describeRogueCause(answer: ServerStatus, context: RuleArguments): strin
   const { snapshot, call } = context;
   const later = findNodePromotedAfterServer(answer, context);
   if (later !== undefined) return `${later} was promoted after this node`;
-  // The lock shows that an earlier action has found a rogue. The lock is checked before Pacemaker's role, because Pacemaker counts a node
-  // as promoted even after a failed promotion.
+  // `rogueLock`: an earlier action has noted in PGSQL.lock that this server was promoted outside the cluster. That file is checked before
+  // Pacemaker's role, because Pacemaker counts a node as promoted even after a failed promotion.
   if (snapshot.rogueLock === true) return 'PGSQL.lock records a promotion outside the cluster';
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : describeUnrecordedPromotion(answer, context);
 }
@@ -45,8 +45,8 @@ function describeUnrecordedPromotion(answer: ServerStatus, context: RuleArgument
 }
 
 /**
- * Returns a reason if a probe cannot yet decide whether the server is a rogue. Without quorum this node has only its own copy of the CIB,
- * which may lack a later promotion.
+ * Returns a reason if a probe cannot yet decide whether this running primary is still the region's primary. Without quorum this node has
+ * only its own copy of the CIB, which may lack a later promotion.
  */
 export function findNoQuorumReason({ snapshot, call }: RuleArguments): Reason | undefined {
   return isProbeWithoutQuorum(snapshot.cluster, call)
@@ -65,7 +65,8 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
 }
 
 /**
- * Returns why a primary that cannot be queried is a rogue, judged by the CIB alone. Returns undefined if the CIB shows no sign of a rogue.
+ * For a primary that cannot be queried, returns why the CIB shows that the cluster has not promoted this server (a rogue). Returns
+ * undefined if the CIB has no such sign.
  */
 export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
   const promoted = findPromotedPeer(context);
@@ -81,8 +82,8 @@ export function findRogueReasonInCib(context: RuleArguments): Reason | undefined
 }
 
 /**
- * Returns the steps that ban a rogue primary from promotion and write PGSQL.lock. The lock makes the next start compare this node's data
- * with those of the region's primary.
+ * For a primary that the cluster has not promoted (a rogue), returns the steps that set the promotion score -INFINITY and write PGSQL.lock.
+ * The lock makes the next start compare this node's data with those of the region's primary.
  */
 export function banRoguePrimary({ snapshot, call }: RuleArguments): readonly Step[] {
   return [...banThisNode({ snapshot, call }), ...lockRoguePrimary(snapshot)];

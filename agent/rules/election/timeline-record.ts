@@ -27,7 +27,10 @@ export function parseTimelineId(text: string | undefined): TimelineId | undefine
   return { timeline: text.slice(0, 8), system: text.slice(9) };
 }
 
-/** The content of PGSQL.lock if the node has run as a rogue primary. The PGSQL.lock that a regular promotion writes is empty. */
+/**
+ * The content of PGSQL.lock if the node has run as a primary that the cluster had not promoted (a rogue). The PGSQL.lock that a regular
+ * promotion writes is empty.
+ */
 export const rogueLockText = 'no promotion\n';
 
 /** Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before that order. */
@@ -93,7 +96,8 @@ export function findHistoryMismatch(answer: ServerStatus, context: RuleArguments
 function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
   const highest = findHighestTimeline(listRecordedPromotions(context));
-  // The last primary may be on a timeline without a record, because the pgsql agent does not record the timelines of its promotions.
+  // The last primary (LATEST) is exempt. That node may have been promoted by the pgsql agent, which does not write the attribute
+  // `timeline`.
   const isLatest = readAttribute(snapshot, call, { node: call.node, key: 'dataStatus' }) === 'LATEST';
   return highest === undefined || highest >= mine.timeline || isLatest || hasPromotionStarted(context)
     ? undefined
@@ -102,8 +106,8 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 
 /**
  * Returns true if this node's data may contain writes of a rogue: a primary that the cluster has not promoted. The function also works for
- * a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue. Second, the data are a primary's although
- * the node should be a standby. Third, its timeline is higher than every recorded one.
+ * a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue. Second, standby.signal is missing although
+ * the node should be a standby. Third, the timeline in pg_wal is higher than that of every recorded promotion.
  */
 export function hasRogueData(context: RuleArguments): boolean {
   const { snapshot } = context;
@@ -145,8 +149,8 @@ function wasPrimary({ standbySignal, freshBackup }: Snapshot): boolean {
 }
 
 /**
- * Returns the step that writes PGSQL.lock for the data of a rogue primary, so that the next start compares these data with the primary's.
- * Returns no step if the data are not a rogue's, or if a lock exists.
+ * If this node has run as a primary that the cluster had not promoted (a rogue), returns the step that writes PGSQL.lock. The next start
+ * then compares the data with the primary's. Returns no step for any other node, or if the lock exists.
  */
 export function lockRogueData(context: RuleArguments): readonly Step[] {
   return hasRogueData(context) ? lockRoguePrimary(context.snapshot) : [];
@@ -165,8 +169,8 @@ function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | u
 }
 
 /**
- * Returns the step that records the timeline of a promotion of this node. Returns no step if any node's record has the same or a later
- * timeline, or another system identifier.
+ * Returns the step that records the timeline of a promotion of this node. Returns no step if the attribute `timeline` of any node has the
+ * same or a later timeline, or another system identifier.
  */
 export function recordOwnTimeline(history: string, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(history);
@@ -177,8 +181,8 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 }
 
 /**
- * Returns the steps that delete the records of promotions to a later timeline than this server's. Call this function only when an
- * administrator has accepted the loss of the WAL on those timelines, or this node provably has that WAL.
+ * Returns the steps that delete the attribute `timeline` of each node that was promoted to a later timeline than this server's. Call this
+ * function only when an administrator has accepted the loss of the WAL on those timelines, or this node provably has that WAL.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
@@ -187,8 +191,8 @@ export function deleteLaterPromotions(answer: ServerStatus, context: RuleArgumen
 }
 
 /**
- * Returns the step by which a standby records the timeline of the promoted node. That node may still run the pgsql agent, which writes no
- * such record. This standby streams from that node, so both have the same timeline.
+ * Returns the step by which a standby records the timeline of the promoted node. That node may still run the pgsql agent, which does not
+ * write the attribute `timeline`. This standby streams from that node, so both have the same timeline.
  */
 export function recordPrimaryTimeline(
   answer: ServerStatus,
@@ -205,9 +209,9 @@ export function recordPrimaryTimeline(
 }
 
 /**
- * Returns the step that sets this node's attribute `timeline`, if its own promotion has put the data on an unrecorded timeline. The record
- * can be missing because the agent was killed before writing it, or because the attribute was lost. Even an out-of-date standby writes this
- * record while there is no primary. Only the record keeps a node on an earlier timeline from being promoted.
+ * Returns the step that sets this node's attribute `timeline`, if its own promotion has put the data on an unrecorded timeline. The value
+ * can be missing because the agent was killed before writing it, or because the attribute was lost. While there is no primary, even an
+ * out-of-date standby writes the attribute. Without the attribute, nothing would keep a node on an earlier timeline from being promoted.
  */
 export function recordMissingPromotion(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   const mine = parseTimelineId(formatTimelineId(answer));

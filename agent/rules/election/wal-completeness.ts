@@ -21,7 +21,7 @@ export function needsWalComparison(action: string, context: RuleArguments): bool
     isRelevantAction &&
     isStandbyWithoutPrimary(context) &&
     listPeers(call).every((peer) => isPeerStandby(peer, context)) &&
-    hasDisqualifyingRecord(context)
+    hasDisqualifyingAttribute(context)
   );
 }
 
@@ -37,7 +37,7 @@ function isPeerStandby(peer: string, { snapshot }: RuleArguments): boolean {
 }
 
 /** Returns true if the attributes `data-status` or `timeline` forbid a node's promotion, or if another node has started the comparison. */
-function hasDisqualifyingRecord(context: RuleArguments): boolean {
+function hasDisqualifyingAttribute(context: RuleArguments): boolean {
   const { snapshot, call } = context;
   const answer = getServerStatus(snapshot);
   const isOutOfDate = (node: string): boolean =>

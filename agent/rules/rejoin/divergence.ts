@@ -102,7 +102,7 @@ export function judgeDivergence(
   const both = findSharedSpan(local, primary);
   if (both !== undefined) return judgeSharedTimeline({ local, primary }, both, { bytes, restartOnPromote });
   return local.systemId === primary.systemId
-    ? { verdict: 'unknown', because: 'the two have no timeline in common' }
+    ? { verdict: 'unknown', because: 'this node and the primary have no timeline in common' }
     : { verdict: 'foreign system', local: local.systemId, primary: primary.systemId };
 }
 
@@ -202,8 +202,8 @@ export function describeLocalOnlyWal({ bytes, timeline, fork, end, forkUnknown }
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * Returns the comparison's result as the machine-readable value of the attribute `evidence`; undefined if an administrator has nothing to
- * decide.
+ * Returns the comparison's result as the machine-readable value of the attribute `evidence`, which shows why a start was refused. Returns
+ * undefined if the primary has all WAL of this node.
  */
 export function formatEvidenceAttribute(evidence: DivergenceEvidence): string | undefined {
   switch (evidence.verdict) {

@@ -8,7 +8,7 @@ import { describeEvidence } from './divergence.ts';
 import {
   readAllowedRejoinMethods,
   findCloneObstacle,
-  findMissingWal,
+  findMissingWalError,
   mayNeedBaseBackup,
   chooseRejoinMethod,
 } from './rejoin.ts';
@@ -46,7 +46,7 @@ export function findFollowFailure(snapshot: Snapshot, call: AgentCall): FollowFa
   const { methods } = readAllowedRejoinMethods({ snapshot, call });
   if (evidence?.verdict === 'diverged' && chooseRejoinMethod(evidence, methods, snapshot) !== undefined)
     return { restart: true, because: { code: 'CANNOT_FOLLOW', why: describeEvidence(evidence) } };
-  const message = findMissingWal(snapshot, call);
+  const message = findMissingWalError(snapshot, call);
   if (message === undefined) return undefined;
   // The standby still answers queries, so the agent does not stop it for a base backup that would then be refused.
   return mayNeedBaseBackup(snapshot, call) && findCloneObstacle(snapshot) === undefined

@@ -19,7 +19,8 @@ export function startFormerPrimary(
 ): Decision {
   const evidence = snapshot.evidence ?? { verdict: 'unknown', because: 'the data of this node were not compared' };
   const unlocked: Decision = {
-    // The timeline of an unrecorded promotion is recorded first, because the next step removes PGSQL.lock, the evidence of that promotion.
+    // If this node's last promotion is missing in the attribute `timeline`, that attribute is written first. The next step removes
+    // PGSQL.lock, which may be the only other trace of that promotion.
     ...lookAgainAfter(...before, ...recordStartedPromotionTimeline({ snapshot, call }), removeLockStep, ...start),
     because: { code: 'UNLOCKED', evidence: describeEvidence(evidence) },
   };
@@ -33,14 +34,15 @@ export function startFormerPrimary(
           ...lookAgainAfter(...before, ...isolateStart(start)),
           because: { code: 'ISOLATED' },
         };
-      // If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is promoted, this node starts and takes
-      // part in the election. That is safe, because a later promotion of another node prevents this node's promotion. That node then has a
-      // higher timeline, or has set this node's `data-status` to DISCONNECT (timeline-record.ts, eligibility.ts).
+      // No primary answers at master_ip. If a node is promoted, the virtual IP may move there soon, so the start waits. If no node is
+      // promoted, this node starts and takes part in the election. That is safe, because a later promotion of another node prevents this
+      // node's promotion. That node then has a higher timeline, or has set this node's `data-status` to DISCONNECT (timeline-record.ts,
+      // eligibility.ts).
       return hasPromotedNode(snapshot)
         ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
         : unlocked;
     default:
-      // The primary may answer at the next attempt.
+      // `passing`: the comparison has failed for a transient reason, so the start waits and compares again.
       return evidence.verdict === 'unknown' && evidence.passing === true
         ? waitOrFail(() => buildLockedStartReason(evidence, call))(snapshot, call)
         : exitAfter('generic', [...before, ...record], buildLockedStartReason(evidence, call));

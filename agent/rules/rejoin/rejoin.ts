@@ -19,8 +19,9 @@ import {
 type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
- * The methods by which this node may become a standby again. The list comes from the parameter rejoin or, with `byConsent`, from an
- * administrator's request (consent) in a node attribute. `accept`: the exact loss, in bytes of WAL, that the administrator has accepted.
+ * The methods by which this node may become a standby again. The list comes from the parameter rejoin. With `byConsent`, the list comes
+ * instead from a node attribute that an administrator has set by `cfha rejoin` or `cfha unlock`. `accept`: the exact loss, in bytes of WAL,
+ * that the administrator has accepted.
  */
 type AllowedRejoinMethods = {
   readonly methods: readonly RejoinMethod[];
@@ -28,6 +29,7 @@ type AllowedRejoinMethods = {
   readonly accept: string | undefined;
 };
 
+/** Returns the methods, rewind or clone, that are allowed now. An administrator's request takes precedence over the parameter rejoin. */
 export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): AllowedRejoinMethods {
   const consent = readAttribute(snapshot, call, { node: call.node, key: 'rejoinConsent' });
   const [, list = '', accept] = /^([a-z,]+)(?: accept (\d+))?$/.exec(consent ?? '') ?? [];
@@ -40,8 +42,8 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
 /**
  * Returns true if the data must be compared with the primary's before a start. The comparison takes a second or two. The agent always
  * compares the data of a former primary (PGSQL.lock) or of a primary that the cluster has not promoted (a rogue). Other data are compared
- * only if a rejoin is allowed and Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed,
- * because master_ip may be the primary of another site.
+ * only if a rejoin is allowed and Pacemaker has promoted a node. If an administrator has requested the rejoin, no promoted node is needed.
+ * The primary at master_ip may then be outside this cluster, in another site.
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
@@ -68,14 +70,14 @@ export function mayNeedBaseBackup(snapshot: Snapshot, call: AgentCall): boolean 
 }
 
 function isWalMissing(snapshot: Snapshot, call: AgentCall): boolean {
-  return findMissingWal(snapshot, call) !== undefined;
+  return findMissingWalError(snapshot, call) !== undefined;
 }
 
 /**
  * Returns the primary's error message if the primary has removed WAL that this standby needs, and there is no restore_command; undefined
  * otherwise.
  */
-export function findMissingWal({ evidence }: Snapshot, call: AgentCall): string | undefined {
+export function findMissingWalError({ evidence }: Snapshot, call: AgentCall): string | undefined {
   if (evidence?.verdict !== 'same history' || call.parameters.restore_command.trim() !== '') return undefined;
   return evidence.walGone;
 }
@@ -85,11 +87,11 @@ export function prepareDataForStart(snapshot: Snapshot, call: AgentCall): Decisi
   if (snapshot.copy?.whole === true) return lookAgainAfter(...replaceDataSteps);
   if (snapshot.missing !== undefined) return cloneOrRefuseMissingData(snapshot.missing, { snapshot, call });
   return snapshot.rewinding === undefined
-    ? prepareDataByEvidence(snapshot.evidence, { snapshot, call })
+    ? prepareComparedData(snapshot.evidence, { snapshot, call })
     : resumeRewind(snapshot.rewinding, { snapshot, call });
 }
 
-function prepareDataByEvidence(evidence: DivergenceEvidence | undefined, context: RuleArguments): Decision | undefined {
+function prepareComparedData(evidence: DivergenceEvidence | undefined, context: RuleArguments): Decision | undefined {
   switch (evidence?.verdict) {
     case 'foreign system':
       return refuseStart(evidence, { code: 'FOREIGN_DATA', local: evidence.local, primary: evidence.primary }, context);
@@ -112,6 +114,7 @@ function isOnlyCloneRequested(context: RuleArguments): boolean {
   return byConsent && methods.every((method) => method === 'clone');
 }
 
+/** Fails the start, and publishes the result of the comparison with the primary in the attribute `evidence`. */
 function refuseStart(evidence: DivergenceEvidence, because: Reason, { snapshot, call }: RuleArguments): Decision {
   const record = setOwnAttribute(snapshot, call, { key: 'evidence', value: formatEvidenceAttribute(evidence) });
   return exitAfter(evidence.verdict === 'foreign system' ? 'installed' : 'generic', record, because);
@@ -126,10 +129,14 @@ function cloneOrRefuseMissingData(
     : exit('installed', { code: 'DATA_MISSING', directory: call.parameters.pgdata, what: missing });
 }
 
+/**
+ * Decides whether data that have not diverged are still cloned: on an administrator's request, or because the primary has removed needed
+ * WAL. Returns undefined if no clone is needed or allowed.
+ */
 function cloneIfRequired({ snapshot, call }: RuleArguments): Decision | undefined {
   if (isOnlyCloneRequested({ snapshot, call }))
     return cloneNode([], 'an administrator requested it', { snapshot, call });
-  const gone = findMissingWal(snapshot, call);
+  const gone = findMissingWalError(snapshot, call);
   if (gone === undefined || !readAllowedRejoinMethods({ snapshot, call }).methods.includes('clone')) return undefined;
   return cloneNode([], gone, { snapshot, call });
 }
@@ -172,8 +179,8 @@ function buildPreserveStep(evidence: DivergedEvidence, before: RejoinMethod): St
 }
 
 /**
- * Prepares a rewind. Returns the next preparation: crash recovery, then saving the diverged WAL, and finally writing the file `rejoin`.
- * While that file exists, the data count as partly rewound, and the server must not start.
+ * Returns the first preparation for a rewind that is not done yet. The order is: crash recovery, saving the diverged WAL, writing the file
+ * `rejoin`. While that file exists, the data count as partly rewound, and the server must not start.
  */
 function decideRewindPreparation(evidence: DivergedEvidence, { snapshot, call }: RuleArguments): Decision {
   const { preservedWal } = snapshot;
@@ -209,7 +216,10 @@ function buildRewindFailure(message = 'the attempt changed nothing'): NonNullabl
   return { exit: 'generic', because: { code: 'REJOIN_FAILED', step: 'rewind', message } };
 }
 
-/** The rule for a start after an unfinished rewind. The server must not start on partly rewound data. */
+/**
+ * The rule for a start while the file `rejoin` marks a rewind as unfinished. Runs or repeats the rewind, or else clones the node. The
+ * server must not start on partly rewound data.
+ */
 function resumeRewind(folder: string, { snapshot, call }: RuleArguments): Decision {
   const { methods } = readAllowedRejoinMethods({ snapshot, call });
   const { rewound, noRewind } = snapshot.preservedWal ?? {};
@@ -263,6 +273,10 @@ function refuseRepeatedBackup({ snapshot, call }: RuleArguments): Decision | und
   return exitAfter('generic', steps, { code: 'COPY_FAILS', primary, node: call.node, count, words });
 }
 
+/**
+ * Returns the decision to replace the data by a base backup, or to refuse the start if no backup can be taken. `preserveSteps`: the steps
+ * that save diverged WAL first. `why`: why the backup is needed, for the log.
+ */
 function cloneNode(preserveSteps: readonly Step[], why: string, { snapshot, call }: RuleArguments): Decision {
   const again = refuseRepeatedBackup({ snapshot, call });
   if (again !== undefined) return again;
@@ -296,6 +310,7 @@ function getBaseBackupFacts({ source }: Snapshot): NonNullable<Snapshot['source'
   return source ?? { unknown: 'the primary was not queried' };
 }
 
+/** Returns why this node cannot take a base backup of the primary; undefined if it can. */
 export function findCloneObstacle(snapshot: Snapshot): string | undefined {
   return findBackupSourceObstacle(getBaseBackupFacts(snapshot));
 }

@@ -29,7 +29,10 @@ const recoveryTargetNames = [
   'recovery_target_xid',
 ];
 
-/** Returns the settings of a standby that must have the agent's value. `fits` returns true for other values that are safe too. */
+/**
+ * Returns the settings of a standby that must have the agent's value. A setting with the function `fits` may also have any value for which
+ * that function returns true.
+ */
 function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
   const slot = buildOwnSlotName(call);
   return [
@@ -71,6 +74,7 @@ export const relevantSettingNames: readonly string[] = [
   ...standbyLimitNames,
 ];
 
+/** Returns the configured settings; undefined if the agent has not read the configuration files, or could not read them. */
 export function getKnownSettings({ configured }: Snapshot): KnownSettings | undefined {
   return configured !== undefined && 'settings' in configured ? configured : undefined;
 }
@@ -138,7 +142,7 @@ export function findStartRefusal({ snapshot, call }: RuleArguments): StartRefusa
 
 /**
  * Refuses a start if a setting of synchronous_standby_names outside rep_mode.conf overrides the agent's value. The command line cannot
- * correct that, because the agent must be able to change the setting by a reload.
+ * correct that: a reload cannot change a value from the command line, and the agent changes this setting by reloads.
  */
 function refuseOverridingSyncNames(snapshot: Snapshot, call: AgentCall): StartRefusal | undefined {
   const found = findOverridingSyncNames(snapshot, call);

@@ -1,5 +1,5 @@
 // Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
-import { authRequirements, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
+import { requireAuthByMethod, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
 import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 
@@ -23,7 +23,7 @@ function formatTargetSessionAttrs(call: AgentCall): string {
   return isNeeded && serverMajor >= firstVersionWithPrimaryTarget ? ' target_session_attrs=primary' : '';
 }
 
-/** Returns the connection string for the server at master_ip, in the order and form of the pgsql agent. */
+/** Returns the connection string for the server at master_ip. The options have the order and form in which the pgsql agent writes them. */
 export function formatPrimaryConninfo(call: AgentCall): string {
   const p = call.parameters;
   const [host, user, name] = [p.master_ip, p.repuser, call.node].map(quoteConninfoValue);
@@ -37,7 +37,7 @@ export function formatPrimaryConninfo(call: AgentCall): string {
  * has set the option in primary_conninfo_opt.
  */
 function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
-  const value = authRequirements[p.password_auth];
+  const value = requireAuthByMethod[p.password_auth];
   const isKnown = serverMajor !== undefined && serverMajor >= firstVersionWithRequireAuth;
   if (value === undefined || !isKnown || /\brequire_auth\s*=/.test(p.primary_conninfo_opt)) return '';
   return ` require_auth=${value}`;

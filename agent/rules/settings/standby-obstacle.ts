@@ -67,9 +67,9 @@ export function buildStandbyRestartSteps({ snapshot, call }: RuleArguments): rea
 const minRestartMs = 8000;
 
 /**
- * Restarts a standby if nothing but a restart removes the obstacle to its promotion. A failed monitor would restart the standby too, but
- * Pacemaker would delay the start until failure-timeout has passed. The agent restarts the standby once per obstacle, and only if the
- * parameter rejoin or an administrator allows a rewind or clone.
+ * Restarts a standby if nothing but a restart removes the obstacle to its promotion. The monitor could instead fail, and leave the restart
+ * to Pacemaker. But Pacemaker would delay the start until failure-timeout has passed. The agent restarts the standby once per obstacle, and
+ * only if the parameter rejoin or an administrator allows a rewind or clone.
  */
 export function restartToRemoveObstacle(first: readonly Step[], context: RuleArguments): Decision | undefined {
   const { snapshot, call } = context;

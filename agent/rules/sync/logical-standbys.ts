@@ -1,6 +1,6 @@
-// Decides which standbys logical replication waits for: every standby whose attribute `data-status` allows a promotion. So no subscriber
-// has rows that the next primary lacks. The wait for a lost standby ends only when that standby certainly cannot be promoted
-// (record-proof.ts). docs/decisions/0024 has the order of the steps.
+// Decides which standbys must have a change before the primary sends it to logical subscribers (the logical wait). The primary waits for
+// every standby whose attribute `data-status` allows a promotion. So no subscriber has rows that the next primary lacks. The wait for a
+// lost standby ends only when that standby certainly cannot be promoted (record-proof.ts). docs/decisions/0024 has the order of the steps.
 import type { ServerStatus, StandbySender } from '../../../lib/postgres/server/queries.ts';
 import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';

@@ -24,6 +24,7 @@ export function parseLogicalWaitConf(text: string): readonly string[] | undefine
   return value?.split(/[, ]+/).filter(Boolean);
 }
 
+/** Returns the slots of the standbys that must have a change before the primary sends it to logical subscribers. */
 export function getAwaitedSlots({ logicalWait }: Pick<Snapshot, 'logicalWait'>): readonly string[] {
   return logicalWait ?? [];
 }

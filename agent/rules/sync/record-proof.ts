@@ -1,7 +1,8 @@
-// A node's out-of-date record is a value of its attribute `data-status` that forbids its promotion. This file proves that such a record is
-// durable, so that every later election will read the record. The proof: every online node (member) has the record in its own CIB copy, and
-// the recorded node is online, fenced or shut down. A primary needs this proof before its commits stop waiting for a lost standby. A
-// standby needs the same proof before it is promoted. docs/decisions/0006-going-alone.md has the argument.
+// A node's out-of-date record is a value of its attribute `data-status` that forbids its promotion. This file checks that such a record
+// cannot be lost, so that every later election will read the record. That check is called the proof, and has two conditions. First, every
+// online node has the record in its own CIB copy. Second, the out-of-date node is online, fenced or shut down. A primary needs this proof
+// before its commits stop waiting for a lost standby. A standby needs the same proof before it is promoted.
+// docs/decisions/0006-going-alone.md has the argument.
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
@@ -18,8 +19,9 @@ export function needsRecordProof(call: AgentCall): boolean {
 }
 
 /**
- * Returns true if a promotion must wait until every online node's CIB marks the other nodes as out of date. Without fencing, a lost node
- * may still run, so that proves nothing. Asynchronous mode then promotes at once, as the pgsql agent does.
+ * Returns true if a promotion must wait until every online node's CIB marks the other nodes as out of date. Without fencing, that wait
+ * would not prevent a second primary, because a lost node may still run. So asynchronous mode without fencing promotes at once, as the
+ * pgsql agent does.
  */
 export function needsPromotionProof({ snapshot, call }: RuleArguments): boolean {
   const { rep_mode, go_alone } = call.parameters;
@@ -33,16 +35,19 @@ export function findWhyCommitsMustWait(peer: string, { snapshot, call }: RuleArg
 }
 
 /**
- * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted, or no proof is required.
- * Without quorum Pacemaker promotes only if it is configured to do so, and only after it has fenced the other nodes. The agent still checks
- * the quorum itself, because an action that Pacemaker ordered with quorum may start after the quorum is lost.
+ * Returns why `peer` could be promoted at the same time as this node; undefined if `peer` cannot be promoted, or if `needsPromotionProof`
+ * is false. Without quorum Pacemaker promotes only if it is configured to do so, and only after it has fenced the other nodes. The agent
+ * still checks the quorum itself, because an action that Pacemaker ordered with quorum may start after the quorum is lost.
  */
 export function findWhyPeerMayBePromoted(peer: string, context: RuleArguments): string | undefined {
   if (!needsPromotionProof(context)) return undefined;
   return findPromotionProofObstacle(peer, context) ?? findWhyRecordIsUnconfirmed(peer, context);
 }
 
-/** Returns why quorum or fencing do not yet allow the proof that `peer` cannot be promoted; undefined if the proof is possible. */
+/**
+ * Returns why marking `peer` as out of date would not reliably prevent its promotion, such as missing quorum or unfinished fencing. Returns
+ * undefined if the mark is reliable.
+ */
 function findPromotionProofObstacle(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (call.parameters.rep_mode === 'sync') return findRecordProofObstacle(peer, snapshot);
   const { cluster } = snapshot;
@@ -85,6 +90,7 @@ export function needsFreshMembership(action: string, context: RuleArguments): bo
   );
 }
 
+/** Returns true if the attribute `data-status` of `peer`, in this node's CIB, forbids its promotion. */
 function isRecordedOutOfDate(peer: string, { snapshot, call }: RuleArguments): boolean {
   return !isEligibleDataStatus(readAttribute(snapshot, call, { node: peer, key: 'dataStatus' }), call);
 }
@@ -136,7 +142,10 @@ export function findPossiblePrimary({ snapshot, call }: RuleArguments): Blocking
   })[0];
 }
 
-/** Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` lasts, or if no such proof is required. */
+/**
+ * Returns true if quorum and fencing now ensure that a change of the `data-status` of `peer` cannot be lost. Always true in asynchronous
+ * mode, and with go_alone=unproven.
+ */
 export function canRelyOnDataStatusChange(peer: string, { snapshot, call }: RuleArguments): boolean {
   return !needsRecordProof(call) || findRecordProofObstacle(peer, snapshot) === undefined;
 }
@@ -157,7 +166,7 @@ function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArgume
 /**
  * Returns an online node whose CIB does not yet record the standby on `peer` as synchronous. With quorum commit, that standby may become
  * the only one that has a commit, so every later election must count it. The standby may therefore join synchronous_standby_names only when
- * every online node has the record.
+ * every online node's CIB has its synchronous `data-status`.
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;

@@ -30,7 +30,7 @@ function listPeerSlots(call: AgentCall): readonly PeerSlot[] {
  */
 export function repairSlots(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return listPeerSlots(call).flatMap((slot) => {
-    const repair = findSlotRepair(slot, answer, readSlotRecord(slot.peer, snapshot, call));
+    const repair = findSlotRepair(slot, answer, readSlotAttribute(slot.peer, snapshot, call));
     const recorded = isStreaming(slot.peer, answer) ? undefined : repair?.record;
     const steps = repair === undefined ? [] : [repair.step];
     const mustRecord = recorded !== undefined || isStreaming(slot.peer, answer);
@@ -51,7 +51,7 @@ function findSlotRepair(
   return recorded === 'lost' ? renew : { record: 'missing', step: { do: 'create slot', name } };
 }
 
-function readSlotRecord(peer: string, snapshot: Snapshot, call: AgentCall): string | undefined {
+function readSlotAttribute(peer: string, snapshot: Snapshot, call: AgentCall): string | undefined {
   return readAttribute(snapshot, call, { node: peer, key: 'slot' });
 }
 
@@ -105,7 +105,7 @@ function listLogicalSlotsToDrop(
 
 /**
  * Returns this standby's own logical slots that have the same name as a failover slot of the primary. One such name conflict stops
- * PostgreSQL's synchronisation of all slots. A subscriber may still be reading such a slot, if the subscriber connected before the virtual
+ * PostgreSQL's synchronisation of all slots. Such a slot may still be active, if its subscriber connected to this node before the virtual
  * IP moved.
  */
 function listConflictingLogicalSlots({ logicalSlots }: ServerStatus, context: RuleArguments): readonly string[] {

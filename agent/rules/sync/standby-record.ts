@@ -62,6 +62,7 @@ export function countSynchronousAfterChange(
   return voting.length + (isSynchronousStatus(dataStatus) ? 1 : 0);
 }
 
+/** Returns the step that sets another node's attribute `status`; none if that node is offline, or its status is STOP or UNKNOWN. */
 function setPeerStatus(peer: string, status: string, { snapshot, call }: RuleArguments): readonly Step[] {
   const current = readAttribute(snapshot, call, { node: peer, key: 'status' });
   const isLeftToPeer = current === 'STOP' || current === 'UNKNOWN' || findNode(snapshot, peer)?.online !== true;

@@ -136,6 +136,7 @@ function endLogicalWaits(
 /** The steps for one standby. `waits`: set if commits must keep waiting for that standby. */
 type StandbyUpdate = StandbyRecordPlan & { readonly waits?: BlockingPeer };
 
+/** Returns the steps for each standby, in the order of node_list. The list ends early at a standby that needs another snapshot. */
 function updateStandbyRecords(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): readonly StandbyUpdate[] {
   const parts: StandbyUpdate[] = [];
   let seen = snapshot;
@@ -205,7 +206,8 @@ type PrimaryContext = RuleArguments & { readonly answer: ServerStatus };
 /**
  * Returns the steps that make a streaming standby synchronous. The order depends on how many confirmations a commit will need. If that
  * number rises, the standby is first added to synchronous_standby_names, and is recorded as synchronous when it has caught up. If the
- * number stays the same, the standby is recorded first, because its confirmation alone may complete a commit.
+ * number stays the same, the standby is recorded as synchronous first. Once added, the standby may be the only one that has a commit, so
+ * elections must already count it.
  */
 function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUpdate {
   const { snapshot, call } = context;
@@ -225,7 +227,10 @@ function makeStandbySynchronous(peer: string, context: RuleArguments): StandbyUp
   return { steps: [...recordStandby(peer, 'STREAMING|ASYNC', context), ...syncPointDeletion, ...nameChangeSteps] };
 }
 
-/** Records a standby as synchronous, and adds it to synchronous_standby_names when every online node's CIB has that record. */
+/**
+ * Sets a standby's `data-status` to STREAMING|QUORUM, and adds the standby to synchronous_standby_names when every online node's CIB has
+ * that value.
+ */
 function admitQuorumStandby(peer: string, nameChangeSteps: readonly Step[], context: RuleArguments): StandbyUpdate {
   if (!canRelyOnDataStatusChange(peer, context)) return { steps: [] };
   const recording = [...recordStandby(peer, 'STREAMING|QUORUM', context), ...updateQuorumScores(peer, context)];
@@ -267,8 +272,8 @@ function recordCaughtUpStandby(
 }
 
 /**
- * Returns undefined once synchronous_standby_names is in force, and enough standbys have flushed the WAL from before its change. Until then
- * returns the steps to run while waiting, which may be none.
+ * Returns undefined once the server has applied the last change of synchronous_standby_names, and enough standbys have flushed the WAL from
+ * before that change. Until then returns the steps to run while waiting, which may be none.
  */
 function awaitCatchUp(
   peer: string,
@@ -287,8 +292,8 @@ function updateNonStreamingStandby(peer: string, dataStatus: string, seen: Prima
 }
 
 /**
- * Records that a standby which is not in synchronous_standby_names is no longer current. If the standby was one of several synchronous
- * standbys, the others must first have all WAL that only this standby had.
+ * Marks a standby that is not in synchronous_standby_names as out of date, in its attribute `data-status`. If the standby was one of
+ * several synchronous standbys, the others must first have all WAL that only this standby had.
  */
 function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call, answer } = seen;
@@ -303,8 +308,8 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
 }
 
 /**
- * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first recorded as out of date,
- * and that record must reach every online node's CIB.
+ * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first marked as out of date.
+ * The name is removed only when every online node's CIB has that `data-status`.
  */
 function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
   const { snapshot, call } = seen;
@@ -315,7 +320,7 @@ function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContex
     return { steps: [...syncPointDeletion, ...changeSyncNames(others, call)] };
   const counted = listPeers(call).find((node) => !names.includes(node) && isSynchronousNode(node, seen));
   if (counted !== undefined)
-    return { steps: [], waits: { peer, why: `${counted} may have what no other standby has` } };
+    return { steps: [], waits: { peer, why: `${counted} may have commits that no other standby has` } };
   const recording = canRelyOnDataStatusChange(peer, seen)
     ? [...recordStandby(peer, dataStatus, seen), ...syncPointDeletion]
     : [];

@@ -23,6 +23,7 @@ export function parseRepModeConf(text: string): readonly string[] | undefined {
   return value === undefined ? undefined : [...value.matchAll(/"([^"]*)"/g)].map((match) => match[1] ?? '');
 }
 
+/** Returns the names in synchronous_standby_names, as rep_mode.conf has them. */
 export function getSyncNames(snapshot: Snapshot): readonly string[] {
   return snapshot.syncNames ?? [];
 }
@@ -33,6 +34,7 @@ export function countNeededConfirmations(named: number, call: AgentCall): number
   return any === 0 ? named : Math.min(any, named);
 }
 
+/** Returns the steps that set synchronous_standby_names to these names, and reload the server. */
 export function changeSyncNames(names: readonly string[], call: AgentCall): readonly Step[] {
   const content = formatRepModeConf(names, call.parameters.synchronous_standbys);
   return [{ do: 'write file', file: 'rep_mode.conf', content }, { do: 'reload server' }];

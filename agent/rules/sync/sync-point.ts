@@ -27,7 +27,7 @@ export function awaitSyncPoint(
   return caughtUp.length >= needed ? undefined : [];
 }
 
-/** Returns the step that deletes the sync-point of a standby, because a new wait needs a new sync-point. */
+/** Returns the step that deletes the attribute `sync-point` of a standby. The next wait for that standby must start from a newer LSN. */
 export function deleteSyncPoint(peer: string, { snapshot, call }: RuleArguments): readonly Step[] {
   return setAttribute(snapshot, call, { node: peer, key: 'syncPoint', value: undefined });
 }

@@ -14,7 +14,8 @@ export type PrivateServer = { readonly bindir: string; readonly data: string; re
 
 // The shell function `there` runs a client program against the source server, and `here` against the new instance. Both functions pass the
 // database name in PGDATABASE, because the option -d would take a name with `=` for a connection string. The password comes on standard
-// input. PGOPTIONS sets only statement_timeout and search_path, because an old source server lacks some of cfha's other session settings.
+// input. PGOPTIONS sets only statement_timeout and search_path here. cfha's usual PGOPTIONS has further settings, which an old source
+// server would reject as unknown.
 const clientShellFunctions = `umask 077
 IFS= read -r password
 bindir=$1 data=$2 port=$3 source=$4
@@ -41,8 +42,9 @@ UNION ALL SELECT row_to_json(s) FROM (SELECT pg_get_userbyid(setrole) AS owner, 
 
 // Creates the source server's roles in the new instance. The role definitions are loaded as rows of a table, so neither psql nor the server
 // can execute them as commands. The superuser of the new instance is not changed. Since version 16, several roles may have granted the same
-// membership; the options of these grants are combined with OR. The settings `role` and `session_authorization` are not passed through
-// set_config(), because that call would change the user of the next statement.
+// membership; the options of these grants are combined with OR. Each setting of a role is copied with set_config() and ALTER ROLE … SET …
+// FROM CURRENT. `role` and `session_authorization` are set directly instead, because set_config() would change the user of the next
+// statement.
 const createRolesSql = `DO $do$
 DECLARE one jsonb; name text; value text;
 BEGIN
@@ -96,8 +98,8 @@ while IFS= read -r name; do
   rm -rf -- "$work/dump"
 done <"$work/databases"`;
 
-// Counts the rows of each table. Tables of extensions are left out, because their rows may differ between versions of an extension. psql
-// sends the generated queries to the server as they are, so a table name cannot inject a backslash command of psql.
+// Counts the rows of each table. Tables of extensions are left out, because their rows may differ between versions of an extension. With
+// `\gexec`, psql sends the generated queries to the server unparsed, so a table name cannot inject a backslash command of psql.
 const countRowsSql = `SELECT format('SELECT %L::text || count(*) FROM ONLY %I.%I', format('%I.%I: ', nspname, relname), nspname, relname)
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind = 'r' AND nspname !~ '^pg_' AND nspname <> 'information_schema'

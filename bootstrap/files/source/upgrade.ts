@@ -91,8 +91,8 @@ upgrade "$@" || explain
 cd /; rm -rf -- "$work" "$new/pg_upgrade_output.d"`;
 
 /**
- * Returns the command that fills an empty directory with the upgraded data. The command first runs `pg_upgrade --check`. If `transfer` is
- * `--link`, the old data are unusable afterwards.
+ * Returns the command that fills an empty directory with the upgraded data. The command first runs `pg_upgrade --check`. `transfer`:
+ * pg_upgrade's option for the files. With `--link`, the old data are unusable afterwards.
  */
 export function upgradeArgv(
   { data, programs = '' }: UpgradeSource,

@@ -82,7 +82,8 @@ const postgresRestartText = 'PostgreSQL on every node';
 
 /**
  * Whether `cfha adopt` can correct this difference while Pacemaker is in maintenance mode, without a restart of PostgreSQL. A changed
- * virtual IP does not qualify, because Pacemaker would restart that resource when maintenance mode ends.
+ * parameter of PostgreSQL qualifies, because `cfha migrate` applies it without that restart. A changed virtual IP does not qualify, because
+ * Pacemaker would restart that resource when maintenance mode ends.
  */
 export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === postgresRestartText;
@@ -163,8 +164,9 @@ function listParametersToRemove(wanted: DesiredResource, { attributes }: Configu
 
 /**
  * Returns an empty value for the options that must not stay on a fence device. The password options are removed in favour of
- * `password_script`, because every user of a node could read a password in the CIB. `pcmk_reboot_action=off` is removed unless the region
- * file requires it, because nothing would switch a fenced machine on again.
+ * `password_script`, because every user of a node could read a password in the CIB. `pcmk_reboot_action=off` leaves a fenced machine
+ * switched off. That option is removed unless the region file requires it, as `fencing.power_on: watcher` does. Otherwise nothing would
+ * switch the machine on again.
  */
 function listFenceOptionsToRemove({ attributes }: DesiredResource): Values {
   return {
@@ -193,12 +195,12 @@ export function findPresentOperation(
  */
 function keepLongerTimeout(
   operation: ResourceOperation,
-  { extendable = [] }: DesiredResource,
+  { operationsWithDefaultTimeout = [] }: DesiredResource,
   found: ConfiguredResource,
 ): ResourceOperation {
   const present = findPresentOperation(operation, found)?.['timeout'];
   const isLonger = (parseDurationSeconds(present) ?? 0) > (parseDurationSeconds(operation['timeout']) ?? 0);
-  return present !== undefined && isLonger && extendable.includes(operation.name)
+  return present !== undefined && isLonger && operationsWithDefaultTimeout.includes(operation.name)
     ? { ...operation, timeout: present }
     : operation;
 }
@@ -251,8 +253,9 @@ function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
 }
 
 /**
- * Returns a single difference that covers all name-value pairs that are missing or differ. Agent parameters (`what` ends with a colon) are
- * compared as plain text, and a missing parameter equals an empty parameter.
+ * Returns a single difference that covers all name-value pairs that are missing or differ. `what`: the start of each description, such as
+ * `property`. For the parameters of a resource, `what` ends with a colon. Such parameters are compared as plain text, and a missing
+ * parameter equals an empty parameter.
  */
 function findNvpairDifferences(
   what: string,

@@ -33,7 +33,7 @@ export type DesiredResource = {
   readonly attributes: Values;
   readonly operations: readonly ResourceOperation[];
   /** Operations whose timeout the region file does not set. If the cluster has a longer timeout than the default, bootstrap keeps it. */
-  readonly extendable?: readonly string[];
+  readonly operationsWithDefaultTimeout?: readonly string[];
   readonly meta: Values;
 };
 
@@ -77,9 +77,9 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
 }
 
 /**
- * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s for an existing controller (DC) before it
- * elects one. With three nodes that wait also protects a node that starts late from being fenced. Two nodes do not need this protection:
- * they have no quorum until both are present, and without quorum no node is fenced.
+ * Returns the properties that shorten the start of the cluster. By default, Pacemaker waits 20 s (dc-deadtime) for an existing controller
+ * before it elects one. With three nodes, the first two have quorum and would fence the third if it had not joined by then. A cluster of
+ * two nodes needs no such wait: it has no quorum until both nodes are present, and without quorum no node is fenced.
  */
 function listStartProperties({ nodes, cluster, quorum }: RegionSpec): Values {
   const hasTwoVotes = nodes.length === 2 && quorum === undefined;
@@ -130,7 +130,7 @@ function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec): Desir
 // cluster ensures that only one node has the address, and IPv4 has no such detection either.
 function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
   const label: Values = id === 'pgvip' ? { iflabel: id } : {};
-  const skipDetection: Values = layout.vipSkipsDetection ? { nodad: 'true' } : {};
+  const skipDetection: Values = layout.vipSupportsNodad ? { nodad: 'true' } : {};
   const isIpv6 = findAddressFamily(address) === 'ipv6';
   const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...skipDetection } : label;
   return {
@@ -188,7 +188,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
       op('demote', 0, restart),
       op('notify', 0, {}),
     ],
-    extendable: operationsWithTimeoutKey.filter((name) => timeouts[name] === undefined),
+    operationsWithDefaultTimeout: operationsWithTimeoutKey.filter((name) => timeouts[name] === undefined),
     meta: {
       priority: '10',
       'migration-threshold': String(spec.cluster.migration_threshold),
@@ -199,8 +199,9 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
 
 /**
  * Returns the option tcp_user_timeout if standbys connect over IPv6. In a switchover, the former primary may connect to itself as a standby
- * while it still has the virtual IP. When an IPv6 virtual IP then moves, no host sends a TCP reset for that connection. The WAL receiver
- * ignores connect_timeout, and keepalives pause while data are unacknowledged. Without this option the WAL receiver would wait 15 minutes.
+ * while it still has the virtual IP. When an IPv6 virtual IP then moves, both ends of that connection lose their address, so no host sends
+ * a TCP reset. The other timeouts do not help: the WAL receiver ignores connect_timeout, and keepalives pause while data are
+ * unacknowledged. Without tcp_user_timeout the WAL receiver would wait 15 minutes.
  */
 function formatTcpUserTimeout(spec: RegionSpec): string {
   return findAddressFamily(findReplicationAddress(spec)) === 'ipv6' ? ' tcp_user_timeout=10000' : '';

@@ -7,7 +7,7 @@ import { checkUnchangedArgv } from '../../files/data-directory.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
@@ -66,9 +66,9 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
   return {
     id: 'postgres/access',
     title: 'the access rules of the region file are in force',
-    lacks: (facts) => listMissingOnNodes(all, facts, (host) => findAccessDifferences(context, host)),
+    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => findAccessDifferences(context, host)),
     effects: (facts) =>
-      listMissingOnNodes(all, facts, (host) =>
+      listProblemsOnNodes(all, facts, (host) =>
         mergeHostAccess(context, host).removed.map(
           ({ record }) => `${describeRecord(record)} no longer applies to clients`,
         ),

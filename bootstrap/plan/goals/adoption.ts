@@ -20,13 +20,13 @@ import {
 import { buildDesiredConfiguration, postgresAgent } from '../cib/desired-configuration.ts';
 import type { Command, Goal } from '../goal.ts';
 import { buildDatabasesPresentGoal } from './data/databases.ts';
-import { listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
 
 /**
- * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. Clients keep their passwords: the preflight has checked
- * that the region file has the same passwords as the server.
+ * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. A hand-built cluster may have only md5 hashes. Clients
+ * keep their passwords: the preflight has checked that the region file has the same passwords as the server.
  */
 export function buildRolesAdoptedGoals(context: RegionContext): Goal[] {
   if (context.adoption !== 'adopt') return [];
@@ -53,7 +53,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
       id: 'adopt/data',
       title: `PostgreSQL reads cfha.conf in ${layout.data}`,
       lacks: (facts) =>
-        listMissingOnNodes(all, facts, (_, name) =>
+        listProblemsOnNodes(all, facts, (_, name) =>
           isUnmarked(facts, name) ? [`${layout.data} has no cfha.conf`] : [],
         ),
       commands: (facts) =>
@@ -122,8 +122,9 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-// Tests whether the changes of `cfha adopt` can be reverted in the present CIB. crm_diff exits with 1 both for a difference and for a patch
-// that cannot be applied. The script therefore accepts exit code 1 only from the call that creates the patch.
+// Tests whether the changes of `cfha adopt` can be reverted: creates the reverse patch, and applies it to a copy of the present CIB.
+// crm_diff exits with 1 both for a difference and for a patch that cannot be applied. The script therefore accepts exit code 1 only from
+// the call that creates the patch.
 const checkReleaseProgram = `cd "$1"
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
@@ -137,8 +138,9 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
   const { layout, spec } = context;
   const { postgresql } = spec.cluster.resources;
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
-  // cfha's agent records each promotion in a node attribute, which the restored agent ocf:heartbeat:pgsql does not update. The attributes
-  // are deleted: after a later `cfha adopt`, an outdated attribute would make cfha's agent stop the primary.
+  // cfha's agent records each promotion in a node attribute, which the restored agent ocf:heartbeat:pgsql does not update. cfha's agent
+  // stops a primary that does not match these records. The attributes are therefore deleted, so that outdated records do not stop the
+  // primary after a later `cfha adopt`.
   const forget = (node: string) =>
     run(
       `delete the attribute that records the promotion of ${node}`,

@@ -4,7 +4,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { executablePath } from '../../inventory/paths.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
 export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] {
@@ -25,7 +25,7 @@ function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
     id: 'archive/programs',
     title: `the user postgres can run ${wanted.join(' and ')} on all nodes`,
     lacks: (facts) =>
-      listMissingOnNodes(listNodeNames(context), facts, ({ runnablePrograms: runs = [] }) =>
+      listProblemsOnNodes(listNodeNames(context), facts, ({ runnablePrograms: runs = [] }) =>
         wanted.filter((one) => !runs.includes(one)).map((one) => `${one} does not exist, or postgres cannot run it`),
       ),
     commands: () => [],
@@ -40,7 +40,7 @@ function buildArchiveConfiguredGoal(context: RegionContext): Goal {
     id: 'archive/files',
     title: 'the settings of the WAL archive and its timer are installed on all nodes',
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
+      listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
     commands: (facts) =>
       all.flatMap((name) => {
         const wanted = missing(getHostFacts(facts, name));
@@ -100,7 +100,7 @@ function buildPruneTimerRunningGoal(context: RegionContext): Goal {
     id: 'archive/timer',
     title: `${pruneTimerUnit} runs on all nodes and is enabled`,
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) =>
+      listProblemsOnNodes(all, facts, (host) =>
         runs(host) ? [] : [`${pruneTimerUnit} does not run or is not enabled`],
       ),
     commands: (facts) =>

@@ -14,7 +14,7 @@ import {
   type HostFacts,
 } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { listMissingOnNodes, listNodeNames } from './nodes.ts';
+import { listProblemsOnNodes, listNodeNames } from './nodes.ts';
 
 // Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that cluster later.
 // `pcs cluster destroy` is not used, because it takes 4 s for each node.
@@ -87,7 +87,7 @@ export function buildClusterCreatedGoal(context: RegionContext): Goal {
     id: 'cluster/created',
     title: `Corosync cluster "${spec.region}" exists on ${all.join(', ')}`,
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, ({ corosync }) =>
+      listProblemsOnNodes(all, facts, ({ corosync }) =>
         isRegionCluster(context, corosync) ? [] : [`no cluster "${spec.region}"`],
       ),
     // `pcs cluster setup` runs with --force, which replaces a cluster that an interrupted run left on some nodes. No other cluster can be
@@ -122,7 +122,7 @@ export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
     id: 'cluster/timeouts',
     title: `Corosync has the timeouts of the region file: token ${String(token)} ms, consensus ${consensus === undefined ? 'at its default' : `${String(consensus)} ms`}`,
     lacks: (facts) =>
-      listMissingOnNodes(listNodeNames(context), facts, (host) =>
+      listProblemsOnNodes(listNodeNames(context), facts, (host) =>
         Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),
       ),
     commands: (facts) => {
@@ -130,7 +130,7 @@ export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
       const totem = Object.fromEntries(all);
       return [
         { on: layout.first.name, summary: 'change Corosync’s timeouts', run: pcs.totemUpdateArgv(totem) },
-        { on: layout.first.name, summary: 'apply them to the links', run: reloadLinkTimeoutsArgv },
+        { on: layout.first.name, summary: 'apply the timeouts to Corosync’s links', run: reloadLinkTimeoutsArgv },
       ];
     },
   };
@@ -144,7 +144,7 @@ export function buildClusterStartedGoal(context: RegionContext): Goal {
     id: 'cluster/started',
     title: 'Corosync and Pacemaker run on all nodes',
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) =>
+      listProblemsOnNodes(all, facts, (host) =>
         units.filter((unit) => host.units[unit]?.active !== true).map((unit) => `${unit} does not run`),
       ),
     commands: () => [{ on: layout.first.name, summary: 'start the cluster', run: pcs.clusterStartArgv(120) }],
@@ -158,7 +158,7 @@ export function buildClusterEnabledGoal(context: RegionContext): Goal {
     id: 'cluster/enabled',
     title: 'Corosync and Pacemaker start at boot',
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) =>
+      listProblemsOnNodes(all, facts, (host) =>
         units.filter((unit) => host.units[unit]?.enabled !== true).map((unit) => `${unit} is not enabled`),
       ),
     // `systemctl enable` on each node does the same as `pcs cluster enable --all`, ten times faster.

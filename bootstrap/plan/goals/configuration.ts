@@ -21,7 +21,7 @@ function findConfigurationDifferences({ spec, layout, adoption }: RegionContext,
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
   const agent = configuration.resources[spec.cluster.resources.postgresql]?.agent;
-  // During an adoption, the differences that the goal `adopt/agent` corrects are left out here.
+  // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these are left out here.
   return adoption === 'adopt' && !isOwnAgent(agent) ? all.filter((one) => !isFixableDuringAdoption(one)) : all;
 }
 
@@ -88,7 +88,7 @@ function listCibUpdateCommands(context: RegionContext, all: readonly CibDifferen
 }
 
 /** Returns the commands that print how the CIB would change. The cluster keeps its configuration. */
-export function listShowDifferenceCommands(context: RegionContext, facts: Facts): Command[] {
+export function listCibDiffCommands(context: RegionContext, facts: Facts): Command[] {
   const { original, changed } = cibCopiesForPlan;
   // The exit code of crm_diff is ignored, because crm_diff exits with 1 if there is a difference.
   const compare = ['sh', '-c', 'crm_diff -o "$1" -n "$2"; rm -f "$1" "$2"', 'compare', original, changed] as const;

@@ -3,7 +3,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { firewallUnit } from '../../inventory/paths.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
   const { firewallFiles, spec } = context;
@@ -22,7 +22,7 @@ export function buildFirewallConfiguredGoal(context: RegionContext): Goal {
   return {
     id: 'nodes/firewall',
     title: `the firewall opens the cluster and PostgreSQL ports only to the allowed addresses (${spec.firewall?.program ?? 'not configured'})`,
-    lacks: (facts) => listMissingOnNodes(all, facts, lacking),
+    lacks: (facts) => listProblemsOnNodes(all, facts, lacking),
     commands: (facts) =>
       open(facts).flatMap((name) => [
         ...missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file)),

@@ -5,14 +5,14 @@ import type { RegionContext } from '../../context.ts';
 import { isJobWanted, jobFilePaths, jobs, unitFilePath } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   return {
     id: 'nodes/jobs',
     title: 'watcher, backup, maintenance, scan and poolers match the region file on all nodes',
-    lacks: (facts) => listMissingOnNodes(all, facts, (host) => listJobDifferences(context, host)),
+    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => listJobDifferences(context, host)),
     commands: (facts) => all.flatMap((on) => listJobUpdateCommands(context, getHostFacts(facts, on), on)),
   };
 }
@@ -46,7 +46,7 @@ const recordBackupsEnabledArgv = (node: string): Command['run'] => [
 
 /**
  * Returns the commands that update the jobs of a node. The units are stopped first and started last, so after an interruption the next run
- * finds stopped units and continues. A running backup or scan is not stopped.
+ * finds stopped units and repeats the update. For the backup and the corruption scan only the timer is stopped, so a running job continues.
  */
 function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listJobDifferences(context, host).length === 0) return [];

@@ -4,7 +4,7 @@ import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   const [file] = context.monitoringFiles;
@@ -18,8 +18,8 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   ];
   const goal: Goal = {
     id: 'nodes/monitoring',
-    title: 'the health endpoint and the status recorder run on all nodes',
-    lacks: (facts) => listMissingOnNodes(all, facts, listMissing),
+    title: 'the health endpoint and cfha-status.service (history and events) run on all nodes',
+    lacks: (facts) => listProblemsOnNodes(all, facts, listMissing),
     effects: () => ['the endpoint restarts: a load balancer that checks it may close the connections to that node'],
     // The settings file is written last: if a run is interrupted earlier, the next run finds the file missing or outdated and installs
     // again.

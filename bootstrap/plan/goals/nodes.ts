@@ -10,8 +10,8 @@ import { executablePath } from '../../inventory/paths.ts';
 type NodeNames = readonly string[];
 export const listNodeNames = ({ spec }: RegionContext): NodeNames => spec.nodes.map((node) => node.name);
 
-/** Returns one line "NODE: PROBLEM" for each thing that is missing on a node. */
-export function listMissingOnNodes(
+/** Calls `missing` for each node, and returns one line "NODE: PROBLEM" for each problem that the function returns. */
+export function listProblemsOnNodes(
   names: NodeNames,
   facts: Facts,
   missing: (host: HostFacts, name: string) => readonly string[],
@@ -19,7 +19,10 @@ export function listMissingOnNodes(
   return names.flatMap((name) => missing(getHostFacts(facts, name), name).map((what) => `${name}: ${what}`));
 }
 
-/** Returns the `commands` function for a goal. That function returns commands only for the nodes that the goal's `lacks` names. */
+/**
+ * Returns the `commands` function for a goal. That function skips the nodes that are in the desired state already: those for which
+ * `goal.lacks` has no line "NODE: PROBLEM".
+ */
 function restrictToIncompleteNodes(
   goal: Pick<Goal, 'lacks'>,
   names: NodeNames,
@@ -34,7 +37,7 @@ export function buildExecutableInstalledGoal(context: RegionContext): Goal {
   const { path, bytes, sha256 } = context.executable;
   const names = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
-    listMissingOnNodes(names, facts, (host) => {
+    listProblemsOnNodes(names, facts, (host) => {
       const file = host.files[executablePath];
       return [
         ...(file?.sha256 === sha256 && file.mode === '0755' && file.owner === 'root'
@@ -67,7 +70,7 @@ export function buildNamesResolvedGoal(context: RegionContext): Goal {
   const missing = ({ names: known }: HostFacts) => hosts.filter(({ name, address }) => !isKnown(known[name], address));
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
-    listMissingOnNodes(all, facts, (host) => missing(host).map(({ name }) => `the name ${name} does not resolve`));
+    listProblemsOnNodes(all, facts, (host) => missing(host).map(({ name }) => `the name ${name} does not resolve`));
   return {
     id: 'nodes/names',
     title: `the names of all nodes${context.spec.quorum === undefined ? '' : ' and of the quorum device’s host'} resolve on every node`,
@@ -105,7 +108,7 @@ export function buildPasswordFilesInstalledGoal(context: RegionContext): Goal {
     id: 'nodes/secrets',
     title: 'the password files are installed, readable only by their owners',
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
+      listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
     commands: (facts) =>
       all.flatMap((name) => missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file))),
   };
@@ -115,7 +118,7 @@ export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
-    listMissingOnNodes(all, facts, ({ units }) => (units[unit]?.enabled === true ? [`${unit} is enabled`] : []));
+    listProblemsOnNodes(all, facts, ({ units }) => (units[unit]?.enabled === true ? [`${unit} is enabled`] : []));
   return {
     id: 'postgres/service',
     title: `${unit} does not start PostgreSQL at boot, only the cluster starts it`,
@@ -129,7 +132,7 @@ export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
 export function buildPcsdRunningGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
-    listMissingOnNodes(all, facts, ({ units }) =>
+    listProblemsOnNodes(all, facts, ({ units }) =>
       units['pcsd.service']?.active === true && units['pcsd.service'].enabled
         ? []
         : ['pcsd does not run or is not enabled'],

@@ -8,7 +8,10 @@ import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
 
-/** Returns the names of the node attributes that the region's resource agent writes. */
+/**
+ * Returns the names of three node attributes that the resource agent writes: RESOURCE-status, RESOURCE-data-status, and RESOURCE-obstacle
+ * (why a standby cannot be promoted).
+ */
 function buildAttributeNames({ cluster: { resources } }: RegionSpec) {
   const { status, dataStatus, obstacle } = attributes;
   const { postgresql } = resources;
@@ -47,8 +50,8 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
 }
 
 /**
- * Returns the problems of a region without a primary. The resource agent's exit reasons come first. The cause may be a failed Pacemaker
- * probe, which `pcs status` does not always show.
+ * Returns the problems of a region without a primary. The resource agent's exit reasons come first, because the cause may be a failed
+ * Pacemaker probe, which `pcs status` does not always show.
  */
 function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
   const reasons = findClusterFacts(facts)?.exitReasons ?? [];

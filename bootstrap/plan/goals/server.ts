@@ -6,7 +6,7 @@ import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type Ser
 import type { Command, Goal } from '../goal.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
 import { formatRegionMarkerLine } from '../../files/server-settings.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { commentOutSettingsArgv } from '../../files/data-directory.ts';
@@ -28,7 +28,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
     id: 'postgres/settings',
     title: `settings match the region file (${formatRegionMarkerLine(context.spec).slice(2)})`,
     lacks: (facts) =>
-      listMissingOnNodes(all, facts, (host) => [
+      listProblemsOnNodes(all, facts, (host) => [
         ...missing(host).map((file) => `${file.path} differs`),
         ...describeRefusedLines(layout, host),
         ...listSettingsToRemove(context, host).map(
@@ -61,8 +61,9 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
 }
 
 /**
- * The goal that each node has its TLS files. This goal also reloads a running server. The later goal `postgres/settings` reloads only if a
- * file is newer than the last reload. That comparison can miss the new files, because pg_stat_file() reports whole seconds.
+ * The goal that each node has its TLS files. The commands also reload a running server, instead of leaving that to
+ * `buildSettingsWrittenGoal`. That later goal reloads only if a file is newer than the last reload. pg_stat_file() reports whole seconds,
+ * so a file written just after a reload could be missed.
  */
 export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
@@ -75,7 +76,7 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
       id: 'nodes/certificates',
       title: 'each node has its own certificate and the CA certificate',
       lacks: (facts) =>
-        listMissingOnNodes(all, facts, (host, name) =>
+        listProblemsOnNodes(all, facts, (host, name) =>
           missing(host, name).map(({ path }) => `${path} is missing or differs`),
         ),
       commands: (facts) =>
@@ -104,7 +105,7 @@ export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
     {
       id: 'postgres/log-directory',
       title: `the group ${group} can read ${groupLogDirectory}`,
-      lacks: (facts) => listMissingOnNodes(all, facts, listProblems),
+      lacks: (facts) => listProblemsOnNodes(all, facts, listProblems),
       commands: (facts) =>
         all
           .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)
@@ -129,7 +130,7 @@ export function buildLogRotatedGoals(context: RegionContext): Goal[] {
       id: 'postgres/logrotate',
       title: 'logrotate rotates the server’s log',
       lacks: (facts) =>
-        listMissingOnNodes(all, facts, (host) => missing(host).map(({ path }) => `${path} is missing or differs`)),
+        listProblemsOnNodes(all, facts, (host) => missing(host).map(({ path }) => `${path} is missing or differs`)),
       commands: (facts) =>
         all.flatMap((name) => missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file))),
     },
@@ -174,8 +175,8 @@ type ServerAwaitingRestart = {
 
 /**
  * Whether bootstrap performs a switchover instead of restarting this primary. A switchover restarts the former primary as a standby. A
- * switchover cannot lower a limit such as max_connections. The new primary was started as a standby, and therefore with at least the old
- * primary's higher value.
+ * switchover cannot lower a limit such as max_connections. A standby must run with at least its primary's value, so the promoted standby
+ * would still have the old, higher limit.
  */
 function usesSwitchover({ switchover }: RegionContext, { server, settings }: ServerAwaitingRestart): boolean {
   return switchover === true && server.state === 'primary' && !settings.some(lowersLimit);

@@ -9,7 +9,7 @@ import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   const { spec, layout } = context;
@@ -26,7 +26,7 @@ export function buildStorageMountedGoals(context: RegionContext): Goal[] {
     {
       id: 'storage/made',
       title: `${spec.storage.device} has a file system for the data on all nodes`,
-      lacks: (facts) => listMissingOnNodes(all, facts, listFileSystemProblems),
+      lacks: (facts) => listProblemsOnNodes(all, facts, listFileSystemProblems),
       commands: (facts) =>
         all.flatMap((name) => {
           const one = wanted(name);
@@ -81,6 +81,7 @@ function listArchiveSpaceCheckCommands({ spec, layout: { first } }: RegionContex
   ];
 }
 
+/** The goal that a file system is mounted, now and at boot. `of`: returns a node's mount; undefined if that node has none. */
 function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (name: string) => Mount | undefined): Goal {
   const all = listNodeNames(context);
   const first = of(context.layout.first.name);
@@ -95,7 +96,7 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
   return {
     id,
     title: `${first?.at ?? ''} is mounted on all nodes, now and at boot, and belongs to postgres`,
-    lacks: (facts) => listMissingOnNodes(all, facts, lacking),
+    lacks: (facts) => listProblemsOnNodes(all, facts, lacking),
     commands: (facts) => open(facts).flatMap((name) => listMountCommands(name, of(name))),
   };
 }
@@ -145,7 +146,7 @@ export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
   return {
     id: 'nodes/labels',
     title: `the data have the SELinux type ${postgresLabelType}, where SELinux is enforcing`,
-    lacks: (facts) => listMissingOnNodes(all, facts, (host) => lacks(host).map(([, what]) => what)),
+    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => lacks(host).map(([, what]) => what)),
     commands: (facts) =>
       all.flatMap((name) =>
         lacks(getHostFacts(facts, name)).map(([folder]) => ({
@@ -178,7 +179,7 @@ export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
     {
       id: 'nodes/routes',
       title: `the routes of ${names.join(', ')} exist, now and at boot`,
-      lacks: (facts) => listMissingOnNodes(names, facts, lacking),
+      lacks: (facts) => listProblemsOnNodes(names, facts, lacking),
       commands: (facts) =>
         names
           .filter((name) => lacking(getHostFacts(facts, name), name).length > 0)

@@ -16,16 +16,16 @@ import { listAgentParameters, usesTls } from '../../region-file/schema.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 
 /**
- * Returns the findings that block or affect an adoption or a release. `inUse`: whether the nodes run a cluster with the name, the nodes and
- * the PostgreSQL resource of the region file.
+ * Returns the findings that block or affect `cfha adopt`, or `cfha adopt --release`, which undoes the adoption. `isBuilt`: whether the
+ * nodes run a cluster with the name, the nodes and the PostgreSQL resource of the region file.
  */
-export function listAdoptionFindings(context: RegionContext, facts: Facts, inUse: boolean): Message[] {
+export function listAdoptionFindings(context: RegionContext, facts: Facts, isBuilt: boolean): Message[] {
   const { adoption, spec } = context;
   const { postgresql: resource } = spec.cluster.resources;
   if (adoption === undefined) return [];
   const { resources, properties } = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const found = resources[resource];
-  if (!inUse || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
+  if (!isBuilt || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
   const isAdopted = isOwnAgent(found.agent);
   if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceModeFinding(resource, isAdopted)];
   if (adoption === 'release') return listSavedConfigurationFindings(context, facts, isAdopted);
@@ -43,9 +43,9 @@ function listAdoptionReadinessFindings(context: RegionContext, facts: Facts, fou
 }
 
 /**
- * Returns ADOPT_MAINTENANCE with a `cfha migrate` command whose target is the agent that the resource has now. That command changes no
- * agent. The command completes the Pacemaker probes that an interrupted `cfha adopt` has left unfinished, or prints how to end maintenance
- * mode.
+ * Returns ADOPT_MAINTENANCE, whose remedy is a `cfha migrate` command. `cfha migrate` normally replaces the resource agent, but here its
+ * target is the agent that the resource has already. So the command only completes the Pacemaker probes that an interrupted `cfha adopt`
+ * has left unfinished, or prints how to end maintenance mode.
  */
 function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Message {
   return { code: 'ADOPT_MAINTENANCE', command: `cfha migrate ${resource}${isAdopted ? '' : ' --back'} --yes` };
@@ -80,8 +80,9 @@ function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Mes
 }
 
 /**
- * Returns ADOPT_SYNC if commits will wait for a lost synchronous standby after the adoption. With the former agent, ocf:heartbeat:pgsql,
- * commits stopped waiting at the next monitor.
+ * Returns ADOPT_SYNC if commits will wait longer for a lost synchronous standby after the adoption. With the former agent,
+ * ocf:heartbeat:pgsql, commits stopped waiting at the next monitor. cfha's agent first makes sure that the lost standby cannot be promoted,
+ * unless its parameter `go_alone` is `unproven`.
  */
 function listSyncModeFindings({ spec }: RegionContext): Message[] {
   const waits = spec.postgres.replication.mode === 'sync' && listAgentParameters(spec)['go_alone'] !== 'unproven';

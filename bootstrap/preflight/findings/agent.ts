@@ -44,7 +44,10 @@ export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Fact
   });
   return [
     ...timeouts
-      .filter(({ operation, desired, present }) => wanted.extendable?.includes(operation) && present > desired)
+      .filter(
+        ({ operation, desired, present }) =>
+          wanted.operationsWithDefaultTimeout?.includes(operation) && present > desired,
+      )
       .map(({ operation, present }): Message => {
         return { code: 'TIMEOUT_LONGER', operation, found: `${String(present)} s`, seconds: Math.ceil(present) };
       }),

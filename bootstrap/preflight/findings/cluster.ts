@@ -17,18 +17,18 @@ import { buildDesiredConfiguration, hasPostgresResource } from '../../plan/cib/d
 import type { Message } from '../../messages/messages.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
-type ClusterFindingsInput = { readonly found: HostFacts; readonly inUse: boolean };
+type ClusterFindingsInput = { readonly found: HostFacts; readonly isBuilt: boolean };
 
-/** Compares one host's corosync.conf with the region file. `inUse`: whether the region is built already, so the host must be a member. */
+/** Compares one host's corosync.conf with the region file. `isBuilt`: whether the region is built already, so the host must be a member. */
 export function listClusterFindings(
   context: RegionContext,
   host: string,
-  { found: { corosync }, inUse }: ClusterFindingsInput,
+  { found: { corosync }, isBuilt }: ClusterFindingsInput,
 ): Message[] {
   if (corosync !== undefined && isRegionCluster(context, corosync))
     return [...listRingFindings(context, host, corosync), ...listQuorumFindings(context, host, corosync)];
   if (corosync === undefined || isDebianDefaultCluster(corosync))
-    return inUse ? [{ code: 'CLUSTER_INCOMPLETE', host }] : [];
+    return isBuilt ? [{ code: 'CLUSTER_INCOMPLETE', host }] : [];
   const nodes = corosync.nodes.map((node) => `${node.name} ${node.address}`).join(', ');
   if (corosync.name === context.spec.region && corosync.nodes.some(({ name }) => isSameNode(name, host)))
     return [{ code: 'NODES_DIFFER', host, nodes }];
@@ -39,7 +39,7 @@ export function listClusterFindings(
  * Returns BUILT_BY_HAND if an administrator built this cluster without cfha. Such a cluster has the region's name and nodes, but no
  * cfha.conf in its data directories.
  */
-export function listManualClusterFindings(context: RegionContext, facts: Facts): Message[] {
+export function listHandBuiltClusterFindings(context: RegionContext, facts: Facts): Message[] {
   const { region } = context.spec;
   const { data } = context.layout;
   const unmarked = Object.values(facts.hosts).filter(

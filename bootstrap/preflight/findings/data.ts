@@ -12,7 +12,7 @@ type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 export function listDataFindings(
   context: RegionContext,
   host: string,
-  { found: { data }, inUse, facts }: { found: HostFacts; inUse: boolean; facts: Facts },
+  { found: { data }, isBuilt, facts }: { found: HostFacts; isBuilt: boolean; facts: Facts },
 ): Message[] {
   const { layout } = context;
   const path = { host, data: layout.data };
@@ -24,7 +24,7 @@ export function listDataFindings(
       return [{ code: 'DATA_IS_MOUNT', ...path }];
     case 'absent':
     case 'empty':
-      return canCreateDataDirectory(layout, host, { inUse, others }) ? [] : [{ code: 'HOST_DATA_MISSING', ...path }];
+      return canCreateDataDirectory(layout, host, { isBuilt, others }) ? [] : [{ code: 'HOST_DATA_MISSING', ...path }];
     case 'ours': {
       const found = describeOtherInstance(
         context,
@@ -66,16 +66,16 @@ function listDataOfOtherNodes(host: string, facts: Facts): readonly DataFacts[] 
 }
 
 /**
- * Whether bootstrap is allowed to create a missing data directory. False in a region that is built already (`inUse`), where a missing
+ * Whether bootstrap is allowed to create a missing data directory. False in a region that is built already (`isBuilt`), where a missing
  * directory means lost data or a missing mount. Also false for the first node if a standby has data, because the standby's data were copied
  * from the first node. The first node has then lost its instance, and a new instance would not match the standby.
  */
 function canCreateDataDirectory(
   layout: NodeLayout,
   host: string,
-  at: { inUse: boolean; others: readonly DataFacts[] },
+  at: { isBuilt: boolean; others: readonly DataFacts[] },
 ): boolean {
-  return !at.inUse && !(host === layout.first.name && at.others.some(({ state }) => state === 'ours'));
+  return !at.isBuilt && !(host === layout.first.name && at.others.some(({ state }) => state === 'ours'));
 }
 
 /** Returns which other region, version or database system the data belong to; undefined if they belong to this region. */

@@ -8,8 +8,8 @@ import type { Message } from '../../messages/messages.ts';
 
 type InstalledExecutable = {
   /**
-   * The executable's version, and the format number of the records that it writes. Undefined if the executable reports no version: any
-   * cfha may replace such a broken file.
+   * The executable's version, and its state format: the version number of the node attributes and files that it writes. Undefined if the
+   * executable reports no version: any cfha may replace such a broken file.
    */
   readonly build: Build | undefined;
   /** The command that installs a package, such as `dpkg -i`; undefined if the executable belongs to no package. */
@@ -34,8 +34,8 @@ export function listExecutableFindings(
 ): Message[] {
   const packaged: Message[] = installer === undefined ? [] : [{ code: 'EXECUTABLE_PACKAGED', host, installer }];
   if (build === undefined || own === undefined) return packaged;
-  // If the installed cfha has a newer state format, a downgrade to this cfha is forbidden. EXECUTABLE_PACKAGED is then left out, because
-  // its remedy is to install this cfha's package.
+  // A downgrade is forbidden if the installed cfha writes its attributes and files in a newer format, which this cfha could misread.
+  // EXECUTABLE_PACKAGED is then left out, because that warning would advise installing this older cfha as a package.
   if (build.stateFormat > own.stateFormat)
     return [
       { code: 'STATE_FORMAT_NEWER', host, found: build.name, format: build.stateFormat, readable: own.stateFormat },

@@ -71,13 +71,13 @@ export function listVirtualIpFindings(host: string, addresses: readonly string[]
 export function listProbeFindings(
   spec: RegionSpec,
   host: string,
-  { found, inUse, probe }: { found: HostFacts; inUse: boolean; probe: HostProbe | undefined },
+  { found, isBuilt, probe }: { found: HostFacts; isBuilt: boolean; probe: HostProbe | undefined },
 ): Message[] {
   if (probe === undefined) return [];
   const port = spec.postgres.port;
   const virtuals = listVirtualIps(spec).map(({ address }) => address);
   return [
-    ...listVirtualIpFindings(host, virtuals, inUse ? { ...probe, vipsUsed: [] } : probe),
+    ...listVirtualIpFindings(host, virtuals, isBuilt ? { ...probe, vipsUsed: [] } : probe),
     ...(probe.portUsed && found.server.state === 'stopped' ? [{ code: 'PORT_USED', host, port } as const] : []),
     ...probe.quorumClosed.map((one) => {
       return { code: 'QUORUM_CLOSED', host, at: spec.quorum?.host ?? '', port: one } as const;

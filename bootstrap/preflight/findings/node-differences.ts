@@ -88,8 +88,8 @@ export function listClockFindings(offsets: Readonly<Record<string, ClockOffset>>
 }
 
 /**
- * Whether the preflight must measure CPU scheduling delays. True if the region file's Corosync token timeout is below the default and not
- * yet set on every node.
+ * Whether the preflight must measure CPU scheduling delays. True if this run would set a Corosync token timeout below the default: with a
+ * short timeout, a delayed Corosync gets its node fenced.
  */
 export function needsSchedulingTest(spec: RegionSpec, { hosts }: Facts): boolean {
   const { token } = listCorosyncTimeouts(spec);

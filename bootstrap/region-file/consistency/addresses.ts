@@ -29,10 +29,10 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     ...findFamilyProblems(nodes, 'address'),
     ...findFamilyProblems(second, 'second_address'),
     ...findVirtualIpProblems('vip', vip, nodes),
-    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and only the
-    // problems for the better fitting ring are reported.
+    // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the ring
+    // with fewer problems counts.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
-    // An address of `vip.more` may be in any network, so it is compared only with a node that has the same address.
+    // An address of `vip.more` may be in any network, so the nodes' network is not checked. The address only must not be that of a node.
     ...more.flatMap(([path, one]) => {
       const owners = nodes.filter(({ address }) => isSameKnownAddress(address, one['address']));
       return findVirtualIpProblems(path, one, owners);

@@ -33,8 +33,8 @@ const generalRules: Readonly<Record<string, SettingRule>> = {
 
 /**
  * Returns the lower limits of max_wal_senders and max_replication_slots. All standbys may be cloned at once. Each base backup needs two WAL
- * senders, and a temporary slot beside the standby's own slot. By that count three nodes would need four slots, but the limit stays at
- * three. Region files that cfha 0.9.0 accepted then stay valid.
+ * senders, and a temporary slot beside the standby's own slot. By that count a region of three nodes would need four slots. The lower limit
+ * for such a region is still three, so that region files which cfha 0.9.0 accepted stay valid.
  */
 function buildSenderAndSlotRules(nodes: number): Readonly<Record<string, SettingRule>> {
   const [senders, slots] = [Math.max(5, 2 * (nodes - 1)), nodes > 3 ? 2 * (nodes - 1) : 3];

@@ -1,5 +1,5 @@
 // Selects the settings of a running server that cfha's own configuration file, cfha.conf, would change. `cfha init --from-cluster` writes
-// the current values of these settings into the region file.
+// the current values of these settings into the region file, so that `cfha adopt` does not change them.
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../../files/server-settings.ts';
 import { findSettingProblems } from '../consistency/settings.ts';
@@ -26,11 +26,11 @@ export function selectSettingsToPreserve(present: Settings, nodes: number): Sett
   const written = parseConfigText(
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
-  const kept = written.flatMap(({ name, value }) => {
+  const differing = written.flatMap(({ name, value }) => {
     const now = present[name];
     return now === undefined || now === value || !isAllowedInRegionFile(name, now, nodes) ? [] : [[name, now] as const];
   });
-  return Object.fromEntries(kept);
+  return Object.fromEntries(differing);
 }
 
 function isAllowedInRegionFile(name: string, value: string, nodes: number): boolean {

@@ -193,7 +193,7 @@ function selectTimeoutsAboveDefault({ operations }: NamedResource): object {
 
 /**
  * Returns the intervals of the monitors in seconds, for `agent.intervals`. Returns {} unless the primary and the standbys have different
- * intervals in whole seconds.
+ * intervals in whole seconds, because the region file accepts nothing else.
  */
 function deriveMonitorIntervals({ operations }: NamedResource): object {
   const monitors = operations.filter(({ name }) => name === 'monitor');

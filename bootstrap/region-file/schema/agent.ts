@@ -5,7 +5,7 @@ import { parameterTypes } from '../../../meta/parameter-types.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion, integer, key, valueMap, mapping, scalar } from '../../../lib/config-file/values.ts';
 
-/** The agent's parameters that `agent.parameters` refuses, and the region-file key that determines each. */
+/** The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is determined by …". */
 export const derivedParameters: Partial<Record<ParameterName, string>> = {
   pgctl: 'postgres.version',
   psql: 'postgres.version',

@@ -50,7 +50,8 @@ const sbdSchema = mapping({
     'blank disks of at least 8 MB that all nodes share, by a stable name such as /dev/disk/by-id/…',
   ),
   watchdog: key(devicePath().default('/dev/watchdog'), 'the watchdog device of each node', '/dev/watchdog'),
-  // `watchdog_timeout` is limited to 20 s. sbd delays its start by twice this time, and pcs waits only 60 s for the start of a node.
+  // `watchdog_timeout` is limited to 20 s. With SBD_DELAY_START, sbd delays its start by twice this time, and pcs waits only 60 s for the
+  // start of a node.
   watchdog_timeout: key(
     integer(5, 20).default(10),
     'seconds after which the watchdog resets a node that hangs; a fencing takes twice as long',

@@ -1,4 +1,4 @@
-// Declares the region-file key `monitoring`: the endpoint on each node, and the receiver of events.
+// Declares the region-file key `monitoring`: the HTTP health endpoint on each node, and the receiver of events such as a failover.
 import { network } from '../../../lib/config-file/network-values.ts';
 import { absolutePath, integer, key, mapping, text, valueList } from '../../../lib/config-file/values.ts';
 
@@ -32,7 +32,7 @@ const eventsSchema = mapping({
 export const monitoringSchema = mapping({
   allow: key(
     valueList(network, 'a list of networks', [1, 100]),
-    'networks that may query the endpoint; `firewall` opens its port for them',
+    'networks that may query the HTTP health endpoint; `firewall` opens its port for them',
   ),
   port: key(integer(1024, 65535).default(8008), 'port of the endpoint', '8008'),
   tls: key(tlsSchema.optional(), 'the endpoint answers only over HTTPS', 'HTTP'),

@@ -5,7 +5,7 @@ import { formatExitCodes } from '../../help.ts';
 import { addFeedOptions, yesOption } from './options.ts';
 
 /** The table of exit codes in the help of the commands that change a feed. */
-export const feedChangeExitCodes = formatExitCodes({
+export const feedChangeExitCodesHelp = formatExitCodes({
   0: 'done, or nothing to do',
   1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
@@ -20,7 +20,7 @@ export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandConte
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed pause --region 10', 'before an upgrade of the application in region 10')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ file, region, yes, json }) => {
       const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedPauseCommand({ file, regions: region, yes, json }, terminal()));
@@ -31,12 +31,12 @@ export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandConte
 export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'resume [file]',
-    'Continue a paused feed, unless differences between the tables would stop it',
+    'Resume the replication into the global database, unless a table differs in a way that would stop it',
     (command) =>
       addFeedOptions(command)
         .option('yes', yesOption)
         .example('$0 feed resume', 'after the upgrade of all databases')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ file, region, yes, json }) => {
       const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedResumeCommand({ file, regions: region, yes, json }, terminal()));
@@ -47,7 +47,7 @@ export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandCont
 export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
   return feed.command(
     'skip [file]',
-    'Show the transaction at which a feed has stopped, and skip that transaction',
+    'Show the transaction at which the replication from a region has stopped, and skip that transaction',
     (command) =>
       addFeedOptions(command)
         .option('yes', yesOption)
@@ -56,7 +56,7 @@ export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContex
           'if a row in the global database causes a conflict, and its value does not matter',
         )
         .example('$0 feed repair --region 10', 'afterwards: copies the rows of the skipped transaction')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ file, region, yes, json }) => {
       const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
       exitWith(await feedSkipCommand({ file, regions: region, yes, json }, terminal()));
@@ -77,7 +77,7 @@ export function addRemoveCommand(feed: Argv, { terminal, exitWith }: CommandCont
         })
         .option('yes', yesOption)
         .example('$0 feed remove --region 10', 'region 10 leaves the global database')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ file, region, abandonSlots, yes, json }) => {
       const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
       exitWith(await feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal()));

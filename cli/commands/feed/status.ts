@@ -27,7 +27,7 @@ export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContex
         .example('$0 feed status', 'backlog, WAL that the region retains, and what to repair')
         .epilogue(
           formatExitCodes({
-            0: 'all regions stream, and a failover of a region changes nothing',
+            0: 'all regions stream, and would continue after a failover',
             1: 'the global database cannot be read',
             2: 'the file is invalid',
             3: 'all regions stream, but a failover would stop a feed',

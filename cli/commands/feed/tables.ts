@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { feedChangeExitCodes } from './changes.ts';
+import { feedChangeExitCodesHelp } from './changes.ts';
 import { addFeedOptions, addFeedFileAndJsonOptions, regionNumbersOption, yesOption } from './options.ts';
 
 const tablePositional = { type: 'string', demandOption: true, describe: 'Name of the table' } as const;
@@ -19,7 +19,7 @@ export function addAddTableCommand(feed: Argv, { terminal, exitWith }: CommandCo
         })
         .option('yes', yesOption)
         .example('$0 feed add-table disks', 'after the table was created in all databases')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ region: regions, replaceRegion: replaceRegions, ...options }) => {
       const { feedAddTableCommand } = await import('../../../feed/commands/tables.ts');
       exitWith(await feedAddTableCommand({ ...options, regions, replaceRegions }, terminal()));
@@ -35,7 +35,7 @@ export function addDropTableCommand(feed: Argv, { terminal, exitWith }: CommandC
       addFeedOptions(command.positional('table', tablePositional))
         .option('yes', yesOption)
         .example('$0 feed drop-table event_streams --region 20', 'for a region behind a slow network link')
-        .epilogue(feedChangeExitCodes),
+        .epilogue(feedChangeExitCodesHelp),
     async ({ region: regions, ...options }) => {
       const { feedDropTableCommand } = await import('../../../feed/commands/tables.ts');
       exitWith(await feedDropTableCommand({ ...options, regions }, terminal()));

@@ -34,7 +34,7 @@ const maxDeletionsOption = {
   describe: 'Stop before more rows than this are deleted in the global database',
 } as const;
 
-const repairExitCodes = formatExitCodes({
+const repairExitCodesHelp = formatExitCodes({
   0: 'the rows are the same now',
   1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
@@ -109,8 +109,8 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .option('max-deletions', maxDeletionsOption)
         .option('yes', yesOption)
         .example('$0 feed repair --region 10', 'after a failover that lost the slot')
-        .example('$0 feed repair --watch 5 --yes', 'as a service, for regions before PostgreSQL 17')
-        .epilogue(repairExitCodes),
+        .example('$0 feed repair --watch 5 --yes', 'as a service; before PostgreSQL 17, a failover loses the slot')
+        .epilogue(repairExitCodesHelp),
     async ({ region: regions, table: tables, watch, ...options }) =>
       exitWith(await runVerifyOrRepair({ ...options, regions, tables, repair: !options.plan }, terminal(), watch)),
   );
@@ -125,7 +125,7 @@ export function addResyncCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .option('max-deletions', maxDeletionsOption)
         .option('yes', yesOption)
         .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
-        .epilogue(repairExitCodes),
+        .epilogue(repairExitCodesHelp),
     async ({ region: regions, table, ...options }) =>
       exitWith(await runVerifyOrRepair({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal())),
   );

@@ -35,7 +35,7 @@ export function addFailoverCommand(sites: Argv, context: CommandContext): Argv {
 function addConfirmOffCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'confirm-off <host>',
-    'Confirm that the other site is switched off, and make this site the primary; refuses if the other site shows that it runs',
+    'Confirm that the other site is switched off, and make this site the primary; refuses if the other site still seems to run',
     (command) =>
       addFailoverOptions(command)
         .positional('host', {

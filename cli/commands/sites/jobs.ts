@@ -1,5 +1,6 @@
 // cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run. Each job replaces one of Red Hat's
-// `pgsql-*` scripts. The first site is normally the primary, and the second site its standby.
+// `pgsql-*` scripts. The first site is normally the primary, and the second site its standby. A failback makes the first site the primary
+// again after a failover.
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { getConfigOption } from './config-option.ts';

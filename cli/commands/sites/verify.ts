@@ -14,7 +14,7 @@ export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandCon
         .option('passfile', {
           type: 'string',
           requiresArg: true,
-          describe: 'File with the check user’s passwords for both sites; default: database.passfile, then ~/.pgpass',
+          describe: 'Password file for database.user on both sites; default: database.passfile, then ~/.pgpass',
         })
         .example('$0 sites verify --static', 'check both sites without causing a failure')
         .example('$0 sites verify --only switchover', 'one drill, after you type the first site’s name')

@@ -5,7 +5,7 @@ import { formatExitCodes } from '../../help.ts';
 import { getConfigOption } from './config-option.ts';
 
 export function addWitnessCommands(sites: Argv, context: CommandContext): Argv {
-  const all = sites.command('witness', 'Set up a witness with one file and one unit, without global.yaml', (witness) =>
+  const all = sites.command('witness', 'Manage a witness, which votes on which site may accept clients', (witness) =>
     addWitnessActions(witness, context)
       .example(`$0 sites ${installExample}`, 'on a site: set up that witness')
       .demandCommand(1, 'a command is missing'),
@@ -19,7 +19,7 @@ const addressArgument = {
   demandOption: true,
   describe: 'Address of the witness, as in witnesses.hosts',
 } as const;
-const exitCodesOfPrintCommands = formatExitCodes({ 0: 'printed', 2: 'the address or this host is invalid' });
+const printExitCodesHelp = formatExitCodes({ 0: 'printed', 2: 'the address or this host is invalid' });
 const loadWitnessCommands = () => import('../../../sites/witness/commands.ts');
 
 function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -31,7 +31,7 @@ function addWitnessActions(witness: Argv, { terminal, exitWith }: CommandContext
         command
           .positional('address', addressArgument)
           .example(`$0 sites ${installExample}`, 'set up that witness')
-          .epilogue(exitCodesOfPrintCommands),
+          .epilogue(printExitCodesHelp),
       async ({ address, ...options }) => {
         const { printWitnessCommand } = await import('../../../sites/host-commands.ts');
         exitWith(printWitnessCommand(address, { part: 'file', config: getConfigOption(options) }, terminal()));
@@ -72,7 +72,7 @@ function addWitnessSecretCommand(sites: Argv, { terminal, exitWith }: CommandCon
       command
         .positional('address', addressArgument)
         .example('$0 sites witness-secret 10.77.0.13', 'for the file witnesses.secret on that witness')
-        .epilogue(exitCodesOfPrintCommands),
+        .epilogue(printExitCodesHelp),
     async ({ address, ...options }) => {
       const { printWitnessCommand } = await import('../../../sites/host-commands.ts');
       exitWith(printWitnessCommand(address, { part: 'secret', config: getConfigOption(options) }, terminal()));

@@ -3,7 +3,7 @@ import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
 import type { InspectedRegion } from '../findings.ts';
 import type { Step } from './init-steps.ts';
-import { formatWriteRecordSql } from '../continuity.ts';
+import { formatFeedCommentSql } from '../continuity.ts';
 
 /** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
 export function planEnableOrDisable(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
@@ -33,7 +33,7 @@ export function planSkip(region: number, { name, isEnabled, record }: Subscripti
       statements: [
         ...(record === undefined
           ? []
-          : [formatWriteRecordSql(name, { ...record, isCompared: false, cause: `skip to ${position}` })]),
+          : [formatFeedCommentSql(name, { ...record, isCompared: false, cause: `skip to ${position}` })]),
         `alter subscription ${subscription} disable`,
         formatSkipSql(name, position),
       ],
@@ -89,7 +89,7 @@ export function listDropWithoutSlotSql(name: string): readonly string[] {
   ];
 }
 
-/** Returns the steps that remove a feed: subscription, origin, slot, and what `cfha feed init` has created in the region. */
+/** Returns the steps that remove a feed: subscription, replication origin, slot, and what `cfha feed init` has created in the region. */
 export function planFeedRemoval(region: InspectedRegion, global: GlobalFacts): readonly Step[] {
   const { number, name, facts } = region;
   const subscription = findSubscription(global, name);

@@ -8,7 +8,7 @@ import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscr
 import { formatNames, type InspectedRegion } from '../findings.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
-import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
+import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 
 /** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {
@@ -39,6 +39,7 @@ export type LoginSecrets = {
   readonly verifier: string;
 };
 
+/** Returns the steps that create a region's feed. For an existing subscription, returns the steps that add the options for failovers. */
 export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secrets: LoginSecrets): readonly Step[] {
   const existing = findSubscription(global, region.name);
   const steps =
@@ -118,8 +119,9 @@ function planPublication(region: InspectedRegion): readonly StepWithoutRegion[] 
 }
 
 /**
- * Without this option, the global server confirms a change to the region before the global standbys have that change. After a failover of
- * the global database, the region would not send the change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
+ * The subscription option that makes the apply worker wait for synchronous standbys. Without this option, the global server confirms a
+ * change to the region before the global standbys have that change. After a failover of the global database, the region would not send the
+ * change again. https://www.postgresql.org/docs/current/sql-createsubscription.html
  */
 const synchronousCommitOption = "synchronous_commit = 'on'";
 
@@ -152,7 +154,7 @@ function planSubscription(region: InspectedRegion, global: GlobalFacts, secrets:
  * Returns the step that stores the region's system identifier and timeline in the subscription's SQL comment; no step if they are stored
  * already.
  */
-export function planFirstRecord({ name, number, facts }: InspectedRegion, global: GlobalFacts): readonly Step[] {
+export function planTimelineComment({ name, number, facts }: InspectedRegion, global: GlobalFacts): readonly Step[] {
   if (findSubscription(global, name)?.record !== undefined) return [];
   const summary = `record the timeline of region ${number} in the comment on the subscription ${name}`;
   return [
@@ -160,7 +162,7 @@ export function planFirstRecord({ name, number, facts }: InspectedRegion, global
       on: 'global',
       region: number,
       summary,
-      statements: [formatWriteRecordSql(name, createFeedRecord(facts, global))],
+      statements: [formatFeedCommentSql(name, createFeedRecord(facts, global))],
     },
   ];
 }

@@ -1,10 +1,11 @@
 // Decides the statements that give a feed a new slot. The feed's subscription exists during all steps, and its SQL comment (`FeedRecord`)
-// shows that rows may differ. So an interrupted repair is detected. cfha's role in the region may lack the privilege to drop and create
-// slots. So cfha uses DROP and CREATE SUBSCRIPTION of a second, temporary subscription, which logs in with the replication role.
+// shows that rows may differ. So `cfha feed status` still reports the feed as lost or incomplete after an interruption. cfha's role in the
+// region may lack the privilege to drop and create slots. So cfha uses DROP and CREATE SUBSCRIPTION of a second, temporary subscription,
+// which logs in with the replication role. These statements drop and create the slot in the region as a side effect.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { listDropWithoutSlotSql } from './change-steps.ts';
-import { createFeedRecord, formatWriteRecordSql } from '../continuity.ts';
+import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
 import type { InspectedRegion } from '../findings.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
@@ -21,7 +22,7 @@ export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, co
   const { name, number, facts, publication } = region;
   const [temporary, slot] = [getTemporarySubscriptionName(region), getSlotName(region, global)];
   const record = { ...createFeedRecord(facts, global), timeline: 0, isCompared: false };
-  const stop = [formatWriteRecordSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
+  const stop = [formatFeedCommentSql(name, record), `alter subscription ${quoteIdentifier(name)} disable`];
   const drop = [
     disableStatementLoggingSql,
     `create subscription ${temporary} connection ${quoteLiteral(conninfo)} publication ${quoteIdentifier(publication)} with (connect = false, slot_name = ${quoteLiteral(slot)})`,
@@ -57,7 +58,7 @@ export function planSlotCreation(region: InspectedRegion, global: GlobalFacts, c
       'begin',
       ...(findSubscription(global, name) === undefined ? [] : listDropWithoutSlotSql(name)),
       `alter subscription ${temporary} rename to ${quoteIdentifier(name)}`,
-      formatWriteRecordSql(name, { ...createFeedRecord(facts, global), isCompared: false }),
+      formatFeedCommentSql(name, { ...createFeedRecord(facts, global), isCompared: false }),
       `alter subscription ${quoteIdentifier(name)} enable`,
       'commit',
     ],

@@ -6,8 +6,9 @@ import { planRegionRowDeletion, type Step } from './init-steps.ts';
 import { formatPublishedTable } from '../publication.ts';
 
 /**
- * Returns the steps that add and remove tables. `region` must describe only the added tables, like the result of `readTableAdditions`. The
- * subscription is refreshed whenever its tables differ from the publication, so a repeated command completes an interrupted one.
+ * Returns the steps that add and remove tables. `region.tables` must contain only the added tables, like the result of
+ * `readTableAdditions`. The subscription is refreshed whenever its tables differ from the publication, so a repeated command completes an
+ * interrupted one.
  */
 export function planTableChanges(
   region: InspectedRegion,

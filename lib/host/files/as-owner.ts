@@ -16,8 +16,8 @@ export function isRootControlledPath(path: string): boolean {
 }
 
 /**
- * Returns true if only root can change the directory and its ancestors. The check starts at `/`, so a symbolic link is followed only if no
- * user but root can have created it. `links`: how many more links may be followed.
+ * Returns true if only root can change the directory and its ancestors. The ancestors are checked first, starting at `/`. So a symbolic
+ * link is followed only if it is in a directory that only root can change. `links`: how many more links may be followed.
  */
 function isRootControlledDirectory(directory: string, links: number): boolean {
   if (directory !== '/' && !isRootControlledDirectory(dirname(directory), links)) return false;

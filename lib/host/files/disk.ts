@@ -153,8 +153,8 @@ export function makeDirectory(directory: string, as: FileOwner & { readonly mode
 }
 
 /**
- * Sets owner and mode of a directory through a file descriptor. So the change cannot affect another directory that is renamed to this path
- * meanwhile.
+ * Sets owner and mode of a directory through a file descriptor. So both changes apply to the same directory, even if another user replaces
+ * the path meanwhile.
  */
 export function setOwnerAndMode(directory: string, { uid, gid, mode }: FileOwner & { readonly mode: number }): void {
   const place = realpathSync(directory);

@@ -41,8 +41,8 @@ export async function takeFileLock(file: string, command: string): Promise<LockR
 }
 
 /**
- * Opens the lock file. Every user who can open a file can lock it, and could so block cfha. Therefore only root may open the lock file and
- * change its directory.
+ * Opens the lock file. Every user who can open a file can lock it, and that lock would block cfha. Therefore only root may open the lock
+ * file and change its directory.
  */
 function openLockFile(file: string): number {
   try {

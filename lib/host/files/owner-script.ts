@@ -76,6 +76,7 @@ export type OwnedPath = {
   readonly user: string;
 };
 
+/** A shell script that runs another script ($3) with the rights that `as_owner` selects for the path $1 and the user $2. */
 const ownerScript = `${ownerShellFunctions}
 path=$1 user=$2 program=$3; shift 3
 as_owner "$path" "$user" sh -euc "$program" "$0" "$@"`;

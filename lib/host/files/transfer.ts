@@ -67,9 +67,9 @@ function explainReadError(error: unknown): string {
 }
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken
-// connection leaves the old file. The script detects an incomplete transfer by the size, not by a hash. The expected hash would be an
-// argument, which every user can read in the process list. With the hash, a user could test guesses of a password in the file. With
-// `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named pipe.
+// connection leaves the old file. The script detects an incomplete transfer by the size, not by a hash. A hash would have to be passed as
+// an argument, which every user can read in the process list. If the file contains a password, a user could then test guesses against that
+// hash. With `conv=excl` (O_EXCL), dd neither follows a symbolic link nor waits for the reader of a named pipe.
 const writeFileScript = `umask 077
 new=$1.cfha-new
 rm -f -- "$new"

@@ -17,7 +17,7 @@ export type PortOpening = {
 /** The comment of the iptables rule. iptables finds an existing rule only with the same comment, so this text must not change. */
 const ruleComment = 'cfha global';
 
-/** Returns the commands that open a port; undefined for nftables, because an administrator maintains its rules in a file. */
+/** Returns the commands that open a port; undefined for nftables, whose rules are in a file that only an administrator edits. */
 export function buildPortOpening(opener: FirewallProgram, port: number): PortOpening | undefined {
   switch (opener) {
     case 'nftables':

@@ -9,7 +9,7 @@ const gateTable = `inet ${gateTableName}`;
 
 export type GateRules = {
   readonly port: number;
-  /** Addresses that the gate always admits. */ readonly always: readonly string[];
+  /** Addresses that can reach the port even while clients are blocked. */ readonly always: readonly string[];
 };
 
 /**

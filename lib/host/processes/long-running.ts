@@ -4,13 +4,13 @@ import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
 /** `release` ends the program and waits for its exit. `refused`: the output of a program that exited before it was ready. */
-export type LongRunningStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
+export type LockHolderStartResult = { readonly release: () => Promise<void> } | { readonly refused: string };
 
 /**
  * Starts a program that takes a lock, and waits until the program prints the line `held`, which means that it has the lock. If the program
  * exits first, its output is returned as `refused`.
  */
-export async function startLongRunning(argv: Argv): Promise<LongRunningStartResult> {
+export async function startLockHolder(argv: Argv): Promise<LockHolderStartResult> {
   const child = startWithPipe(argv);
   const started = new Promise<'started'>((resolve) => {
     let said = '';
@@ -33,8 +33,8 @@ export async function startLongRunning(argv: Argv): Promise<LongRunningStartResu
 type LineInputProgram = { readonly write: (line: string) => void; readonly end: () => Promise<string | undefined> };
 
 /**
- * Starts a program that reads lines from its standard input. The program keeps the present privileges of this process, even after this
- * process has dropped them.
+ * Starts a program that reads lines from its standard input. If root starts the program, it keeps running as root, even after this process
+ * has changed to another user.
  */
 export function startLineInputProgram(argv: Argv): LineInputProgram {
   const child = startWithPipe(argv);

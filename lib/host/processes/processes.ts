@@ -116,9 +116,9 @@ export type ServerIdentity = {
 
 /**
  * Returns true if a process belongs to this PostgreSQL server. Such a process runs as the service user, its program is called `postgres`,
- * and its working directory is the data directory. The real paths of these two directories cannot be compared if the disk has failed, or if
- * the data directory was moved, removed or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY`
- * must name the data directory. Any user can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
+ * and its working directory is the data directory. That last test fails if the disk has failed, or if the data directory was moved, removed
+ * or unmounted. In that case, the former name of the working directory or the option `-D DIRECTORY` must name the data directory. Any user
+ * can fake that name and that option, so the program must then also be in PostgreSQL's bindir.
  */
 export function isServerProcess(pid: number, server: ServerIdentity): boolean {
   if (!isUserProcess(pid, server.uid)) return false;

@@ -15,7 +15,7 @@ function repairTimers(): void {
 
 /**
  * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process exits
- * with 1. Node's default would be 0, which reports to Pacemaker or to an administrator that the work is done.
+ * with 1. Node's default would be 0, which would wrongly report to Pacemaker or to an administrator that the work is done.
  */
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();

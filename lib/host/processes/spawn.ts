@@ -18,9 +18,9 @@ export function createSpawnExec(env: () => Readonly<Record<string, string>> = ()
 
 /**
  * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, when
- * this process dies, or when `hours` have passed. timeout(1) passes the signal to the whole process group. If only pg_basebackup got the
- * signal, its child would stream WAL for ever. setsid(1) detaches the program from the administrator's terminal, so that the program cannot
- * inject input there.
+ * this process dies, or when `hours` have passed. timeout(1) passes the signal to the whole process group. That matters for pg_basebackup:
+ * if only its main process got the signal, its child would stream WAL for ever. setsid(1) detaches the program from the administrator's
+ * terminal, so that the program cannot inject input there.
  */
 export function runTiedToProcess(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
   refuseServerProgramAsRoot(command);

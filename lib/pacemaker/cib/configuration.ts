@@ -4,7 +4,7 @@ import { OperationalError } from '../../host/processes/exec.ts';
 import { normalizePropertyNames, normalizeRoleNames } from '../dialect.ts';
 import { child, children, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { parseCib, readPrimitive } from './sections.ts';
-import { hasUpstream } from './site-role.ts';
+import { streamsFromOtherSite } from './site-role.ts';
 import { parseScore } from './values.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
@@ -72,7 +72,7 @@ export function parseCibConfiguration(xml: string): Configuration {
     }),
     properties: normalizePropertyNames(properties),
     resourceDefaults,
-    ...(hasUpstream(resources) ? { followsSite: true } : {}),
+    ...(streamsFromOtherSite(resources) ? { followsSite: true } : {}),
   };
 }
 

@@ -70,7 +70,7 @@ export type ResourceState = {
 
 /**
  * Returns the agent, the parameters and the state of one resource. Throws `OperationalError` if the text is not a CIB. `now`: the time in
- * ms since 1970, which decides whether a pause (timed maintenance mode) has ended.
+ * ms since 1970, which decides whether a `cfha pause` (maintenance mode with an end time) has ended.
  */
 export function parseResourceState(xml: string, resource: string, now = 0): ResourceState {
   const { resources, options, status } = parseCib(xml);

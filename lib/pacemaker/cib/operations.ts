@@ -33,7 +33,7 @@ export function isNonRecurring({ interval }: Values): boolean {
 const hasFailureCode = (operation: Values, successCodes: readonly string[]): boolean =>
   !successCodes.includes(operation['rc-code'] ?? '');
 
-/** Returns true for Pacemaker's extra record of the last failure. That record remains after the operation has succeeded again. */
+/** Returns true for the extra history entry in which Pacemaker keeps the last failure. That entry remains after a later success. */
 const isLastFailureRecord = (operation: Values): boolean => /_last_failure_\d+$/.test(operation['id'] ?? '');
 
 /** Returns the exit reason of the last failed operation. */
@@ -118,7 +118,7 @@ export function findLastFailureTime(transient: Values, resource: string): number
 /**
  * Returns the role of an instance, from its operations. A pending operation has call-id -1. The record of that operation replaces the
  * record of the last non-recurring operation, but the records of older monitors remain. The finished operations alone may therefore show an
- * outdated role, so the pending operation is evaluated last.
+ * outdated role, so a pending operation can override the role that they show.
  */
 export function findInstanceRole(operations: readonly Values[]): InstanceRole | undefined {
   const finished = selectFinishedOperations(operations);
@@ -143,7 +143,7 @@ function findRoleDuring(
       return 'Unpromoted';
     case 'demote':
       return 'Promoted';
-    case 'stop': // The stop has replaced the record of a preceding demote, unless the demote failed.
+    case 'stop': // Pacemaker demotes before it stops; a demote stays in the history only if it failed.
       return last?.['operation'] === 'demote' ? before : 'Unpromoted';
     default:
       return before;

@@ -157,8 +157,8 @@ const maxClockSkewMs = 3_600_000;
 
 /**
  * Returns the state of maintenance mode. Pacemaker may evaluate the end time of `cfha pause` on another node, whose clock can be behind
- * this node's clock. Pacemaker runs no monitors in maintenance mode. So an expired pause counts as active until monitors run again, for at
- * most one hour.
+ * this node's clock. Pacemaker runs no monitors in maintenance mode. So if no monitor runs, a pause that has expired by this node's clock
+ * still counts as active, for at most one hour.
  */
 function readEffectiveMaintenance(
   options: Element | undefined,
@@ -209,7 +209,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
   };
 }
 
-/** Returns the value of one of the agent's attributes on a node. */
+/** Returns the value of a node attribute that the resource agent writes. meta/attributes.ts describes each key. */
 export function getAttribute(view: View, node: NodeView | undefined, key: AttributeKey): string | undefined {
   return node?.attributes[attributes[key].name(view.resource)];
 }
@@ -234,8 +234,7 @@ export function getNodeName(node: NodeView | undefined): string {
 }
 
 /**
- * Returns the node with the promoted instance. If several instances are promoted, returns the node that the agent has recorded as the
- * primary.
+ * Returns the node with the promoted instance. If several instances are promoted, prefers the node whose status attribute is `PRI`.
  */
 export function findPrimaryNode(view: View): NodeView | undefined {
   const promoted = view.nodes.filter((node) => node.role === 'Promoted');
@@ -243,7 +242,7 @@ export function findPrimaryNode(view: View): NodeView | undefined {
 }
 
 /**
- * Returns true if the node has the only promoted instance, its last operation has not failed, and the agent has recorded it as the primary.
+ * Returns true if the node has the only promoted instance, its last operation has not failed, and its status attribute is `PRI`.
  */
 export function isPrimary(view: View, node: NodeView | undefined): boolean {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted');

@@ -19,8 +19,8 @@ export type ScheduledSwitchover = {
 };
 
 /**
- * The id of the schedule's cluster_property_set. The id is not `cfha-switchover`, because ids are unique in a CIB, and the location
- * constraint of a switchover has that id.
+ * The id of the schedule's cluster_property_set. The id must differ from `cfha-switchover`, the id of a switchover's location constraint,
+ * because ids are unique in a CIB.
  */
 const scheduleId = 'cfha-schedule';
 

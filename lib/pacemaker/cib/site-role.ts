@@ -27,13 +27,13 @@ const hasId = (id: string) => (element: Element) => getElementId(element) === id
 /**
  * Returns true if the nodes are configured to stream from the other site (`setUpstreamArgv`). `resources`: the CIB's section of that name.
  */
-export const hasUpstream = (resources: Element | undefined): boolean =>
+export const streamsFromOtherSite = (resources: Element | undefined): boolean =>
   descendants(resources, 'instance_attributes').some(hasId(upstreamId));
 
 /** Returns the role of the region in its pair of sites; undefined if the region belongs to no pair. */
 export function readSiteRole({ constraints, resources, status }: Cib): SiteRole | undefined {
   if (!children(constraints, 'rsc_ticket').some(hasId(constraintId))) return undefined;
-  if (hasUpstream(resources)) return 'following';
+  if (streamsFromOtherSite(resources)) return 'following';
   const state = descendants(status, 'ticket_state').find(hasId(ticket));
   return isTrue(state?.attributes['granted']) ? 'leading' : 'waiting';
 }
@@ -54,9 +54,10 @@ export const deleteTicketConstraintArgv: Argv = [
 ];
 
 /**
- * Returns the command that makes all nodes stream from `address`. The command adds a second set of resource parameters, whose higher score
- * overrides the region's own values until the set is deleted. `replication_slot_name` is empty, because the other site has no slots for the
- * nodes. `restore_command` is empty, because the region's archive may have WAL that the other site never received.
+ * Returns the command that makes all nodes stream from `address`, the other site's server. The command adds a second set of resource
+ * parameters, whose higher score overrides the region's own values until the set is deleted. `replication_slot_name` is empty, because the
+ * other site has no slots for the nodes. `restore_command` is empty, because the region's archive may have WAL that the other site never
+ * received.
  */
 export function setUpstreamArgv(resource: string, address: string): Argv {
   const parameters = { master_ip: address, replication_slot_name: '', logical_slots: 'keep', restore_command: '' };

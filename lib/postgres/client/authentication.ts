@@ -13,7 +13,7 @@ export type PasswordMethod = (typeof passwordMethods)[number];
  * For each weakest permitted method, the value of libpq's `require_auth` that forbids all weaker methods.
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
-export const authRequirements: Readonly<Record<PasswordMethod, string | undefined>> = {
+export const requireAuthByMethod: Readonly<Record<PasswordMethod, string | undefined>> = {
   'scram-sha-256': '!password,!md5',
   md5: '!password',
   password: undefined,
@@ -83,9 +83,9 @@ export class AuthenticationReader {
   #readHeader(): ServerProblem | undefined {
     if (this.#header.length < 5) return undefined;
     const length = this.#header.readInt32BE(1);
-    if (length < 4) return unreadableProblem;
+    if (length < 4) return protocolViolationProblem;
     if (this.#header[0] === requestType) {
-      if (length < 8 || length > maxRequestBytes) return unreadableProblem;
+      if (length < 8 || length > maxRequestBytes) return protocolViolationProblem;
       if (this.#header.length < headerBytes) return undefined;
       const problem = this.#readRequest(this.#header.readInt32BE(5));
       if (problem !== undefined) return problem;
@@ -113,7 +113,7 @@ function isRequestAllowed(number: number, weakest: PasswordMethod): boolean {
 const describeRequest = (number: number): string =>
   `asks for the password ${methodDescriptions[number] ?? `by an unknown method (${String(number)})`}; none was sent`;
 
-const unreadableProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
+const protocolViolationProblem: ServerProblem = { unreadable: 'the server’s answer violates PostgreSQL’s protocol' };
 
 /** Returns the error message for a refused authentication request, with the server's address, the request and the remedy. */
 export function formatAuthRefusal(where: string, problem: string, weakest: PasswordMethod): string {

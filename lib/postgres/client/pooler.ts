@@ -25,7 +25,7 @@ export type Poolers = z.infer<typeof poolersSchema>;
 /** Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. */
 export const readPoolers = (): Poolers | undefined => poolersSchema.safeParse(parseJson(readText(poolersFile))).data;
 
-/** Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds. */
+/** Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds (the key `poolers.wait`). */
 export async function withPoolerConsole<T>(
   { port, user, password, wait }: Poolers,
   host: string,

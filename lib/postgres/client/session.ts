@@ -67,7 +67,7 @@ const maxAnswerBytes = 16 * 1024 * 1024;
 
 let loadedPg: typeof pg | undefined;
 
-/** Opens a session. If the server ends the session, the current query fails and `broken` is called. */
+/** Opens a session. If the server ends the session, the current query fails and the callback `broken` runs. */
 export async function openSession(
   target: ConnectionTarget,
   broken: (session: Session) => void = () => undefined,
@@ -77,7 +77,7 @@ export async function openSession(
     try {
       return await connectWithTlsFallback(loadedPg, at, broken);
     } catch (error) {
-      const next = findNextTarget(at, readSqlState(error));
+      const next = findFallbackTarget(at, readSqlState(error));
       if (next === undefined) throw error;
       at = next;
     }
@@ -91,7 +91,7 @@ export async function openSession(
 const otherDatabaseSqlStates = ['3D000', '55000', '28000', '42501'];
 
 /** Returns the next connection parameters to try after a refused session; undefined if none are left. */
-function findNextTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
+function findFallbackTarget(target: ConnectionTarget, state = ''): ConnectionTarget | undefined {
   // A role that is not a superuser may not set lc_messages (42501, insufficient_privilege), so the next attempt omits that setting.
   if (state === '42501' && target.owner === true) return { ...target, owner: false };
   const { otherDatabase: database, ...rest } = target;

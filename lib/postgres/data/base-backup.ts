@@ -57,6 +57,7 @@ export type SourceSize = {
 const sourceSizeSql = `select pg_tablespace_size('pg_default'),
  coalesce((select string_agg(spcname, ' ' order by spcname) from pg_tablespace where spcname not in ('pg_default', 'pg_global')), '')`;
 
+/** Returns the psql command that prints the primary's size and tablespaces. `service`: an entry of a libpq service file. */
 export function sourceSizeArgv(psql: string, service: string): Argv {
   return [psql, '-XAtq', '-d', `service=${service}`, '-c', sourceSizeSql];
 }

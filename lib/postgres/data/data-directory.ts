@@ -44,8 +44,8 @@ function resolveTarget(path: string): string {
 }
 
 /**
- * Returns whether the data directory is empty or incomplete; undefined if it is complete. A missing directory also gives undefined: its
- * data are not necessarily lost, because their volume may not be mounted yet.
+ * Returns `empty` for an empty data directory, `incomplete` if it lacks PG_VERSION or pg_control, and otherwise undefined. A missing
+ * directory also gives undefined: its data are not necessarily lost, because their volume may not be mounted yet.
  */
 export function classifyMissingData(pgdata: string): 'empty' | 'incomplete' | undefined {
   const names = listNames(pgdata)?.filter((name) => name !== 'lost+found');

@@ -96,7 +96,7 @@ async function verifyCopy(
   return result.code === 0 ? undefined : { program: 'pg_verifybackup', result };
 }
 
-/** Renames a verified copy. The new name shows that the copy is complete. */
+/** Renames a verified base backup to PGDATA.cfpgsql-new. That name shows to a later run that the copy is complete. */
 export function markCopyComplete({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): void {
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
   removeDirectoryTree(paths.complete, user, at);
@@ -119,7 +119,7 @@ export async function replaceData(replacement: DataReplacement): Promise<void> {
   swapDataDirectory(paths, user);
 }
 
-/** Removes the old data, which the copy has replaced. */
+/** Removes PGDATA.cfpgsql-old: the former data directory, which a base backup has replaced. */
 export function removeReplacedData({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): void {
   removeDirectoryTree(paths.old, user, (work) => withDataPathRights(paths, user, work));
 }

@@ -1,8 +1,8 @@
 // Runs pg_rewind, which makes a former primary's data equal to the new primary's and copies only changed blocks.
 // https://www.postgresql.org/docs/current/app-pgrewind.html
 // The two callers, the resource agent and `cfha sites`, prepare for a rewind differently. The agent saves copies of pg_control and of all
-// WAL that pg_rewind reads, so that an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks, and
-// takes a base backup after an interruption.
+// WAL that pg_rewind reads, so that an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks;
+// after an interrupted rewind, it replaces the data by a base backup.
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';

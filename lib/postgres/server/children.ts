@@ -50,8 +50,9 @@ export function findArchiver(postmaster: Postmaster): { archiver: Process; comma
 }
 
 /**
- * Returns the commands, such as restore_command, that keep a server's last processes alive; none while the postmaster runs. The archiver
- * waits for the exit of its command, and the logger waits until all commands have closed their standard error.
+ * Returns the processes of archive_command or restore_command that outlive the postmaster; none while the postmaster runs. Such commands
+ * keep the server's last processes alive. The archiver waits for the exit of its command, and the logger waits until all commands have
+ * closed their standard error.
  */
 export function listLeftoverCommands(server: ServerIdentity): readonly Process[] {
   const remaining = listServerProcesses(server);

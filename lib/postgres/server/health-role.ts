@@ -6,7 +6,8 @@ export const healthDatabase = 'postgres';
 /** The line for this role in pg_hba.conf. The role can connect only from this host, as the system user of the same name. */
 export const healthHbaLine = `local ${healthDatabase} ${healthRole} peer`;
 
-export const proveWriteFunction = `${healthRole}.prove_write()`;
+/** The SQL function that makes the test write: it commits an empty logical decoding message. */
+export const testWriteFunction = `${healthRole}.prove_write()`;
 
 const functionOwner = 'cfha_health_owner';
 const noPrivileges = 'NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS PASSWORD NULL';
@@ -30,9 +31,9 @@ CREATE SCHEMA IF NOT EXISTS ${healthRole};
 ALTER SCHEMA ${healthRole} OWNER TO CURRENT_USER;
 REVOKE ALL ON SCHEMA ${healthRole} FROM PUBLIC;
 GRANT USAGE ON SCHEMA ${healthRole} TO ${healthRole};
-CREATE OR REPLACE FUNCTION ${proveWriteFunction} RETURNS pg_catalog.pg_lsn LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = ''
+CREATE OR REPLACE FUNCTION ${testWriteFunction} RETURNS pg_catalog.pg_lsn LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = ''
   AS $body$ SELECT pg_catalog.pg_logical_emit_message(true, 'cfha', '') $body$;
-ALTER FUNCTION ${proveWriteFunction} OWNER TO ${functionOwner};
-REVOKE ALL ON FUNCTION ${proveWriteFunction} FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION ${proveWriteFunction} TO ${healthRole};
+ALTER FUNCTION ${testWriteFunction} OWNER TO ${functionOwner};
+REVOKE ALL ON FUNCTION ${testWriteFunction} FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION ${testWriteFunction} TO ${healthRole};
 `;

@@ -1,6 +1,6 @@
 // Queries the state of the PostgreSQL server on this host, as one row.
 import { requireRow, readBoolean, readCount, readList, readOptionalNumber, readText, type Row } from '../client/row.ts';
-import { healthRole, proveWriteFunction } from './health-role.ts';
+import { healthRole, testWriteFunction } from './health-role.ts';
 
 export type HealthState = {
   readonly inRecovery: boolean;
@@ -12,7 +12,7 @@ export type HealthState = {
   readonly lagSeconds: number | undefined;
   /** How many bytes of its primary's WAL a standby has not received yet; undefined if it does not stream. */
   readonly missingBytes: number | undefined;
-  readonly server: ServerIdentity;
+  readonly server: ServerDetails;
   readonly wal: WalPositions;
   /** The standbys that stream from this server. */
   readonly standbys: readonly ConnectedStandby[];
@@ -41,7 +41,7 @@ export type ArchiveState = {
   readonly failedAt: number | null;
 };
 
-export type ServerIdentity = {
+export type ServerDetails = {
   /** server_version_num, such as 150014. */
   readonly version: number;
   /** When the postmaster started: `2026-12-18 19:30:00.123456+00:00`. */
@@ -86,8 +86,8 @@ const maxMessageAgeSeconds = 30;
 const utcFormat = `'YYYY-MM-DD HH24:MI:SS.US"+00:00"'`;
 
 /**
- * Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null. Without the CASE, `greatest` would return 0 for
- * null.
+ * Returns SQL for the bytes of this server's WAL after an LSN; null if the LSN is null. The CASE is needed because `greatest` ignores a
+ * null, and would return 0.
  */
 const bytesAfterSql = (lsn: string): string =>
   `case when ${lsn} is not null then greatest(pg_wal_lsn_diff(coalesce(written, received), ${lsn}), 0) end`;
@@ -133,7 +133,7 @@ export const testWriteSql = `select pg_logical_emit_message(true, 'cfha', '')`;
 
 /** Returns the SQL of the test write for a role. The role cfha_health can write only by calling its own function. */
 export const selectTestWriteSql = (role: string): string =>
-  role === healthRole ? `select ${proveWriteFunction}` : testWriteSql;
+  role === healthRole ? `select ${testWriteFunction}` : testWriteSql;
 
 /** Returns the state from the row that `healthStateSql` has selected. */
 export function readHealthState(answer: Row | undefined): HealthState {

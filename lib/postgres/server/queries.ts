@@ -23,7 +23,8 @@ export type StandbySender = {
 };
 
 /**
- * The state of the replication slots, which the agent needs with its parameter logical_slots=synchronised. Needs PostgreSQL 17 or later.
+ * The state of the replication slots. The agent reads it only if its parameter logical_slots is `synchronised`. Needs PostgreSQL 17 or
+ * later.
  */
 export type LogicalSlotStatus = {
   /** The setting synchronized_standby_slots. */
@@ -57,9 +58,9 @@ export type ServerStatus = {
   readonly timeline: number;
   readonly systemIdentifier: string;
   /**
-   * True if this is a primary with synchronous replication whose checkpointer has processed all signals. After a reload, the checkpointer
-   * sets the shared flag that makes commits wait for a standby. So a new synchronous_standby_names counts as in force only when the
-   * checkpointer is idle.
+   * True if this is a primary with synchronous replication whose checkpointer is idle, and so has processed any configuration reload.
+   * Commits wait for a standby only after the checkpointer has processed the reload and set a flag in shared memory. So a new
+   * synchronous_standby_names counts as in force only when the checkpointer is idle.
    */
   readonly checkpointerIdle: boolean;
   /**
@@ -71,7 +72,8 @@ export type ServerStatus = {
   readonly logicalSlots?: LogicalSlotStatus;
 };
 
-// The query takes the greatest timeline, because the WAL receiver reports a new timeline before pg_control has it. See also wal-files.ts.
+// The query takes the greatest timeline, because the WAL receiver reports a new timeline before pg_control has it. Without a WAL receiver
+// the result can be outdated; see `findNewestWalTimeline` in ../wal/wal-files.ts.
 const standbyTimelineSql = `greatest((select timeline_id from pg_control_checkpoint()),
  (select min_recovery_end_timeline from pg_control_recovery()), receiver.received_tli)`;
 

@@ -14,7 +14,7 @@ function findNewestLog(logfile: string, data: string): string | undefined {
       return undefined;
     }
   };
-  const dated = [logfile, ...listLogs(`${data}/log`), ...listCurrentLogOutside(data)].flatMap((file) => {
+  const dated = [logfile, ...listLogs(`${data}/log`), ...listAbsoluteCollectorLog(data)].flatMap((file) => {
     const time = age(file);
     return time === undefined ? [] : [{ file, time }];
   });
@@ -22,7 +22,7 @@ function findNewestLog(logfile: string, data: string): string | undefined {
 }
 
 /** Returns the logging collector's latest file if log_directory is an absolute path. The server records that file in current_logfiles. */
-function listCurrentLogOutside(data: string): readonly string[] {
+function listAbsoluteCollectorLog(data: string): readonly string[] {
   return /^stderr (\/.+)$/.exec(readFirstLine(`${data}/current_logfiles`, 4096) ?? '')?.slice(1) ?? [];
 }
 
@@ -48,8 +48,8 @@ export function readLastErrors(logfile: string, data: string): string {
 }
 
 /**
- * Removes the timestamp and pid from a log line, because Pacemaker truncates an exit reason to 127 bytes. A line that is not in English is
- * returned unchanged.
+ * Removes the timestamp and pid from a log line, because the line becomes part of the agent's exit reason, which Pacemaker truncates to 127
+ * bytes. A line that is not in English is returned unchanged.
  */
 function removeLogPrefix(line: string): string {
   return line.replace(/^.*?(?=\b(?:FATAL|PANIC|ERROR|HINT|DETAIL): )/, '');

@@ -20,13 +20,14 @@ export function parseConfigText(text: string): readonly ConfigLine[] {
   return text.split('\n').flatMap((content, index) => {
     const [, key, quoted, plain] = settingPattern.exec(content) ?? [];
     if (key === undefined) return [];
-    return [{ name: key.toLowerCase(), value: plain ?? removeQuotes(quoted ?? ''), line: index + 1 }];
+    return [{ name: key.toLowerCase(), value: plain ?? unescapeConfigValue(quoted ?? ''), line: index + 1 }];
   });
 }
 
 const escapeSequences: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
-function removeQuotes(text: string): string {
+/** Decodes the doubled quotes and the backslash escapes inside a quoted value. */
+function unescapeConfigValue(text: string): string {
   return text.replaceAll(/''|\\([0-7]{1,3}|.)/g, (_, escape: string | undefined) => {
     if (escape === undefined) return "'";
     return /^[0-7]/.test(escape)

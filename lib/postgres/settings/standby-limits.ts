@@ -25,7 +25,7 @@ const controlDataLabels: Readonly<Record<StandbyLimitName, string>> = {
 };
 
 /** Returns the primary's limits, such as max_connections, from the output of pg_controldata on a standby. Throws `OperationalError`. */
-export function parseRecordedLimits({ code, stdout }: Result): StandbyLimits {
+export function parsePrimaryLimits({ code, stdout }: Result): StandbyLimits {
   return collectLimits((name) => {
     const value = new RegExp(`^${controlDataLabels[name]} setting: +(\\d{1,10})$`, 'm').exec(
       code === 0 ? stdout : '',

@@ -6,9 +6,9 @@ import { formatLsn, type Lsn } from './lsn.ts';
 
 /**
  * Returns the command that receives WAL into a directory, up to an LSN. pg_receivewal starts at the newest WAL file in that directory. So
- * the caller selects the first segment by creating an empty `.partial` file (PostgreSQL: pg_receivewal.c, FindStreamingStart; receivelog.c,
- * open_walfile). pg_receivewal exits when it has received more than `--endpos` (stop_streaming), but an idle primary sends nothing beyond
- * `to`. So `--endpos` is one byte before `to`.
+ * the caller selects the first segment by creating an empty file `SEGMENT.partial` there (PostgreSQL: pg_receivewal.c, FindStreamingStart;
+ * receivelog.c, open_walfile). pg_receivewal exits when it has received more than `--endpos` (stop_streaming), but an idle primary sends
+ * nothing beyond `to`. So `--endpos` is one byte before `to`.
  */
 export function receiveWalArgv(pgctl: string, service: string, { into, to }: { into: string; to: Lsn }): Argv {
   const program = `${dirname(pgctl)}/pg_receivewal`;

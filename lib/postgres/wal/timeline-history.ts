@@ -88,7 +88,7 @@ export function listSpansAfter(history: TimelineHistory, fork: Lsn): readonly Wa
 /** Returns how the WAL of the local server relates to the other server's WAL. The result is `unrelated` for another database cluster. */
 export function compareTimelineHistories(local: TimelineHistory, other: TimelineHistory): HistoryRelation {
   const last = findLastSharedTimeline(local, other);
-  return last === undefined ? { relation: 'unrelated' } : classifySpanEnds(last, last.ends);
+  return last === undefined ? { relation: 'unrelated' } : classifyHistoryRelation(last, last.ends);
 }
 
 /** Returns the last range of WAL that both servers have, according to timelines and LSNs; undefined if they have none in common. */
@@ -114,13 +114,13 @@ function findLastSharedTimeline(local: TimelineHistory, other: TimelineHistory):
 type CurrentTimelineFlags = { readonly ours: boolean; readonly theirs: boolean };
 
 /** Compares the ends of the last common timeline. `ends`: whether that timeline is also the current timeline of each server. */
-function classifySpanEnds(
+function classifyHistoryRelation(
   { mine, yours }: { mine: WalSpan; yours: WalSpan },
   ends: CurrentTimelineFlags,
 ): HistoryRelation {
   if (ends.ours && mine.to <= yours.to) return { relation: 'within' };
   // The local server has more WAL on the timeline that both servers are on. Either the other server has lost WAL, or two servers have
-  // written this timeline. A rewind repairs neither case.
+  // written this timeline. pg_rewind repairs neither case, because it detects a divergence only by different timelines.
   if (ends.ours && ends.theirs) return { relation: 'ahead' };
   return { relation: 'diverged', timeline: mine.timeline, fork: mine.to < yours.to ? mine.to : yours.to };
 }

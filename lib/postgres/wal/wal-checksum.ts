@@ -9,8 +9,8 @@ import type { Lsn } from './lsn.ts';
 import { isSegmentName } from './wal-files.ts';
 
 /**
- * The most WAL that the checksum reads from one segment: the default segment size. A WAL switch fills the rest of a segment with zeroes, so
- * a shorter range could contain no record to compare.
+ * The most WAL that the checksum reads from one segment: the default segment size. A smaller limit would not do: pg_switch_wal() fills the
+ * rest of a segment with zeroes, so a short range might hold only zeroes.
  */
 const checksumRangeBytes = 16 * 1024 * 1024;
 /** If the last segment has less WAL than this, the checksum also covers the previous segment. */

@@ -9,8 +9,8 @@ export const isSegmentName = (name: string): boolean => /^[0-9A-F]{24}$/.test(na
 type WalRange = { readonly from: Lsn; readonly to: Lsn; readonly segmentBytes: number };
 
 /**
- * Returns the names of the segments in an LSN range, of any timeline. Files whose names are beyond `to` are left out, because they are
- * recycled segments with old WAL.
+ * Returns the names of the segments in an LSN range, of any timeline. Files beyond `to` are left out: PostgreSQL has renamed them for
+ * future use, and they still contain old WAL.
  */
 export function selectSegments(names: readonly string[], { from, to, segmentBytes }: WalRange): readonly string[] {
   const formatSegmentPosition = (at: Lsn): string => buildSegmentName(1, at, segmentBytes).slice(8);

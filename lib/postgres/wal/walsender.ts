@@ -1,8 +1,8 @@
 // Queries the primary's system identifier and timeline history with psql, over the replication protocol.
 // https://www.postgresql.org/docs/current/protocol-replication.html
 // The queries use psql instead of the package pg. A standby's connection may need features that only libpq has (sslmode, certificates,
-// channel binding, GSSAPI). psql sends each query of `-c` without substituting variables. No answer is stored in a psql variable, because a
-// malicious server could start programs through such a variable.
+// channel binding, GSSAPI). psql sends each query of `-c` without substituting variables. No answer is stored in a psql variable. psql
+// could later interpret that text, which would let a malicious server start programs.
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';

@@ -1,6 +1,6 @@
 // The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may have changed.
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { findDelayedFenceTarget, findReasonNotToReport } from '../../../operate/watcher/rules.ts';
+import { findFenceablePrimary, findReasonNotToReport } from '../../../operate/watcher/rules.ts';
 import { fail } from '../cluster/executor.ts';
 import { orderFencing } from '../cluster/fencing.ts';
 import { chance } from '../random.ts';
@@ -49,7 +49,7 @@ export function fenceIfPoweredOff(world: World, lost: Node): void {
   if (world.schedule.watcher !== true) return;
   for (const node of world.nodes.filter((other) => other !== lost && other.stack)) {
     const decide = (): void => {
-      const target = findDelayedFenceTarget({ view: buildView(world, node), node: node.name });
+      const target = findFenceablePrimary({ view: buildView(world, node), node: node.name });
       if (target !== lost.name || lost.power || world.fencingFails !== 'no') return;
       world.counts.watcherFencings++;
       tell(world, node.name, `its watcher finds ${lost.name} off`);

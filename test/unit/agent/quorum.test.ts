@@ -77,7 +77,9 @@ it('does not wait for a new voter before every member knows that it is one', asy
 
 it('does not go alone while a voter that is not named is recorded', async () => {
   const { story } = await play(aPrimaryOf([voter('db2'), voter('db3')], []));
-  expect(story.at(-1)).toBe('set waiting of db1 to db2 since 1700000000: db3 may have what no other standby has');
+  expect(story.at(-1)).toBe(
+    'set waiting of db1 to db2 since 1700000000: db3 may have commits that no other standby has',
+  );
   expect(story).not.toContain('write rep_mode.conf');
 });
 

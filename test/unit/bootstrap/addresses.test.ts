@@ -78,7 +78,7 @@ describe('a region with IPv6 addresses alone', () => {
       { ip: '10.77.0.100', cidr_netmask: '24', iflabel: 'pgvip' },
       { ip: 'fd00:77::100', cidr_netmask: '64', preferred_lft: '0', arp_bg: 'true', nodad: 'true' },
     ]);
-    const old = buildDesiredConfiguration(both, { ...aContext(both).layout, vipSkipsDetection: false }).resources;
+    const old = buildDesiredConfiguration(both, { ...aContext(both).layout, vipSupportsNodad: false }).resources;
     expect(old.find(({ id }) => id === 'pgvip-2')?.attributes['nodad']).toBeUndefined();
   });
 

@@ -65,7 +65,7 @@ export const aSurvey: Survey = {
   selinux: '',
   apparmor: [],
   watchdog: true,
-  vipSkipsDetection: true,
+  vipSupportsNodad: true,
   postgresIds: '26:26',
   locales: ['C.utf8'],
   masked: [],
@@ -211,7 +211,7 @@ export class PretendHosts implements SideEffects {
     this.configuration = { ...this.configuration, ...changes };
   }
 
-  look = () => Promise.resolve({ facts: this.facts });
+  collectFacts = () => Promise.resolve({ facts: this.facts });
   wait = (seconds: number) => Promise.resolve(void (this.clock += seconds));
   seconds = () => this.clock;
   shouldStop = () => this.story.length >= this.stopAfter;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
-import { formatLookScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript, formatServerFactsSql } from '../../../bootstrap/look/look-script.ts';
 import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
 import { parseHostFacts } from '../../../bootstrap/look/facts-reader.ts';
 import { parseSurvey, formatSurveyScript } from '../../../bootstrap/inventory/survey.ts';
@@ -58,7 +58,7 @@ describe('the survey', () => {
     expect(parseSurvey(printed(survey))).toEqual({
       name: 'db1', root: true, machine: 'x86_64', family: 'debian', programs: ['pcs'], servers: { 15: '/usr/lib/postgresql/15/bin' },
       serverVersions: { 15: '15.14' }, absentServerPrograms: [], system: 'debian 12', versions: { pacemaker: '2.1.5', pcs: '0.11.5' }, glibc: '2.36', machineId: 'a1', clockSynchronised: false,
-      selinux: '', apparmor: [], watchdog: false, vipSkipsDetection: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
+      selinux: '', apparmor: [], watchdog: false, vipSupportsNodad: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
     }); // prettier-ignore
   });
 
@@ -113,7 +113,7 @@ describe('a look', () => {
     const nowhere = { ...layout, data: '/no/such/data' };
     const result = await createSpawnExec()({
       argv: ['sh', '-s'],
-      input: formatLookScript(spec, nowhere, { known: "a'b" }),
+      input: formatHostFactsScript(spec, nowhere, { known: "a'b" }),
     });
     expect(result.stderr).not.toMatch(/cannot open|No such file/); // it would be quoted as why a connection was lost
     const { host } = parseHostFacts(result, 'postgresql');

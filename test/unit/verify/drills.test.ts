@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
-import { selectRegionDrills, regionDrills, warnOfUntestedFencing } from '../../../verify/region/drills/order.ts';
+import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
 import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
 import { buildRegionBaseline } from '../../../verify/region/situation.ts';
@@ -42,7 +42,8 @@ describe('the drills of a region', () => {
   });
 
   it('come with a warning if they lose a node, and the drill fence is not selected', () => {
-    const warn = (...names: string[]) => warnOfUntestedFencing(regionDrills.filter(({ name }) => names.includes(name)));
+    const warn = (...names: string[]) =>
+      findUntestedFencingWarning(regionDrills.filter(({ name }) => names.includes(name)));
     expect(warn('switchover', 'power', 'partition')).toMatch(
       /^power, partition will use fencing .* Add fence to --only/,
     );

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { unitName } from '../../../health/systemd-unit.ts';
+import { serveUnitName } from '../../../health/systemd-unit.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
 import { listFenceDevices } from '../../../verify/static/cib-queries.ts';
@@ -46,7 +46,7 @@ test('the node’s script has time left if every query of a fence device hangs',
 });
 
 test('the node’s facts include the user of the unit that cfha serve installs', () => {
-  expect(createNodeScript(cib)).toContain(`--value ${unitName})`);
+  expect(createNodeScript(cib)).toContain(`--value ${serveUnitName})`);
 });
 
 test('a fence agent gets Pacemaker’s options, with the action of the query', () => {

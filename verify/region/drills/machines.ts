@@ -26,8 +26,8 @@ function buildFencingSteps(from: string, target: string): readonly RegionStep[] 
 
 /**
  * Returns the steps that verify `pcmk_host_map` before the first fencing. A standby shuts down, and the fence device must report that
- * node’s machine as off. If the map swapped two machines, a node that tries to fence its peer would power itself off. The surviving node
- * would then try to fence the lost node, and power itself off too.
+ * node’s machine as off. If the map swapped two machines, a node that tries to fence its peer would power itself off. The peer would then
+ * try to fence that lost node, and power itself off too.
  */
 function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly RegionStep[] {
   const [status, ownStatus, on] = [
@@ -89,7 +89,7 @@ function buildPowerOffStep(s: RegionBaseline, from: string, target: string): Reg
   };
 }
 
-function describeMissingFencing(s: RegionBaseline): string | undefined {
+function refuseWithoutPowerSwitch(s: RegionBaseline): string | undefined {
   const isMissing = s.nodes.some((node) => buildFenceCommand(s, node, 'off') === undefined);
   return isMissing ? 'not every node has a fence device that switches its power off and on' : undefined;
 }
@@ -128,7 +128,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     source: 'Microsoft sap-automation-qa (node crash); faults 15 and 16 in docs/faults.md',
     faults: [15, 16],
     losesNode: true,
-    refuse: describeMissingFencing,
+    refuse: refuseWithoutPowerSwitch,
     steps: (s) => [
       buildPowerOffStep(s, s.standby, s.primary),
       buildFailoverWaitStep(s),

@@ -92,7 +92,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'a file fills the file system of pg_wal',
     clients: 'ten to sixty seconds',
     undone: 'the file is removed, and the failure cleaned up',
-    source: 'ClusterLabs/PAF#205; patroni#2997; fault 38 in docs/faults.md',
+    source: 'the bug reports ClusterLabs/PAF#205 and patroni#2997; fault 38 in docs/faults.md',
     faults: [38],
     refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
     steps: (s) => [
@@ -111,7 +111,7 @@ export const networkDrills: readonly RegionDrill[] = [
     breaks: 'the same as the drills switchover and crash',
     clients: 'for the same time as in the drills "switchover" and "crash"',
     undone: 'the load stops, and its rows are dropped with the schema',
-    source: 'GitLab infrastructure#7790; ClusterLabs/PAF#107; fault 47 in docs/faults.md',
+    source: 'the issues GitLab infrastructure#7790 and ClusterLabs/PAF#107; fault 47 in docs/faults.md',
     faults: [47],
     steps: (s) => [
       { do: 'load', turn: 'on' },

@@ -33,10 +33,10 @@ export function selectRegionDrills(names: readonly string[]): readonly RegionDri
 }
 
 /**
- * Returns a warning if some of these drills lose a node without the drill `fence` before them; otherwise undefined. Only that drill tests
- * whether `pcmk_host_map` names the right machines.
+ * Returns a warning if some of these drills can take a node down, and the drill `fence` is not among them; otherwise undefined. Only that
+ * drill tests whether `pcmk_host_map` names the right machines.
  */
-export function warnOfUntestedFencing(drills: readonly RegionDrill[]): string | undefined {
+export function findUntestedFencingWarning(drills: readonly RegionDrill[]): string | undefined {
   const names = drills.filter(({ losesNode }) => losesNode === true).map(({ name }) => name);
   if (names.length === 0 || names.includes('fence')) return undefined;
   return `${names.join(', ')} will use fencing that this run does not test first. With a wrong pcmk_host_map, all nodes can lose power. Add fence to --only, unless that drill has passed since the last change of fencing`;

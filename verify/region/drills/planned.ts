@@ -114,7 +114,7 @@ echo "$wal is not archived after 60 s"`,
     breaks: 'the address is deleted from its network device outside Pacemaker; then a switchover',
     clients: 'up to one monitor interval (10 s), then about two seconds',
     undone: 'the cluster adds the address again',
-    source: 'keepalived#166; CloudForms reference architecture, 4.2',
+    source: 'the bug report keepalived#166; CloudForms reference architecture, 4.2',
     faults: [35],
     refuse: ({ cib }) => (cib.view.vip === undefined ? 'there is no virtual IP in the cluster' : undefined),
     steps: (s) => {

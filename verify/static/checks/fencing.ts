@@ -61,7 +61,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'configuration',
     says: 'no fence device maps two nodes to the same machine',
-    source: 'fence-agents#243 (pcmk_host_map)',
+    source: 'the bug report fence-agents#243, about pcmk_host_map',
     judge: ({ cib }) =>
       failIfProblems(
         listFenceDevices(cib).flatMap((device) => {
@@ -132,7 +132,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'the fencing timeout is at least 40 s',
-    source: 'Pacemaker Explained, stonith-timeout (default 60 s); a fencing over vSphere’s protocol took 6 s',
+    source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: a fencing through the vSphere API took 6 s',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
       return passIf((parseDurationSeconds(value) ?? 0) >= 40, `stonith-timeout is ${value}`);
@@ -169,7 +169,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'the cluster’s last operation on every fence device succeeded',
-    source: 'OpenShift’s fencing test, fencing_validator: valid credentials are necessary, though not sufficient',
+    source: 'OpenShift’s fencing test, fencing_validator: a device that rejects the login cannot fence',
     judge: ({ cib }) =>
       failIfProblems(
         cib.view.devices.filter(({ failed }) => failed).map(({ id }) => `${id} has failed`),
@@ -182,7 +182,7 @@ export const fencingChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node can query the fence device, and the device reports all nodes as powered on',
-    source: 'openshift/installer#10546',
+    source: 'OpenShift’s issue openshift/installer#10546',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, fencing }) => fencing.map((tried) => ({ node, ...tried })));
       if (all.length === 0) return createInapplicableVerdict('no fence device can report the power status');

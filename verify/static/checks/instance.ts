@@ -73,7 +73,7 @@ export const instanceChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const known = nodes.filter(({ ipc }) => ipc !== undefined);
       if (known.length === 0) return createUnknownVerdict('systemd-logind does not report RemoveIPC');
-      return judgeEachNode(known, ({ ipc }) => (ipc !== undefined && ipc.removed && ipc.uid > ipc.systemUidMax ? `RemoveIPC is on, and pgdba (uid ${String(ipc.uid)}) is not a system user` : undefined), 'pgdba is a system user, or RemoveIPC is off');
+      return judgeEachNode(known, ({ ipc }) => (ipc !== undefined && ipc.removed && ipc.uid > ipc.systemUidMax ? `RemoveIPC is on, and pgdba (uid ${String(ipc.uid)}) is not a system user` : undefined), 'the service user (pgdba) is a system user, or RemoveIPC is off');
     },
     remedy: 'set RemoveIPC=no in /etc/systemd/logind.conf, then systemctl restart systemd-logind; or create pgdba with useradd --system',
   },

@@ -24,6 +24,7 @@ export function listValuesByNode(
 
 const maxClockSkewMs = 1000;
 
+/** Returns the node's network device that has the virtual IP; undefined if the node does not have that address. */
 function findVipDevice(node: NodeFacts, vip: string): string | undefined {
   const found = node.addresses.find(({ address }) => isSameAddress(address.split('/')[0] ?? '', vip));
   return found?.device.replace(/[:@].*$/, '');

@@ -54,7 +54,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'nodes',
     says: 'every node can log in for replication on every other node, with its own password',
-    source: 'fault 51 in docs/faults.md; GitLab production#1865',
+    source: 'fault 51 in docs/faults.md; the incident GitLab production#1865',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
     remedy: 'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },
@@ -109,7 +109,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'no certificate of PostgreSQL or pcsd expires within 30 days',
-    source: 'fault 52 in docs/faults.md; patroni#2272',
+    source: 'fault 52 in docs/faults.md; the bug report patroni#2272',
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
       if (all.length === 0) return createInapplicableVerdict('no certificate was found');

@@ -62,6 +62,9 @@ function findParameterProblems({ postgres }: CibFacts): readonly string[] {
   });
 }
 
+/**
+ * Returns a check of one meta attribute of the PostgreSQL clone. The second argument has the attribute's name and the test of its value.
+ */
 function createCloneMetaCheck(
   code: string,
   [meta, isRight]: readonly [string, (value: string | undefined) => boolean],
@@ -179,7 +182,7 @@ export const resourceChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'configuration',
     says: 'a promotion starts a new timeline, so that the LSN at which two servers diverged is known',
-    source: 'docs/decisions/0004; observed: after a partition both servers had new rows, and the LSN of the divergence was unknown',
+    source: 'docs/decisions/0004; observed with restart_on_promote=true: after a partition both servers had new rows, and the LSN of the divergence was unknown',
     judge: ({ cib }) => {
       const value = cib.postgres.attributes['restart_on_promote'];
       return passIf(parameterTypes.boolean.read(value ?? 'false') !== true, `restart_on_promote is ${value ?? 'not set, which means false'}`);

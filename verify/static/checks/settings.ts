@@ -41,6 +41,7 @@ function readSetting(server: ServerFacts, name: string): string {
 
 type SettingCondition = (value: string, nodes: number) => boolean;
 
+/** Returns a check of one PostgreSQL setting on every server. The second argument has the setting's name and the test of its value. */
 function createSettingCheck(
   code: string,
   [name, isRight]: readonly [string, SettingCondition],
@@ -64,7 +65,8 @@ function createSettingCheck(
 const replayBytesPerSecond = 32 * 1024 * 1024;
 
 function estimateRecoverySeconds(server: ServerFacts): number {
-  // Recovery replays up to max_wal_size since the last complete checkpoint. The estimate adds half of that for the unfinished checkpoint.
+  // Recovery replays up to max_wal_size since the last complete checkpoint. The estimate adds half of that for the WAL that was written
+  // during the next, unfinished checkpoint.
   return (1.5 * Number(readSetting(server, 'max_wal_size')) * 1024 * 1024) / replayBytesPerSecond;
 }
 
@@ -92,7 +94,7 @@ export const settingChecks: readonly Check[] = [
     severity: 'warning',
     asks: 'nodes',
     says: 'the WAL that replication slots retain is limited, so that an unused slot cannot fill the disk',
-    source: 'patroni#280 #425 #3641',
+    source: 'Patroni’s issues #280, #425 and #3641',
     judge: ({ nodes }) => {
       if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0)) return createInapplicableVerdict('there are no slots');
       return judgeEachServer(nodes, (server) => (readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0 ? 'max_slot_wal_keep_size is -1' : undefined), 'max_slot_wal_keep_size is set');

@@ -115,7 +115,7 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib: { view } }) =>
       failIfProblems(
         view.nodes.flatMap((node) => (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) => (getAttribute(view, node, key) === undefined ? [] : [`${node.name}: ${key} is ${getAttribute(view, node, key) ?? ''}`]))),
-        'no consent is recorded',
+        'no such permission is recorded',
       ),
     remedy: 'crm_attribute --node=NODE --name=… --lifetime=reboot --delete',
   },

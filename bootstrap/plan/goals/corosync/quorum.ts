@@ -7,7 +7,7 @@ import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../../context.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
 import type { Goal } from '../../goal.ts';
-import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
+import { listProblemsOnNodes, listNodeNames } from '../nodes.ts';
 
 /** The goal that Corosync has the second ring of the region file. A new cluster has both rings from the start. */
 export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
@@ -22,7 +22,7 @@ export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
       id: 'cluster/second-ring',
       title: `Corosync has a second ring (${ring.map(({ address }) => address).join(', ')})`,
       lacks: (facts) =>
-        listMissingOnNodes(listNodeNames(context), facts, (_, name) =>
+        listProblemsOnNodes(listNodeNames(context), facts, (_, name) =>
           ring.every((one) => has(facts, name, one)) ? [] : ['corosync.conf has no second ring'],
         ),
       commands: () => [{ on: context.layout.first.name, summary: 'add the second ring', run: pcs.linkAddArgv(ring) }],
@@ -47,7 +47,7 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
       return [
         `${first}: corosync.conf has ${found === undefined ? 'no quorum device' : `${found.host} (${found.algorithm})`}`,
       ];
-    return listMissingOnNodes(all, facts, ({ units }) =>
+    return listProblemsOnNodes(all, facts, ({ units }) =>
       units[quorumDeviceUnit]?.active === true ? [] : [`${quorumDeviceUnit} does not run`],
     );
   };

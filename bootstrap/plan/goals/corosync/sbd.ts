@@ -4,7 +4,7 @@ import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
 import type { SbdSpec } from '../../../region-file/schema/fencing.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { isFileUpToDate, listMissingOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
+import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from '../nodes.ts';
 
 export function buildSbdGoals(context: RegionContext): Goal[] {
   const { sbd } = context.spec.fencing;
@@ -27,7 +27,7 @@ function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const listProblems = (facts: Facts, disk: string): string[] => {
     const written = findDisk(facts, first, disk);
     if (written?.state !== 'made') return [`${first}: ${disk} has no sbd header`];
-    return listMissingOnNodes(listNodeNames(context), facts, (_, node) => {
+    return listProblemsOnNodes(listNodeNames(context), facts, (_, node) => {
       const read = findDisk(facts, node, disk);
       return read?.state === 'made' && read.uuid === written.uuid ? [] : [`${disk} is another disk than on ${first}`];
     });
@@ -64,7 +64,7 @@ function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
   return {
     id: 'fencing/sbd',
     title: 'sbd starts with Corosync on all nodes',
-    lacks: (facts) => listMissingOnNodes(all, facts, (_, node) => listSteps(facts, node).map(({ lack }) => lack)),
+    lacks: (facts) => listProblemsOnNodes(all, facts, (_, node) => listSteps(facts, node).map(({ lack }) => lack)),
     commands: (facts) => all.flatMap((node) => listSteps(facts, node).map(({ command }) => command)),
   };
 }

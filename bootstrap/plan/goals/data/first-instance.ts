@@ -64,8 +64,9 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
 }
 
 /**
- * Returns the commands that take over an existing data directory. Bootstrap takes a directory with cfha.conf as complete, so the file is
- * written last. After an interruption, the next run finds no cfha.conf and repeats all commands.
+ * Returns the commands that take over an existing data directory. Bootstrap takes a directory with cfha.conf (the region's settings) as
+ * complete, so that file is written last. After an interruption, the next run finds no cfha.conf and repeats all commands, once the server
+ * is shut down.
  */
 function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;

@@ -9,7 +9,7 @@ import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../.
 import { hasPostgresResource } from '../../cib/desired-configuration.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { isRegionCluster } from '../cluster.ts';
-import { listMissingOnNodes, listNodeNames } from '../nodes.ts';
+import { listProblemsOnNodes, listNodeNames } from '../nodes.ts';
 
 /** Returns the command that runs a program as the user postgres, in the directory /. */
 export function asServiceUserArgv(...argv: Argv): Argv {
@@ -104,10 +104,11 @@ export function isManagedByPacemaker({ spec }: RegionContext, facts: Facts): boo
   return found !== undefined && hasPostgresResource(spec, found);
 }
 
+/** The goal that the servers which bootstrap has started for the base backups are stopped before Pacemaker takes over. */
 export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
-  // Pacemaker may be active although it did not answer the last query of the CIB. The running server could then be Pacemaker's primary with
-  // clients, so bootstrap does not stop it.
+  // A server counts as running outside the cluster if the CIB has no PostgreSQL resource. But Pacemaker may be active although it did not
+  // answer the last query of the CIB. The running server could then be Pacemaker's primary with clients, so bootstrap does not stop it.
   const mayBeManaged = (facts: Facts, { units, corosync }: HostFacts) =>
     findClusterFacts(facts) === undefined &&
     units['pacemaker.service']?.active === true &&
@@ -117,7 +118,7 @@ export function buildNoUnmanagedServerGoal(context: RegionContext): Goal {
   return {
     id: 'postgres/handed-over',
     title: 'no PostgreSQL runs outside the cluster',
-    lacks: (facts) => listMissingOnNodes(all, facts, (host) => (stray(facts, host) ? ['PostgreSQL runs'] : [])),
+    lacks: (facts) => listProblemsOnNodes(all, facts, (host) => (stray(facts, host) ? ['PostgreSQL runs'] : [])),
     commands: (facts) =>
       all
         .filter((name) => stray(facts, getHostFacts(facts, name)))

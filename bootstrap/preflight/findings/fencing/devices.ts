@@ -74,9 +74,9 @@ function listOptionFindings(
 }
 
 /** Returns a finding for each fence device that does not answer this host, and for each machine name that a device does not list. */
-export function listDeviceAnswerFindings(spec: RegionSpec, host: string, asked: HostProbe['fencing']): Message[] {
+export function listDeviceAnswerFindings(spec: RegionSpec, host: string, answers: HostProbe['fencing']): Message[] {
   return listFenceDevices(spec).flatMap(({ name, machines = {} }): Message[] => {
-    const answer = asked[name];
+    const answer = answers[name];
     if (answer === undefined) return [];
     if ('failed' in answer) return [{ code: 'FENCING_FAILED', host, device: name, because: answer.failed }];
     const found = answer.machines.slice(0, 10).join(', ') || 'none';

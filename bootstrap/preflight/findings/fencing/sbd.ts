@@ -43,8 +43,9 @@ const getUnitState = ({ units }: HostFacts, unit: string) => units[unit] ?? { ac
 
 /**
  * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue. Bootstrap refuses
- * such a change, because sbd reads its settings only at its start. After a change of the disks, Pacemaker would write its reset message to
- * disks that no node reads. Pacemaker would then report a running node as fenced.
+ * such a change, because sbd reads its settings only at its start. After a change of the disks, the running sbd daemons would still read
+ * the old disks. Pacemaker would write its reset message to the new disks, which no node reads. Pacemaker would then report a running node
+ * as fenced.
  */
 function describeClusterChange(
   context: RegionContext,

@@ -34,7 +34,10 @@ const isPrintable = (name: string, value: string): boolean =>
 const listSettingsNotInRegionFile = ({ spec }: RegionContext, settings: Settings) =>
   Object.entries(settings).filter(([name]) => !Object.hasOwn(spec.postgres.settings, name));
 
-/** Returns the settings of the source that the nodes have to test: those that `postgres.settings` allows and does not have yet. */
+/**
+ * Returns the source server's settings that bootstrap tries with each node's PostgreSQL: those that `postgres.settings` allows and does not
+ * have yet.
+ */
 export function selectSettingsToTest(context: RegionContext, settings: Settings): Settings {
   return Object.fromEntries(
     listSettingsNotInRegionFile(context, settings).filter(

@@ -7,7 +7,7 @@ import { OperationalError, type Argv, type Result } from '../../../host/processe
 import { isPrivateFile, replaceFile } from '../../../host/files/disk.ts';
 import type { User } from '../../../host/identity.ts';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
-import { formatAuthRefusal, authRequirements, type PasswordMethod } from '../authentication.ts';
+import { formatAuthRefusal, requireAuthByMethod, type PasswordMethod } from '../authentication.ts';
 import { formatServiceFile, type Conninfo } from '../conninfo.ts';
 import { findPassword } from '../passfile.ts';
 import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
@@ -17,7 +17,7 @@ import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
  * https://www.postgresql.org/docs/current/libpq-connect.html#LIBPQ-CONNECT-REQUIRE-AUTH
  */
 export function addRequireAuth(conninfo: Conninfo, passwords: PasswordMethod): Conninfo {
-  const requirement = authRequirements[passwords];
+  const requirement = requireAuthByMethod[passwords];
   return requirement === undefined || 'require_auth' in conninfo
     ? conninfo
     : { ...conninfo, require_auth: requirement };
@@ -106,7 +106,7 @@ async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServi
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
       // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no password was found,
-      // passfile=/dev/null ensures that libpq cannot find one elsewhere and send it unchecked.
+      // passfile=/dev/null ensures that libpq cannot find one in a password file, and send it without a relay's check.
       changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
       continue;
     }

@@ -175,7 +175,7 @@ describe('a goal that its commands do not reach', () => {
       .map((goal) => ({ ...goal, lacks: () => ['a standby'] }));
     const lost = { code: 'HOST_LOST', host: 'db2', because: 'timeout' } as const;
     const startedAt = hosts.seconds();
-    hosts.look = () =>
+    hosts.collectFacts = () =>
       (hosts.seconds() - startedAt < 10 ? Promise.resolve({ lost }) : Promise.resolve({ facts: hosts.facts })) as never;
     expect(await reachGoals(healthy, hosts.facts, hosts)).toMatchObject({
       ended: 'failed',

@@ -50,7 +50,7 @@ describe('an upgrade', () => {
 
   it('stops at a failure that appears some seconds after the first node', async () => {
     const hosts = await buildRegion();
-    hosts.look = () => Promise.resolve({ facts: hosts.seconds() < 8 ? hosts.facts : withFailure(hosts.facts) });
+    hosts.collectFacts = () => Promise.resolve({ facts: hosts.seconds() < 8 ? hosts.facts : withFailure(hosts.facts) });
     expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({
       report: { code: 'UPGRADE_STOPPED', host: 'db2' },
     });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
-import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { findArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
@@ -147,7 +147,7 @@ describe('the scripts', () => {
   it('look, on this host, whatever is missing here', async () => {
     const odd = { ...everything, storage: { device: '/dev/no-such-device' } };
     const result = await sh(
-      formatLookScript(aSpec(odd), { ...context.layout, data: '/no/such/data' }, { name: 'db1' }),
+      formatHostFactsScript(aSpec(odd), { ...context.layout, data: '/no/such/data' }, { name: 'db1' }),
     );
     const { host } = parseHostFacts(result, 'postgresql');
     expect(host.storage).toEqual({ state: 'absent', mounted: false, is: '' });

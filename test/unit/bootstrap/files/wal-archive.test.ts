@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatArchiveSettings, listArchiveConfigFiles } from '../../../../bootstrap/files/wal-archive.ts';
 import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
-import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
@@ -61,7 +61,7 @@ describe('a region with a WAL archive', () => {
     });
     expect(service?.content).toMatch(/User=postgres\nExecStart=\/usr\/sbin\/cfha wal prune\n/);
     expect(timer?.content).toContain('OnCalendar=hourly');
-    expect(formatLookScript(spec, layout)).toContain('archive=/srv/wal\n');
+    expect(formatHostFactsScript(spec, layout)).toContain('archive=/srv/wal\n');
   });
 
   it('has none unless the file says so', () => {

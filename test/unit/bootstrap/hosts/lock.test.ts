@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { lockNodes, holdLockScript } from '../../../../bootstrap/hosts/nodes-lock.ts';
-import { startLongRunning } from '../../../../lib/host/processes/long-running.ts';
+import { startLockHolder } from '../../../../lib/host/processes/long-running.ts';
 
 /** Nodes that are folders of this machine. */
 function pretendNodes() {
@@ -13,7 +13,7 @@ function pretendNodes() {
     asked,
     hold: (name: string, argv: readonly string[]) => {
       asked.push(name);
-      return startLongRunning(['sh', '-c', holdLockScript.replaceAll('/run/', `${folder}/${name}-`), ...argv.slice(3)]);
+      return startLockHolder(['sh', '-c', holdLockScript.replaceAll('/run/', `${folder}/${name}-`), ...argv.slice(3)]);
     },
   };
 }
@@ -48,7 +48,7 @@ describe('the lock of a region', () => {
   });
 
   it('tells why a node does not answer', async () => {
-    const nodes = { hold: () => startLongRunning(['sh', '-c', 'echo no route to host >&2; exit 255']) };
+    const nodes = { hold: () => startLockHolder(['sh', '-c', 'echo no route to host >&2; exit 255']) };
     expect(await lockNodes(nodes, 'anna', ['db1'])).toMatchObject({ code: 'HOST_LOCKED', holder: 'no route to host' });
   });
 });

@@ -42,7 +42,7 @@ describe('Corosync’s timeouts', () => {
     expect(await reachGoals(listGoals(fast), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
     expect(hosts.story.filter((line) => !/cfha-watcher|CIB|push the changes/.test(line))).toEqual([
       'db1: change Corosync’s timeouts',
-      'db1: apply them to the links',
+      'db1: apply the timeouts to Corosync’s links',
       'db1: change the copy: property set dc-deadtime=3s',
     ]);
     expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql\n');

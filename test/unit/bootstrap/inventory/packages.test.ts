@@ -24,7 +24,7 @@ class PretendPackages implements SideEffects<SurveysByHost> {
   constructor(surveys: SurveysByHost) {
     this.surveys = surveys;
   }
-  look = () => Promise.resolve({ facts: this.surveys });
+  collectFacts = () => Promise.resolve({ facts: this.surveys });
   act = ({ on, summary: says, run }: Command) => {
     if (this.story.length >= this.killAfter) throw new Error('killed');
     this.story.push(`${on}: ${says}`);

@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { formatLookScript } from '../../../../bootstrap/look/look-script.ts';
+import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
@@ -39,7 +39,7 @@ const serviceUser = 'nobody';
 
 /** The answer of a look at a host whose service user is `nobody`; `bindir` has pg_controldata and postgres. */
 function look(): { seconds: number; stdout: string } {
-  const script = formatLookScript(spec, {
+  const script = formatHostFactsScript(spec, {
     ...layout,
     data,
     bindir: join(folder, 'bin'),

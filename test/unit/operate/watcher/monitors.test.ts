@@ -10,7 +10,7 @@ import { isProgramRunning, readEnvironment } from '../../../../lib/host/processe
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { buildLauncherScript } from '../../../../meta/launcher.ts';
 import { locateMonitorChannel, type MonitorChannel } from '../../../../meta/watcher.ts';
-import { answerMonitors, throttleMonitorCheck, type MonitorCheck } from '../../../../operate/watcher/monitors.ts';
+import { answerMonitors, leaveSomeMonitorsToAgent, type MonitorCheck } from '../../../../operate/watcher/monitors.ts';
 import { waitUntil } from '../../../scenarios/waiting.ts';
 import { isRoot } from '../../service-user.ts';
 
@@ -126,7 +126,7 @@ describe('the pace of the watcher', () => {
       nowMs += look?.lastsMs ?? 0;
       return Promise.resolve(look?.exit);
     };
-    const judge = throttleMonitorCheck(lookAtServer, () => nowMs);
+    const judge = leaveSomeMonitorsToAgent(lookAtServer, () => nowMs);
     const results: string[] = [];
     for (look of looks) {
       nowMs = look.atMs;
@@ -159,7 +159,7 @@ describe('the pace of the watcher', () => {
   });
 
   it('starts no second look at a server that hangs', async () => {
-    const judge = throttleMonitorCheck(() => new Promise(() => undefined));
+    const judge = leaveSomeMonitorsToAgent(() => new Promise(() => undefined));
     await judge(1);
     void judge(2);
     expect(await judge(3)).toBeUndefined();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import {
-  findDelayedFenceTarget,
+  findFenceablePrimary,
   findReasonNotToReport,
   findReasonNotToAct,
   parseLinkChange,
@@ -54,11 +54,11 @@ it.each([
 
 describe('a silent node', () => {
   it('is queried by the standby if it has the primary', () => {
-    expect(findDelayedFenceTarget({ view: buildView(), node: 'db2' })).toBe('db1');
+    expect(findFenceablePrimary({ view: buildView(), node: 'db2' })).toBe('db1');
   });
 
   it('is never this node', () => {
-    expect(findDelayedFenceTarget({ view: buildView(), node: 'DB1' })).toBeUndefined();
+    expect(findFenceablePrimary({ view: buildView(), node: 'DB1' })).toBeUndefined();
   });
 
   it.each([
@@ -67,7 +67,7 @@ describe('a silent node', () => {
     ['disabled fencing', buildView({}, { stonith: false })],
     ['three nodes', buildView({}, { nodes: [...buildView().nodes, buildNode('db3', 'Unpromoted')] })],
   ])('is left to Pacemaker with %s', (_, view) => {
-    expect(findDelayedFenceTarget({ view, node: 'db2' })).toBeUndefined();
+    expect(findFenceablePrimary({ view, node: 'db2' })).toBeUndefined();
   });
 });
 

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { pairSchema } from '../../../../sites/config/schema.ts';
-import { findSettingProblems, type ReferenceSettings } from '../../../../sites/migration/host-problems.ts';
+import { findSettingProblems, type ScriptSettings } from '../../../../sites/migration/host-problems.ts';
 
 const file = {
   first: { host: 'db1', address: '10.77.0.11' },
@@ -9,7 +9,7 @@ const file = {
   postgres: { programs: '/bin', data: '/data', service: 'postgresql' },
   archive: { write: '/write', read: '/read' },
 };
-const settings: ReferenceSettings = {
+const settings: ScriptSettings = {
   values: { PRIMARY_HOST: 'DB1.example.com', STANDBY_HOST: 'db2', WAL_ARCHIVE_WRITE: '/write/' },
   maxAge: '7',
   archiveCommand: 'pgsql-primary-archive-wal %p %f',
@@ -17,7 +17,7 @@ const settings: ReferenceSettings = {
 };
 const reject = '-A INPUT -j REJECT --reject-with icmp-host-prohibited';
 
-it.each<[Partial<ReferenceSettings>, object, string | undefined]>([
+it.each<[Partial<ScriptSettings>, object, string | undefined]>([
   [{}, {}, undefined],
   [{ values: { PRIMARY_HOST: 'db2' } }, {}, 'PRIMARY_HOST is db2, but first.host is db1'],
   [{ values: { WAL_ARCHIVE_READ: '/other' } }, {}, 'WAL_ARCHIVE_READ is /other, but archive.read is /read'],

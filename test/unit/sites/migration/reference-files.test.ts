@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { canDisableLine } from '../../../../sites/migration/call-lines.ts';
 import {
-  findReferenceProblems,
+  findOldScriptProblems,
   findUnfinishedMigration,
   listReferenceChanges,
   restoreReferenceScripts,
@@ -51,7 +51,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }));
 
 it('install is refused for each line and each file, until they are set aside', () => {
-  expect(findReferenceProblems(cfha, root).map((line) => line.replace(root, ''))).toEqual([
+  expect(findOldScriptProblems(cfha, root).map((line) => line.replace(root, ''))).toEqual([
     '/etc/rc.d/rc.local, line 2, runs pgsql-standby-check-access',
     '/etc/cron.d/pgsql-replication, line 1, runs pgsql-standby-check-promote',
     '/etc/cron.daily/pgsql-replication belongs to the former scripts',
@@ -60,7 +60,7 @@ it('install is refused for each line and each file, until they are set aside', (
     expect.stringContaining('Run cfha sites migrate'),
   ]);
   disableReferenceScripts(cfha, root);
-  expect(findReferenceProblems(cfha, root)).toEqual([]);
+  expect(findOldScriptProblems(cfha, root)).toEqual([]);
 });
 
 it('a migration is unfinished from the retirement until the links to cfha exist', () => {

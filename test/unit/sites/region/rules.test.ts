@@ -4,7 +4,7 @@ import { buildRestartedVoter, decideLeaseRequest, emptyVoterRecord, type LeaseRe
 import { findSituation } from '../../../../sites/rules/classification.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
 import { calculateLagBytes, summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
-import { selectRegionAction, selectRepresentativeAnswer, useRegionEpoch } from '../../../../sites/rules/region.ts';
+import { selectRegionAction, selectRepresentativeAnswer, continueRegionEpoch } from '../../../../sites/rules/region.ts';
 import { findFailoverObstacle, findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
 import { combineSiteReports } from '../../../../sites/status/pair-report.ts';
@@ -183,7 +183,7 @@ describe('a region that does not follow the primary site', () => {
 });
 
 it('a promoted node without voters continues with epoch 0', () => {
-  expect(useRegionEpoch({ ...aPromotedNode, reports: undefined }).steps).toContainEqual({
+  expect(continueRegionEpoch({ ...aPromotedNode, reports: undefined }).steps).toContainEqual({
     do: 'renew lease',
     epoch: 0,
   });

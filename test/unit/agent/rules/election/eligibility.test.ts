@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { RuleArguments } from '../../../../../agent/decision.ts';
 import {
   findIneligibility,
-  findMissingHandover,
+  findMissingDemotionWal,
   findMissingNodesReason,
 } from '../../../../../agent/rules/election/eligibility.ts';
 import { formatPublishedHistory } from '../../../../../agent/rules/election/wal-completeness.ts';
@@ -103,7 +103,7 @@ describe('the last handover', () => {
   const peer = (name: string, handover: string, changes: Partial<ClusterNode> = {}) =>
     aNode(name, { handover }, changes);
   const find = (answer: Partial<ServerStatus>, nodes: readonly ClusterNode[], own = {}) =>
-    findMissingHandover(
+    findMissingDemotionWal(
       anAnswer({ received: undefined, replayed: undefined, ...answer }),
       aContext([aNode('db1', own), ...nodes]),
     );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Action } from '../../../../../agent/decide.ts';
 import { runAction } from '../../../../../agent/loop.ts';
-import { awaitHandover, publishHandover } from '../../../../../agent/rules/election/handover.ts';
+import { awaitDemotionWal, publishHandover } from '../../../../../agent/rules/election/handover.ts';
 import type { Snapshot } from '../../../../../agent/snapshot.ts';
 import type { AgentCall } from '../../../../../agent/invocation.ts';
 import type { ServerStatus } from '../../../../../lib/postgres/server/queries.ts';
@@ -117,7 +117,7 @@ describe('a promotion that lacks the end', () => {
   const decide = (remainingMs: number, timeoutMs = 60_000, answer: Partial<ServerStatus> = {}) => {
     const short = anAnswer({ received: 0x2fff000n, replayed: 0x2fff000n, ...answer });
     const as = aCall({}, { OCF_RESKEY_CRM_meta_timeout: `${timeoutMs}` });
-    return awaitHandover(short, { ...aPromotion({}), remainingMs }, as);
+    return awaitDemotionWal(short, { ...aPromotion({}), remainingMs }, as);
   };
 
   it('waits for less than 5 s, or half of a shorter time-out, while 3 s remain to refuse', () => {

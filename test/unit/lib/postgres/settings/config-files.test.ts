@@ -5,7 +5,7 @@ import { parseConfigText } from '../../../../../lib/postgres/settings/config-tex
 import {
   standbyLimitNames,
   parseIntegerSetting,
-  parseRecordedLimits,
+  parsePrimaryLimits,
 } from '../../../../../lib/postgres/settings/standby-limits.ts';
 
 const value = (text: string) => parseConfigText(text)[0]?.value;
@@ -111,7 +111,7 @@ describe('the limits of a primary', () => {
   const printed = (text: string) => ({ code: 0, stdout: text, stderr: '' });
 
   it('are those of its control file', () => {
-    expect(parseRecordedLimits(printed(lines.join('\n')))).toEqual({
+    expect(parsePrimaryLimits(printed(lines.join('\n')))).toEqual({
       max_connections: 300,
       max_worker_processes: 8,
       max_wal_senders: 10,
@@ -122,7 +122,7 @@ describe('the limits of a primary', () => {
 
   it('are known all or not', () => {
     for (const left of standbyLimitNames.keys())
-      expect(() => parseRecordedLimits(printed(lines.filter((_, n) => n !== left).join('\n')))).toThrow(
+      expect(() => parsePrimaryLimits(printed(lines.filter((_, n) => n !== left).join('\n')))).toThrow(
         'pg_controldata',
       );
   });
