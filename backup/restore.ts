@@ -1,18 +1,19 @@
 // Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the command ends.
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { isMissing, renameFile } from '../lib/host/files/disk.ts';
+import { isMissing, readText as readFileText, renameFile } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { locateProgram, tryProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer } from '../lib/jobs/server.ts';
 import { readText, requireRow } from '../lib/postgres/client/row.ts';
-import { controlDataArgv, wasShutDownCleanly } from '../lib/postgres/data/controldata.ts';
+import { controlDataArgv, parseControlData, wasShutDownCleanly } from '../lib/postgres/data/controldata.ts';
+import { buildHistoryFileName, correctLastParent } from '../lib/postgres/wal/timeline-history.ts';
 import { findNewestMarker, writeMarker } from './markers.ts';
 import { restoredServerPort, withRestoredServer, type RecoveryPlan } from './recovery.ts';
 import { selectBackup, type RestoreTarget } from './rules/target.ts';
 import { getBackupSettings, openBackupStore, type BackupStore } from './store.ts';
-import { withWorkDirectory } from './work-directory.ts';
+import { withWorkDirectory, writePrivateFile } from './work-directory.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 
 export type RestoreRequest = {
@@ -32,8 +33,10 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
   const reached = await withWorkDirectory(`${into}.cfha-unfinished`, async (work) => {
     const recovery = await planRecovery(job, request, work);
     const end = await withRestoredServer(job, recovery, () => queryRecoveryEnd(recovery));
-    if (!wasShutDownCleanly(await tryProgram(job, controlDataArgv(pgctl, recovery.data))))
+    const control = await tryProgram(job, controlDataArgv(pgctl, recovery.data));
+    if (!wasShutDownCleanly(control))
       throw new OperationalError('the restored server did not shut down cleanly. Run the same command again');
+    correctNewHistory(recovery.data, parseControlData(control).timeline);
     renameFile(recovery.data, into);
     return end;
   });
@@ -42,6 +45,15 @@ export async function restoreIntoDirectory(job: Job, request: RestoreRequest, in
     { ...reached, directory: into },
   );
   return 0;
+}
+
+/** Corrects the history file of the timeline that the recovery has started. No server has archived or streamed that file yet. */
+function correctNewHistory(data: string, timeline: number): void {
+  const file = join(data, 'pg_wal', buildHistoryFileName(timeline));
+  const text = readFileText(file);
+  if (text === undefined)
+    throw new OperationalError(`the recovery has not written ${file}. Run the same command again`);
+  writePrivateFile(file, correctLastParent(text));
 }
 
 /** Runs the restored server until Ctrl-C, then removes its data. */

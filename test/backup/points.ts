@@ -1,5 +1,8 @@
 // Points in time whose rows are known, and the restore to each of them.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
 import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
 import { expect } from '../scenarios/waiting.ts';
 import { addServer, expectJob, readValue, startServer, type World } from './servers.ts';
@@ -16,9 +19,17 @@ export async function addRow(primary: Instance): Promise<Point> {
   return { to: new Date().toISOString(), rows: await readValue(primary, rowsSql) };
 }
 
+/** Throws unless the agent can read each timeline history of the restored data. */
+function expectValidHistories({ data }: Instance): void {
+  const wal = join(data, 'pg_wal');
+  for (const name of readdirSync(wal).filter((one) => one.endsWith('.history')))
+    parseHistoryFile(readFileSync(join(wal, name), 'utf8'));
+}
+
 export async function expectRestore(world: World, on: Instance, { to, rows }: Point): Promise<void> {
   const copy = addServer(world);
   await expectJob(world, on, { run: `backup restore --to ${to} --into ${copy.data}` });
+  expectValidHistories(copy);
   await startServer(copy);
   const found = await must(world.rig, [
     'psql',

@@ -71,13 +71,15 @@ async function restoreRegion(stage: Stage, primary: string): Promise<void> {
     primary,
     'create table rows as select 1 as n; select clock_timestamp() from pg_sleep(0.01)',
   );
+  // The recovery stops before this commit, so it ends on a timeline that the region has left.
+  await sqlOn(stage, primary, 'insert into rows values (2)');
   await stage.must(primary, ['cfha', 'switchover', '--yes']);
-  await sqlOn(stage, await untilPrimary(stage), 'insert into rows values (2)');
+  await sqlOn(stage, await untilPrimary(stage), 'insert into rows values (3)');
   await runKilledAtEveryStep(stage, [...command, '--to', to]);
   await expectRows('1');
   await shell(stage, await untilPrimary(stage), 'cfha backup prove; cfha backup check');
   stage.say(await stage.must('admin', [stage.cfha, ...command, '--back', '--yes']));
-  await expectRows('1 2');
+  await expectRows('1 2 3');
   await shell(stage, await untilPrimary(stage), 'cfha backup prove; cfha backup check');
 }
 

@@ -46,6 +46,23 @@ function isLaterTimeline(branch: EarlierTimeline, before: EarlierTimeline): bool
   return branch.timeline > before.timeline && branch.until >= before.until;
 }
 
+/**
+ * Returns the text of the history file that a recovery has just written, with the timeline on which the recovery really ended.
+ *
+ * PostgreSQL records the recovery's target timeline as the parent, even if the recovery stopped before that timeline began (xlog.c,
+ * StartupXLOG). The last line then has a lower LSN than the line before. pg_rewind would take a wrong point of divergence from such a file,
+ * so `parseHistoryFile` refuses it.
+ */
+export function correctLastParent(text: string): string {
+  const lines = text.trimEnd().split('\n');
+  const [, lsn = '', rest = ''] = /^\d+\t(\S+)(.*)$/.exec(lines.pop() ?? '') ?? [];
+  const end = parseLsn(lsn);
+  const parent = end === undefined ? undefined : parseHistoryFile(lines.join('\n')).find(({ until }) => until > end);
+  if (parent === undefined) return text;
+  const parentLine = lines.findIndex((line) => Number.parseInt(line) === parent.timeline);
+  return [...lines.slice(0, parentLine), `${parent.timeline}\t${lsn}${rest}`, ''].join('\n');
+}
+
 export function buildHistoryFileName(timeline: number): string {
   return `${formatHexDigits(timeline)}.history`;
 }

@@ -2,6 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   compareTimelineHistories,
+  correctLastParent,
   buildHistoryFileName,
   parseHistoryFile,
   buildSegmentName,
@@ -30,6 +31,17 @@ describe('a history file', () => {
     'is refused with the lines %j',
     (text) => expect(() => parseHistoryFile(text)).toThrow('invalid line in a timeline history'),
   ); // prettier-ignore
+
+  it.each([
+    ['on the first timeline', '1\t0/A\tat x\n', '1\t0/A\tat x\n'],
+    ['on its target timeline', '1\t0/14\ty\n\n2\t0/1E\tat x\n', '1\t0/14\ty\n\n2\t0/1E\tat x\n'],
+    ['at the start of its target timeline', '1\t0/14\ty\n\n2\t0/14\tat x\n', '1\t0/14\ty\n\n2\t0/14\tat x\n'],
+    ['before a promotion', '1\t0/14\ty\n\n2\t0/A\tat x\n', '1\t0/A\tat x\n'],
+    ['before two promotions', '1\t0/14\ty\n\n2\t0/1E\ty\n\n4\t0/A\tat x\n', '1\t0/A\tat x\n'],
+    ['between two promotions', '1\t0/14\ty\n\n3\t0/1E\ty\n\n4\t0/18\tat x\n', '1\t0/14\ty\n\n3\t0/18\tat x\n'],
+  ])('gets the right parent after a recovery that ended %s', (_, written, corrected) => {
+    expect(correctLastParent(written)).toBe(corrected);
+  }); // prettier-ignore
 
   it('is named by its timeline', () => expect(buildHistoryFileName(31)).toBe('0000001F.history'));
 });
