@@ -319,8 +319,9 @@ function findStandaloneFencings(
     if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
     const { node, atMs, client, by: executor, ok } = event;
     const reason = events.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
-    const because = reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
-    const by = /^pacemaker-controld\b/.test(client) ? automaticInitiator : client;
+    const isAutomatic = /^pacemaker-controld\b/.test(client);
+    const because = isAutomatic && reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
+    const by = isAutomatic ? automaticInitiator : client;
     const cause = ok ? because : `failed: ${because}`;
     return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, phases: [] }];
   });

@@ -82,6 +82,19 @@ describe('the history of a region', () => {
     expect(out).toMatch(/Lost: +unknown until db1 has been compared/);
   });
 
+  it('gives an administrator’s fencing no reason from an earlier fencing by Pacemaker', () => {
+    const lines = [
+      [0, "Actions: Fence (reboot) db2 'peer is no longer part of the cluster'"],
+      [5000, "Operation 'reboot' targeting db2 by db1 for pacemaker-controld.64@db1: OK (complete)"],
+      [86_400_000, "Operation 'reboot' targeting db2 by db1 for stonith_admin.1079@db1: OK (complete)"],
+    ] as const;
+    const logged = lines.map(([atMs, text]) => ({ node: 'db1', program: 'fenced', atMs, text }));
+    expect(findHistoryEntries(parseLoggedEvents(logged, { resource: 'pg', vip: 'vip' }))).toMatchObject([
+      { kind: 'fencing', cause: 'peer is no longer part of the cluster (by db1)' },
+      { kind: 'fencing', cause: expect.stringMatching(/^requested by stonith_admin/) as unknown },
+    ]);
+  });
+
   it('names the administrator who asked for a switchover, and the loss that the former primary proves', () => {
     const line = (node: string, atMs: number, text: string) => ({ node, atMs, text, program: text.startsWith('confirmed') ? 'cfha' : 'controld' });
     const signs = parseLoggedEvents(
