@@ -112,6 +112,12 @@ describe('the phases of a failover', () => {
     ]);
   });
 
+  it('are also read from Pacemaker 3, which writes "OK"', () => {
+    const capitals = [...parseJournal('db1', db1, 0), ...parseJournal('db2', db2.replaceAll(': ok', ': OK'), 1400)];
+    const listPhases = (all: typeof lines) => findFailoverPhases({ ...moment, lines: all }).map(({ phase }) => phase);
+    expect(listPhases(capitals)).toEqual(listPhases(lines));
+  });
+
   it('exclude earlier and later events', () => {
     expect(findFailoverPhases({ ...moment, firstWriteMs: brokenMs + 1000 }).map(({ phase }) => phase)).toEqual([
       'first write',
