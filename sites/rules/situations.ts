@@ -13,7 +13,7 @@ import {
   suspendTakeover,
   continueRegionEpoch,
 } from './region.ts';
-import { calculateEpochWaitMs, calculateNextEpoch } from '../lease/majority.ts';
+import { calculateEpochWaitMs, calculateNextEpoch, findAgreedEpoch } from '../lease/majority.ts';
 
 type SituationRule = (facts: Facts) => Decision;
 
@@ -247,13 +247,17 @@ function waitForAdministrator(facts: Facts): Decision {
 }
 
 function waitForMajority(facts: Facts): Decision {
-  const { reports, site, limit } = facts;
+  const message = `${facts.limit} failures reached, ${describeMissingMajority(facts)}`;
+  return createFailedCheckDecision(facts, message, planFailureIncrement(facts));
+}
+
+function describeMissingMajority({ reports, site }: Facts): string {
   const waitMs = reports && calculateEpochWaitMs(reports, site);
-  const reason =
-    waitMs === undefined
-      ? 'but too few witnesses answer, or this site’s own voter does not: not promoting myself'
-      : `waiting ${Math.ceil(waitMs)} ms until the other site’s lease has expired`;
-  return createFailedCheckDecision(facts, `${limit} failures reached, ${reason}`, planFailureIncrement(facts));
+  if (reports === undefined || waitMs === undefined)
+    return 'but too few witnesses answer, or this site’s own voter does not: not promoting myself';
+  return findAgreedEpoch(reports) === undefined
+    ? 'but the witnesses disagree about the last primary: not promoting myself'
+    : `waiting ${Math.ceil(waitMs)} ms until the other site’s lease has expired`;
 }
 
 function promoteAtFailureLimit(facts: Facts): Decision {

@@ -68,6 +68,7 @@ const rows: readonly Row[] = [
   ['is promoted at the limit', down, atLimit('promoting myself to primary'), [...request(2), ...promotion(2)]],
   ['waits for the rest of a short lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1500 }) }, atLimit('promoting myself to primary'), [{ do: 'wait', ms: 1595 }, ...request(2), ...promotion(2)]],
   ['does not wait for a longer lease', { ...down, reports: allSay({ epoch: 1, holder: 'first', waitMs: 1501 }) }, atLimit('waiting 1501 ms until the other site’s lease has expired'), [save({ failures: 2 })]],
+  ['waits for witnesses that disagree', { ...down, reports: { ...allSay({ epoch: 1, holder: 'first', waitMs: 0 }), witnesses: [1, 2, 3].map((epoch) => ({ epoch, holder: 'first' as const, renewed: true, waitMs: 0 })) } }, atLimit('but the witnesses disagree about the last primary: not promoting myself'), [save({ failures: 2 })]],
   ['waits for more witnesses', { ...down, reports: allSay(undefined) }, atLimit('but too few witnesses answer, or this site’s own voter does not: not promoting myself'), [save({ failures: 2 })]],
   ['is not promoted if it has not followed the last primary', { ...down, state: state(0, 0, 0, 1) }, atLimit('but this site has not streamed from the last primary, so an administrator must decide: run cfha sites failover'), []],
   ['is promoted at the limit without witnesses', { ...down, reports: undefined, state: state(4, 4, 1, 1) }, atLimit('promoting myself to primary'), [save({ epoch: 5 }), { do: 'promote' }, save({ failures: 0 }), { do: 'open gate' }]],
