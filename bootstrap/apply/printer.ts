@@ -1,5 +1,6 @@
 // Prints the output of cfha bootstrap: progress and findings on standard error, the result on standard output. With --json all output is
 // JSON lines on standard output.
+import { hideSecretArguments } from '../../lib/host/log.ts';
 import { formatCommandLine } from '../../lib/host/processes/shell.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
@@ -116,7 +117,9 @@ function formatPlan(goals: readonly PlannedGoal[], difference: string | undefine
 
 /** Returns the command line for display. Long arguments (cfha's own scripts) are replaced by "…". */
 function shortenCommand(run: Command['run']): string {
-  return formatCommandLine(run.map((word) => (word.includes('\n') || word.length > 160 ? '…' : word)));
+  return formatCommandLine(
+    hideSecretArguments(run).map((word) => (word.includes('\n') || word.length > 160 ? '…' : word)),
+  );
 }
 
 const toJsonMessage = (message: Message) => ({
@@ -132,7 +135,8 @@ function createJsonPrinter({ out }: PrinterOutput): Printer {
     hint: () => undefined,
     goal: ({ goal, n, of, effects }, state, lacks) =>
       line('goal', { n, of, id: goal.id, says: goal.title, state: printedStateNames[state], lacks, effects }),
-    command: ({ on, summary, run }, seconds, failed) => line('command', { on, says: summary, run, seconds, failed }),
+    command: ({ on, summary, run }, seconds, failed) =>
+      line('command', { on, says: summary, run: hideSecretArguments(run), seconds, failed }),
     problems: (file, problems) => {
       for (const problem of problems) line('problem', { file, ...problem });
     },
@@ -151,7 +155,7 @@ function createJsonPrinter({ out }: PrinterOutput): Printer {
           lacks,
           restarts,
           effects,
-          commands: commands.map(({ on, summary, run }) => ({ on, says: summary, run })),
+          commands: commands.map(({ on, summary, run }) => ({ on, says: summary, run: hideSecretArguments(run) })),
         });
       }
       if (difference !== undefined) line('difference', { cib: difference });

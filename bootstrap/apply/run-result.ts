@@ -1,5 +1,6 @@
 // Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the run ended. Returns
 // the exit code.
+import { maskSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
@@ -11,6 +12,7 @@ import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
 import type { PlannedGoal } from './printer.ts';
+import { listSecrets } from './side-effects.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 
@@ -92,7 +94,7 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
   let shown = '';
   for (const command of listCibDiffCommands(context, facts))
     shown = (await hosts.run(command.on, { argv: command.run })).stdout;
-  return shown;
+  return maskSecrets(shown, listSecrets(context));
 }
 
 /** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */

@@ -1,8 +1,9 @@
 // Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and prints the progress.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
-import { maskSecrets } from '../../lib/host/log.ts';
+import { isSecretName, maskSecrets } from '../../lib/host/log.ts';
 import { listPasswords } from '../region-file/passwords.ts';
+import { listFenceDevices } from '../inventory/fence-devices.ts';
 import type { RegionContext } from '../context.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { runScript } from '../look/preflight-scripts.ts';
@@ -24,9 +25,11 @@ export type SideEffectOptions = {
   readonly mayRestart: boolean;
 };
 
-/** Returns the passwords and SCRAM verifiers that must not appear in output or in the log. */
-export function listSecrets({ passwords, hacluster, verifiers }: RegionContext): string[] {
-  return [...listPasswords(passwords), hacluster, ...Object.values(verifiers)];
+/** Returns the passwords, SCRAM verifiers and secret options of fence devices, which must not appear in output or in the log. */
+export function listSecrets({ spec, passwords, hacluster, verifiers }: RegionContext): string[] {
+  const options = listFenceDevices(spec).flatMap((device) => Object.entries(device.options));
+  const secretOptions = options.filter(([name]) => isSecretName(name)).map(([, value]) => value);
+  return [...listPasswords(passwords), hacluster, ...Object.values(verifiers), ...secretOptions];
 }
 
 /** Returns the input and output functions of the goal loop for the real nodes in `names`. */

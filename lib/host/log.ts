@@ -30,6 +30,14 @@ export function hideSecretsInSetting(name: string, value: string): string {
   );
 }
 
+/** Returns a command's arguments, with `(not shown)` as the value of each `NAME=VALUE` whose name marks a secret. */
+export function hideSecretArguments(argv: readonly string[]): readonly string[] {
+  return argv.map((word) => {
+    const [, name] = /^([\w.-]+)=./s.exec(word) ?? [];
+    return name !== undefined && isSecretName(name) ? `${name}=(not shown)` : word;
+  });
+}
+
 /** The length of the shortest secret that is masked. A shorter secret would also match parts of ordinary words. */
 const minSecretLength = 4;
 

@@ -2,7 +2,7 @@
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { hideSecretsInSetting } from '../../../lib/host/log.ts';
+import { hideSecretsInSetting, isSecretName } from '../../../lib/host/log.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
@@ -267,13 +267,19 @@ function findNvpairDifferences(
   if (missing.length === 0) return [];
   return [
     {
-      descriptions: missing.map(([name, value]) => {
-        const present = `${what} ${name} is ${hideSecretsInSetting(name, found[name] ?? 'not set')}`;
-        return value === '' ? `${present}, and the region file does not set it` : `${present}, not ${value}`;
-      }),
+      descriptions: missing.map(([name, value]) => `${what} ${describeNvpairDifference(name, value, found[name])}`),
       commands: (pcs) => [buildCommand(pcs, Object.fromEntries(missing))],
     },
   ];
+}
+
+/** Describes how a value differs from the region file's, without a secret of either value. */
+function describeNvpairDifference(name: string, wanted: string, found = 'not set'): string {
+  const present = `${name} is ${hideSecretsInSetting(name, found)}`;
+  if (wanted === '') return `${present}, and the region file does not set it`;
+  return isSecretName(name)
+    ? `${name} differs from the region file`
+    : `${present}, not ${hideSecretsInSetting(name, wanted)}`;
 }
 
 function hasWantedValues(wanted: Values, found: Values): boolean {

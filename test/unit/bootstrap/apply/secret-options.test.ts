@@ -1,0 +1,51 @@
+// A fence agent may need a second secret, such as snmp_priv_passwd, which the region file has among the options.
+import { describe, expect, it } from '@jest/globals';
+import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
+import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
+import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
+import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
+import { edit } from '../pretend-pcs.ts';
+
+const withSecret = (secret: string) =>
+  aContext(aSpec({ fencing: { ...aFile.fencing, options: { ip: '10.77.0.1', snmp_priv_passwd: secret } } }));
+
+const context = withSecret('canary new');
+const editor = createCibEditor('/f', context.dialect);
+const former = buildDesiredConfiguration(withSecret('canary old').spec, context.layout);
+const wanted = buildDesiredConfiguration(context.spec, context.layout);
+const creation = listEditCommands(findCibDifferences(former, emptyConfiguration), editor);
+const differences = findCibDifferences(
+  wanted,
+  creation.reduce((cib, argv) => edit(cib, argv.slice(3)), emptyConfiguration),
+);
+
+describe('a secret option of a fence device', () => {
+  it('is reported as drift without its values', () => {
+    expect(differences.flatMap(({ descriptions }) => descriptions)).toEqual([
+      'resource fencing: snmp_priv_passwd differs from the region file',
+    ]);
+  });
+
+  it.each([true, false])('is in no printed command (json %s)', (json) => {
+    let printed = '';
+    const print = (text: string) => void (printed += text);
+    const printer = createPrinter({ json, out: print, err: print });
+    const commands = [...creation, ...listEditCommands(differences, editor)].map((run) => ({
+      on: 'db1',
+      summary: 'pcs',
+      run,
+    }));
+    printer.plan([{ goal: { id: 'a', title: 'b' }, lacks: [], commands }], undefined);
+    for (const command of commands) printer.command(command, 1, undefined);
+    expect(printed).toContain('snmp_priv_passwd=(not shown)');
+    expect(printed).not.toMatch(/canary| new\b| old\b/);
+  });
+
+  it('is masked in the log, in errors and in the changes to the CIB', () => {
+    expect(listSecrets(context)).toContain('canary new');
+    expect(listSecrets(context)).not.toContain('10.77.0.1');
+  });
+});
