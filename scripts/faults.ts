@@ -151,16 +151,12 @@ const networkFaults: readonly Fault[] = [
 
 const storageFaults: readonly Fault[] = [
   fault(38, 'pg_wal is full on the primary', [drill('disk'), test('endings/endings.ts', 'is full'), check('DISKS')]),
-  fault(
-    39,
-    'the archive is full or unreachable',
-    [
-      drill('archive'),
-      check('ARCHIVE_WORKS'),
-      test('unit/agent/rules/settings/recovery-archive.test.ts', 'restarts a server without its archive'),
-    ],
-    'a hanging NFS is tested with stop and start, but not with a promotion',
-  ),
+  fault(39, 'the archive is full or unreachable', [
+    drill('archive'),
+    check('ARCHIVE_WORKS'),
+    test('unit/agent/rules/settings/recovery-archive.test.ts', 'restarts a server without its archive'),
+    test('nfs/region.ts', 'promotes a standby whose NFS server hangs'),
+  ]),
   fault(
     40,
     'the data disk is read-only, or has errors',
@@ -175,12 +171,9 @@ const storageFaults: readonly Fault[] = [
     test('endings/endings.ts', 'the disk of the ${which} is full'),
     check('DISKS'),
   ]),
-  fault(
-    43,
-    'a corrupt page on the standby',
-    [],
-    'checksums, which bootstrap enables, find it on the next read; the remedy is cfha rejoin NODE --clone',
-  ),
+  fault(43, 'a corrupt page on the standby', [
+    test('maintenance/scan.ts', 'a changed byte in WAL, a table or an index'),
+  ]),
   fault(44, 'a truncated WAL segment', [test('rejoin/history.ts', 'power cut')]),
   fault(45, 'WAL that a standby needs is missing', [
     drill('archive'),
