@@ -60,7 +60,7 @@ function listHistoryFiles(folder: string): readonly string[] {
     .toReversed();
 }
 
-/** Renames history files, from the newest down to the first one that the server can use. `newest`: the names, newest first. */
+/** Renames the history files that are newer than the newest one that the server can use. `newest`: the names, newest first. */
 function renameUnusableFiles(
   newest: readonly string[],
   folder: string,

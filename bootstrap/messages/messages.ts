@@ -591,7 +591,7 @@ export const pairErrors = {
     'Run cfha upgrade for that region with this cfha first.',
   ],
   PAIR_NOT_REACHED: (r: { goal: string; lacks: string }): MessageText => [
-    `${r.goal}: the sites are still not in the desired state: ${r.lacks}`,
+    `${r.goal}: the hosts are still not in the desired state: ${r.lacks}`,
     'Check both sites (cfha sites status, /var/log/cfha-global.log), then run the same command again.',
   ],
 } as const;

@@ -54,7 +54,10 @@ export type RemoveOptions = ChangeOptions & {
   readonly abandonSlots: boolean;
 };
 
-/** Drops each region's subscription and slot, and the publication and role that cfha has created. The replicated rows stay. */
+/**
+ * Drops each region's subscription and slot. Also drops the publication and role that cfha has created, unless the region has another
+ * logical slot. The replicated rows stay.
+ */
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
   return confirmAndRunPlan(options, terminal, async (file) => {
     const facts = await readFeedFacts(file, []);

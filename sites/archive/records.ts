@@ -9,7 +9,7 @@ const readableForAll = { uid: 0, gid: 0, mode: 0o644 };
 
 /**
  * Whether `archive.write` has ever been writable on this host. If so, an unwritable archive counts as a failure. If not, the second site
- * skips archiving, because it may have been set up without an archive on purpose.
+ * skips archiving while its archive is unwritable. That site may have been set up without an archive on purpose.
  */
 export const hasHadOwnArchive = (): boolean => exists(ownArchiveMarkFile);
 

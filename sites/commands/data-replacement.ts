@@ -67,8 +67,8 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
 
 /**
  * Saves the epoch (the number of the primary's turn) in which this standby streams. With witnesses, a standby is promoted automatically
- * only if it has saved the last epoch. Without this call, a failover would be impossible until `cfha sites watch` saves the epoch at its
- * next check.
+ * only if it has saved the last epoch. Without this call, no automatic failover would be possible until `cfha sites watch` saves the epoch
+ * at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);

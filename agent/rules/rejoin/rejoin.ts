@@ -20,8 +20,8 @@ type DivergedEvidence = Extract<DivergenceEvidence, { verdict: 'diverged' }>;
 
 /**
  * The methods by which this node may become a standby again. The list comes from the parameter rejoin. With `byConsent`, the list comes
- * instead from a node attribute that an administrator has set by `cfha rejoin` or `cfha unlock`. `accept`: the exact loss, in bytes of WAL,
- * that the administrator has accepted.
+ * instead from a node attribute that an administrator has set by a command such as `cfha rejoin`. `accept`: the exact loss, in bytes of
+ * WAL, that the administrator has accepted.
  */
 type AllowedRejoinMethods = {
   readonly methods: readonly RejoinMethod[];

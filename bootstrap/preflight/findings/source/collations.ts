@@ -15,8 +15,8 @@ type CollationVersions = {
 };
 
 /**
- * Returns a note for each collation whose indexes may need a rebuild. That is the case unless the library version that sorted the indexes
- * is known, and equals the version on the first node.
+ * Returns a note for each glibc or ICU collation whose indexes may need a rebuild. That is the case unless the library version that sorted
+ * the indexes is known, and equals the version on the first node.
  */
 export function listCollationFindings(
   context: RegionContext,
