@@ -318,9 +318,8 @@ function findStandaloneFencings(
   return fencings.flatMap((event, n) => {
     if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
     const { node, atMs, client, by: executor, ok } = event;
-    const reason = events.findLast((one) => one.kind === 'fencing' && isSameNode(one.node, node) && one.atMs <= atMs);
     const isAutomatic = /^pacemaker-controld\b/.test(client);
-    const because = isAutomatic && reason?.kind === 'fencing' ? reason.because : `requested by ${client}`;
+    const because = (isAutomatic ? findFencingReason(events, event) : undefined) ?? `requested by ${client}`;
     const by = isAutomatic ? automaticInitiator : client;
     const cause = ok ? because : `failed: ${because}`;
     return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, phases: [] }];
@@ -328,6 +327,19 @@ function findStandaloneFencings(
 }
 
 type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
+
+/**
+ * Returns the reason that Pacemaker has logged since the node's last successful fencing; undefined if there is none. Only the DC logs the
+ * reason, so the logs at hand may lack it.
+ */
+function findFencingReason(events: readonly LoggedEvent[], { node, atMs }: Fencing): string | undefined {
+  const last = events.findLast(
+    (one) =>
+      ((one.kind === 'fencing' && one.atMs <= atMs) || (one.kind === 'fenced' && one.ok && one.atMs < atMs)) &&
+      isSameNode(one.node, node),
+  );
+  return last?.kind === 'fencing' ? last.because : undefined;
+}
 
 /**
  * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a failed fencing

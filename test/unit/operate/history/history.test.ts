@@ -82,16 +82,18 @@ describe('the history of a region', () => {
     expect(out).toMatch(/Lost: +unknown until db1 has been compared/);
   });
 
-  it('gives an administrator’s fencing no reason from an earlier fencing by Pacemaker', () => {
+  it('gives a fencing no reason from an earlier one', () => {
     const lines = [
       [0, "Actions: Fence (reboot) db2 'peer is no longer part of the cluster'"],
       [5000, "Operation 'reboot' targeting db2 by db1 for pacemaker-controld.64@db1: OK (complete)"],
       [86_400_000, "Operation 'reboot' targeting db2 by db1 for stonith_admin.1079@db1: OK (complete)"],
+      [90_000_000, "Operation 'reboot' targeting db2 by db1 for pacemaker-controld.70@db3: OK (complete)"],
     ] as const;
     const logged = lines.map(([atMs, text]) => ({ node: 'db1', program: 'fenced', atMs, text }));
     expect(findHistoryEntries(parseLoggedEvents(logged, { resource: 'pg', vip: 'vip' }))).toMatchObject([
       { kind: 'fencing', cause: 'peer is no longer part of the cluster (by db1)' },
       { kind: 'fencing', cause: expect.stringMatching(/^requested by stonith_admin/) as unknown },
+      { kind: 'fencing', cause: expect.stringMatching(/^requested by pacemaker-controld/) as unknown },
     ]);
   });
 
