@@ -43,7 +43,8 @@ import { reachGoals, type GoalLoopOutcome, type SideEffects } from './apply/goal
 import { parseRegionFile, type RegionFile } from './region-file/region-file.ts';
 import { describeRegion, type RegionSpec } from './region-file/schema.ts';
 import { acceptableCodes, isDriftNote, type Message } from './messages/messages.ts';
-import { createSideEffects, listSecrets } from './apply/side-effects.ts';
+import { createSideEffects } from './apply/side-effects.ts';
+import { listSecrets } from './secrets.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';

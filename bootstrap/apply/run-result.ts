@@ -12,7 +12,7 @@ import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
 import type { PlannedGoal } from './printer.ts';
-import { listSecrets } from './side-effects.ts';
+import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 

@@ -1,10 +1,9 @@
 // Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and prints the progress.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
-import { isSecretName, maskSecrets } from '../../lib/host/log.ts';
-import { listPasswords } from '../region-file/passwords.ts';
-import { listFenceDevices } from '../inventory/fence-devices.ts';
+import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
 import type { RegionContext } from '../context.ts';
+import { listSecrets } from '../secrets.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { runScript } from '../look/preflight-scripts.ts';
 import type { Command } from '../plan/goal.ts';
@@ -24,13 +23,6 @@ export type SideEffectOptions = {
   readonly stopping: () => boolean;
   readonly mayRestart: boolean;
 };
-
-/** Returns the passwords, SCRAM verifiers and secret options of fence devices, which must not appear in output or in the log. */
-export function listSecrets({ spec, passwords, hacluster, verifiers }: RegionContext): string[] {
-  const options = listFenceDevices(spec).flatMap((device) => Object.entries(device.options));
-  const secretOptions = options.filter(([name]) => isSecretName(name)).map(([, value]) => value);
-  return [...listPasswords(passwords), hacluster, ...Object.values(verifiers), ...secretOptions];
-}
 
 /** Returns the input and output functions of the goal loop for the real nodes in `names`. */
 export function createSideEffects(given: SideEffectOptions, names: readonly string[]): SideEffects {
@@ -91,7 +83,7 @@ export function createCommandSideEffects({
       log.write('command', {
         on: command.on,
         says: command.summary,
-        argv: command.run,
+        argv: hideSecretArguments(command.run),
         code: result.code,
         seconds,
         failed,

@@ -54,7 +54,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...hosts.flatMap(([host, found]) => {
       const probe = probes[host];
       return [
-        ...listProbeFindings(context.spec, host, { found, isBuilt, probe }),
+        ...listProbeFindings(context, host, { found, isBuilt, probe }),
         ...listStartedElsewhereFindings(context, host, probe),
         ...listAutomaticUpdateFindings(context, host, probe),
         ...(found.data.state === 'ours' ? [] : listSourceFindings(context, host, probe?.source)),

@@ -3,7 +3,8 @@
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
 import { findUnreachedGoals, reportUnfinished, type ExitCode } from '../../bootstrap/apply/run-result.ts';
-import { createCommandSideEffects, listSecrets } from '../../bootstrap/apply/side-effects.ts';
+import { createCommandSideEffects } from '../../bootstrap/apply/side-effects.ts';
+import { listSecrets } from '../../bootstrap/secrets.ts';
 import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
 import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';

@@ -4,6 +4,7 @@ import { listVirtualIps } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
+import type { RegionContext } from '../../context.ts';
 import type { Message } from '../../messages/messages.ts';
 import { isVirtualIp } from '../../plan/cib/configuration-differences.ts';
 import { listHostsToResolve, type RegionSpec } from '../../region-file/schema.ts';
@@ -69,11 +70,12 @@ export function listVirtualIpFindings(host: string, addresses: readonly string[]
 
 /** Returns the findings about virtual IPs, PostgreSQL's port, the quorum device and the fence devices, as this host sees them. */
 export function listProbeFindings(
-  spec: RegionSpec,
+  context: RegionContext,
   host: string,
   { found, isBuilt, probe }: { found: HostFacts; isBuilt: boolean; probe: HostProbe | undefined },
 ): Message[] {
   if (probe === undefined) return [];
+  const { spec } = context;
   const port = spec.postgres.port;
   const virtuals = listVirtualIps(spec).map(({ address }) => address);
   return [
@@ -82,6 +84,6 @@ export function listProbeFindings(
     ...probe.quorumClosed.map((one) => {
       return { code: 'QUORUM_CLOSED', host, at: spec.quorum?.host ?? '', port: one } as const;
     }),
-    ...listDeviceAnswerFindings(spec, host, probe.fencing),
+    ...listDeviceAnswerFindings(context, host, probe.fencing),
   ];
 }

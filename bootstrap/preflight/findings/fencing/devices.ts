@@ -1,6 +1,9 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
+import { maskSecrets } from '../../../../lib/host/log.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fence-metadata.ts';
+import type { RegionContext } from '../../../context.ts';
+import { listSecrets } from '../../../secrets.ts';
 import { listFenceDevices, type FenceDevice } from '../../../inventory/fence-devices.ts';
 import type { HostProbe } from '../../../look/probe.ts';
 import type { Message } from '../../../messages/messages.ts';
@@ -74,11 +77,19 @@ function listOptionFindings(
 }
 
 /** Returns a finding for each fence device that does not answer this host, and for each machine name that a device does not list. */
-export function listDeviceAnswerFindings(spec: RegionSpec, host: string, answers: HostProbe['fencing']): Message[] {
-  return listFenceDevices(spec).flatMap(({ name, machines = {} }): Message[] => {
+export function listDeviceAnswerFindings(
+  context: RegionContext,
+  host: string,
+  answers: HostProbe['fencing'],
+): Message[] {
+  return listFenceDevices(context.spec).flatMap(({ name, machines = {} }): Message[] => {
     const answer = answers[name];
     if (answer === undefined) return [];
-    if ('failed' in answer) return [{ code: 'FENCING_FAILED', host, device: name, because: answer.failed }];
+    // An agent's error may quote a command line with the device's password.
+    if ('failed' in answer)
+      return [
+        { code: 'FENCING_FAILED', host, device: name, because: maskSecrets(answer.failed, listSecrets(context)) },
+      ];
     const found = answer.machines.slice(0, 10).join(', ') || 'none';
     return Object.entries(machines)
       .filter(([, machine]) => !answer.machines.includes(machine))

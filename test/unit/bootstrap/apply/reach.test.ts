@@ -4,7 +4,7 @@ import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { buildRegionHealthyGoal } from '../../../../bootstrap/plan/goals/region.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
+import { listSecrets } from '../../../../bootstrap/secrets.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aSpec, PretendHosts, three } from '../pretend-hosts.ts';
 

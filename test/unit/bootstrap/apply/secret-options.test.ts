@@ -1,9 +1,10 @@
 // A fence agent may need a second secret, such as snmp_priv_passwd, which the region file has among the options.
 import { describe, expect, it } from '@jest/globals';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
-import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
+import { listSecrets } from '../../../../bootstrap/secrets.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
+import { listDeviceAnswerFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
 import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
@@ -42,6 +43,13 @@ describe('a secret option of a fence device', () => {
     for (const command of commands) printer.command(command, 1, undefined);
     expect(printed).toContain('snmp_priv_passwd=(not shown)');
     expect(printed).not.toMatch(/canary| new\b| old\b/);
+  });
+
+  it('is masked in the error of the fence agent, as is the password', () => {
+    const answers = { fencing: { failed: "snmpget -A fencing-secret -X 'canary new' failed" } };
+    expect(listDeviceAnswerFindings(context, 'db1', answers)).toMatchObject([
+      { because: "snmpget -A *** -X '***' failed" },
+    ]);
   });
 
   it('is masked in the log, in errors and in the changes to the CIB', () => {

@@ -12,7 +12,7 @@ import { formatServerSettings } from '../../../../bootstrap/files/server-setting
 import { formatRolesAndDatabasesSql } from '../../../../bootstrap/files/roles.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
-import { listSecrets } from '../../../../bootstrap/apply/side-effects.ts';
+import { listSecrets } from '../../../../bootstrap/secrets.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 
 describe('a verifier', () => {
