@@ -133,7 +133,8 @@ function nextRejoinStep(view: View, progress: CommandProgress, work: ConsentedRe
 
 /**
  * Returns the step that writes a node attribute with which the administrator permits the agent to rewind or clone the node. `consent` lists
- * the permitted methods, such as `rewind,clone`. The label of this step in `CommandProgress.done` is `word`.
+ * the permitted methods, such as `rewind,clone`. The step's `mark` is the text "word", as in "the administrator's word".
+ * `--json` prints the mark, so it must not change.
  */
 export function buildConsentStep(
   view: View,

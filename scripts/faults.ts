@@ -273,7 +273,7 @@ const dataCentreFaults: readonly Fault[] = [
 
 const environmentFaults: readonly Fault[] = [
   fault(74, 'a traffic manager sends HTTP/1.1 without a Host header, or an absolute URL', [test('health/haproxy.ts', 'ver HTTP/1.1'), test('reports/cases/18-health-requests.ts', 'without a Host header')]),
-  fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [check('GLIBC_ALIKE'), check('ICU_ALIKE'), check('COLLATIONS'), test('reports/cases/20-collations.ts', 'another version of its collation')]),
+  fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [check('GLIBC_ALIKE'), check('ICU_ALIKE'), check('COLLATIONS'), test('reports/cases/20-collations.ts', 'a database has another version of its collation recorded than its server has')]),
   fault(76, 'a tablespace is created in a directory that the standby does not have', [check('TABLESPACES'), test('reports/cases/21-tablespace.ts', 'the standby lacks')]),
   fault(77, 'another unit, a Debian cluster or cron starts PostgreSQL at boot', [check('OTHER_STARTERS'), test('verify/faults.ts', 'starts PostgreSQL at boot'), test('reports/cases/29-versioned-units.ts', 'units of any name')]),
   fault(78, 'needrestart or unattended upgrades restart the cluster’s services', [check('NEEDRESTART'), check('UNATTENDED_UPGRADES'), test('reports/cases/30-needrestart.ts', 'are found')]),

@@ -58,7 +58,7 @@ export const maintenanceSchema = mapping({
   ),
   max_lag_mb: key(
     integer(1, 1_000_000).default(128),
-    'limit for a standby’s replay lag, in megabytes of WAL; maintenance stops at half of this limit',
+    'replay lag, in megabytes of WAL, that a standby should not exceed; maintenance stops at half of it, because the lag still grows afterwards',
     '128',
   ),
   max_archive_files: key(

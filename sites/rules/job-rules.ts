@@ -13,7 +13,7 @@ const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite
  * Refuses a job if the password file is missing or readable by other users. libpq ignores a password file that other users can read, so
  * every check of the other site would fail.
  */
-function decideIfPassfileUsable(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
+function guardWithPassfileCheck(facts: Facts, passfile: string, rule: (facts: Facts) => Decision): Decision {
   if (facts.passfile === 'missing') return createRefusal(['ERROR', `Please create ${passfile}`]);
   if (facts.passfile === 'open to others')
     return createRefusal([
@@ -26,7 +26,7 @@ function decideIfPassfileUsable(facts: Facts, passfile: string, rule: (facts: Fa
 /** Decides `check-start`, which runs at boot of the first site: whether PostgreSQL starts, and in which role. */
 export function decideCheckStart(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'first') return createRefusal(['INFO', `Not on ${facts.hosts.first}, exiting`]);
-  return decideIfPassfileUsable(facts, passfile, () => {
+  return guardWithPassfileCheck(facts, passfile, () => {
     if (facts.server !== 'stopped') return createRefusal(['WARNING', 'PostgreSQL is already running locally, exiting']);
     if (facts.startsAs === 'nothing')
       return createRefusal([
@@ -91,7 +91,7 @@ export function decideCheckAccess(facts: Facts, port: number): Decision {
 /** Decides `check-promote`: whether the second site is promoted. After `cfha sites install --cron`, cron runs this job every minute. */
 export function decideCheckPromote(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
-  return decideIfPassfileUsable(facts, passfile, () =>
+  return guardWithPassfileCheck(facts, passfile, () =>
     facts.server === 'stopped' || facts.server === 'starting'
       ? createRefusal(['WARNING', 'PostgreSQL is not running locally, exiting.'])
       : decideSiteSteps(facts),
@@ -116,7 +116,7 @@ export function listPromotionCheckLines(
 /** Decides `standby-initialize`: whether a base backup of the first site may replace the second site's data. */
 export function decideStandbyInitialize(facts: Facts, passfile: string): Decision {
   if (facts.site !== 'second') return createDecision(['INFO', `Not on ${facts.hosts.second}, exiting`]);
-  return decideIfPassfileUsable(facts, passfile, () => {
+  return guardWithPassfileCheck(facts, passfile, () => {
     if (facts.server !== 'stopped')
       return createRefusal(
         ['ERROR', 'The local database is still running.'],

@@ -137,8 +137,8 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
 }
 
 /**
- * Whether this site is a primary on which `cfha sites failover` has nothing to do. On a primary that was promoted outside cfha, or that the
- * voters block, the command obtains a new vote.
+ * Whether this site is a primary on which `cfha sites failover` has nothing to do. The command is needed on a primary that was promoted
+ * outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new epoch (turn as the primary).
  */
 const isLegitimatePrimary = (facts: Facts): boolean =>
   facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);

@@ -6,8 +6,8 @@ import { cleanLines } from '../foreign-text.ts';
 /**
  * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
  * the new process has no timers (`nextExpiry` in lib/internal/timers.js, Node 26). Node arms the system timer only for a timer that expires
- * before `nextExpiry`. That stale time has passed, so no new timer would ever fire, and no time limit would work. This function fires one
- * short timer, after which Node recalculates `nextExpiry`.
+ * before `nextExpiry`. A timer that expires later, such as a time limit, would never fire. A timer of 1 ms expires early enough, and when
+ * it has fired, Node recalculates `nextExpiry`.
  */
 function repairTimers(): void {
   setTimeout(() => undefined, 1);

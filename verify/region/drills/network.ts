@@ -43,7 +43,7 @@ const buildFillerFilePath = ({ place }: RegionBaseline) =>
   `"$(readlink -f ${quoted(`${place.pgdata}/pg_wal`)})/cfha-verify.filler"`;
 
 // prettier-ignore
-export const networkDrills: readonly RegionDrill[] = [
+export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
   {
     name: 'partition',
     says: 'Corosync’s traffic is blocked, first in both directions and then in one: one node is fenced, and there is never a second primary',

@@ -3,7 +3,7 @@
 import type { RegionDrill } from '../drill.ts';
 import { serverFailureDrills } from './failures.ts';
 import { nodeFailureDrills } from './machines.ts';
-import { networkDrills } from './network.ts';
+import { networkDiskAndLoadDrills } from './network.ts';
 import { plannedDrills } from './planned.ts';
 
 // prettier-ignore
@@ -21,7 +21,7 @@ export const regionDrills: readonly RegionDrill[] = [
   ...plannedDrills,
   ...serverFailureDrills,
   ...nodeFailureDrills,
-  ...networkDrills,
+  ...networkDiskAndLoadDrills,
 ].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
 /** Returns the drills with these names, in the order in which they run; all drills if there are no names. */
