@@ -52,7 +52,7 @@ describe('a secret option of a fence device', () => {
     ]);
   });
 
-  it('is masked in the log, in errors and in the changes to the CIB', () => {
+  it('is listed among the secrets to mask, unlike the other options', () => {
     expect(listSecrets(context)).toContain('canary new');
     expect(listSecrets(context)).not.toContain('10.77.0.1');
   });
