@@ -1,9 +1,9 @@
 // Endings of a region with three nodes: it loses any node, and a second one after the first has returned.
-import { allStream, type Ending, type Pair } from '../endings/ending.ts';
+import { allStream, readPair, type Ending, type Pair } from '../endings/ending.ts';
 import { waitForPower, waitForNextPromotion } from '../endings/until.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { untilMoreRows } from '../scenarios/survived.ts';
-import { waitUntil } from '../scenarios/waiting.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
 
 /** Cuts the primary's power, and waits for the next primary. Fencing switches the node on again. */
 async function losePrimary(stage: Stage, primary: string): Promise<string> {
@@ -13,10 +13,14 @@ async function losePrimary(stage: Stage, primary: string): Promise<string> {
   return next;
 }
 
-async function loseStandby(stage: Stage, { primary, standby }: { primary: string; standby: string }): Promise<void> {
+/** Cuts a standby's power, and waits until it streams again. The primary must not move. */
+async function loseStandby(stage: Stage, { primary, standby }: Pair): Promise<void> {
   await stage.testbed.power('off', standby);
   await untilMoreRows(stage, primary, 50);
   await waitForPower(stage);
+  await untilAllStream(stage);
+  const now = (await readPair(stage)).primary;
+  expect(now === primary, `the loss of the standby ${standby} moved the primary from ${primary} to ${now}`);
 }
 
 async function untilAllStream(stage: Stage): Promise<void> {
@@ -89,7 +93,6 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
       seconds: 240,
       disrupt: async (stage, pair) => {
         await loseStandby(stage, pair);
-        await untilAllStream(stage);
         await losePrimary(stage, pair.primary);
       },
     },
