@@ -147,11 +147,8 @@ async function reboot(stage: Stage): Promise<void> {
   await expectFencings(stage, 0, () => expectReboot(stage, machine, () => stage.on(machine, ['systemctl', 'reboot'])));
   expect((await readPair(stage)).primary === container, `${container} was not promoted`);
   const log = await shell(stage, machine, `journalctl --boot ${boot} --unit pacemaker --output cat`);
-  expect(
-    log.includes('Result of demote operation for postgresql on db2: ok'),
-    `no demotion before the reboot:\n${log}`,
-  );
-  expect(!/Result of .*: (error|not running|Timed Out)/.test(log.slice(log.lastIndexOf('Stopping pacemaker'))), log);
+  expect(/Result of demote operation for postgresql on db2: ok/i.test(log), `no demotion before the reboot:\n${log}`);
+  expect(!/Result of .*: (error|not running|Timed Out)/i.test(log.slice(log.lastIndexOf('Stopping pacemaker'))), log);
 }
 
 export const kernelFaults: readonly Fault[] = [

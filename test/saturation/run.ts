@@ -27,7 +27,7 @@ async function postmaster(stage: Stage, node: string): Promise<string> {
 
 /** Returns the failed operations of the PostgreSQL resource in Pacemaker's logs. */
 async function readFailures(stage: Stage): Promise<string> {
-  const logs = `grep -hE "(Result of|error: |warning: ).*postgresql.*(monitor|demote|promote|stop).*(error|[Tt]imed|failed)" /var/log/pacemaker/pacemaker.log | tail -5`;
+  const logs = `grep -hiE "(Result of|error: |warning: ).*postgresql.*(monitor|demote|promote|stop).*(error|timed|failed)" /var/log/pacemaker/pacemaker.log | tail -5`;
   const texts = await Promise.all(stage.nodes.map((node) => stage.on(node, ['sh', '-c', logs])));
   return texts.map(({ stdout }) => stdout).join('');
 }

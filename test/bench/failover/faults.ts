@@ -120,7 +120,7 @@ async function readJournal(stage: Stage, node: string, sinceMs: number): Promise
 async function waitForVip(stage: Stage, node: string, sinceMs: number): Promise<string> {
   const follow = `journalctl -f -n all -o cat --since=@${Math.floor(sinceMs / 1000)}`;
   const moved = `Result of start operation for pgvip on ${node}: ok`;
-  await stage.must(node, ['bash', '-c', `grep -qm1 '${moved}' <(timeout 200 ${follow} 2>&1) && kill $!`]);
+  await stage.must(node, ['bash', '-c', `grep -qim1 '${moved}' <(timeout 200 ${follow} 2>&1) && kill $!`]);
   return node;
 }
 
