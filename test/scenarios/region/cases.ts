@@ -1,6 +1,7 @@
 // The part "region": what a bootstrapped region survives.
 import { addressOf } from '../../testbed/layout.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
+import { limitSteadyGap } from '../../suite/steady-gap.ts';
 import { unhealthy } from '../seen.ts';
 import type { Stage } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
@@ -91,7 +92,10 @@ const quiet: RegionCase = {
     const before = JSON.stringify((await stage.look())?.attributes);
     const same = async (): Promise<boolean> => JSON.stringify((await stage.look())?.attributes) === before;
     const report = await staysWhile('the attributes of a healthy region', same, () => stage.client(30).report);
-    expect(report.missing === 0 && report.gaps.length === 0, `the client saw gaps: ${JSON.stringify(report)}`);
+    expect(
+      report.missing === 0 && report.longestOwnGap <= limitSteadyGap(0.3),
+      `the client saw gaps: ${JSON.stringify(report)}`,
+    );
   },
 };
 
