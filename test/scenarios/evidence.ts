@@ -1,9 +1,13 @@
 // What the nodes report about a test that has failed.
 import type { Stage } from './stage.ts';
 
+const pacemakerLog = '/var/log/pacemaker/pacemaker.log';
+
 const evidence = [
   ['crm_mon', '-Afr', '-1'],
-  ['sh', '-c', 'grep -hE " cfpgsql|postgresql_|error:|warning:" /var/log/pacemaker/pacemaker.log | tail -25'],
+  // Failures have a query of their own: the lines of the recovery would push them out of the last 25.
+  ['sh', '-c', `grep -hE "error:|warning:|ERROR:|WARNING:|Actions:|Quorum lost" ${pacemakerLog} | tail -40`],
+  ['sh', '-c', `grep -hE " cfpgsql|postgresql_" ${pacemakerLog} | grep -v cib_perform_op | tail -25`],
   ['sh', '-c', 'tail -n 15 /var/lib/postgresql/*/main/log/* /var/log/postgresql/* 2>/dev/null'],
 ] as const;
 
