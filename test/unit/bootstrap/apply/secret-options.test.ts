@@ -1,13 +1,20 @@
 // A fence agent may need a second secret, such as snmp_priv_passwd, which the region file has among the options.
 import { describe, expect, it } from '@jest/globals';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
+import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { printPlan } from '../../../../bootstrap/apply/run-result.ts';
+import { createCommandSideEffects } from '../../../../bootstrap/apply/side-effects.ts';
+import type { Hosts } from '../../../../bootstrap/hosts/connections.ts';
+import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import type { BootstrapRunContext } from '../../../../bootstrap/request.ts';
+import { discardingLog } from '../../../../lib/host/log.ts';
 import { listSecrets } from '../../../../bootstrap/secrets.ts';
 import { findCibDifferences, listEditCommands } from '../../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
 import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
-import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 import { edit } from '../pretend-pcs.ts';
 
 const withSecret = (secret: string) =>
@@ -22,6 +29,10 @@ const differences = findCibDifferences(
   wanted,
   creation.reduce((cib, argv) => edit(cib, argv.slice(3)), emptyConfiguration),
 );
+
+/** Returns hosts on which each command succeeds and prints `stdout`. */
+const createHosts = (stdout: string) =>
+  ({ run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) }) as unknown as Hosts;
 
 describe('a secret option of a fence device', () => {
   it('is reported as drift without its values', () => {
@@ -43,6 +54,32 @@ describe('a secret option of a fence device', () => {
     for (const command of commands) printer.command(command, 1, undefined);
     expect(printed).toContain('snmp_priv_passwd=(not shown)');
     expect(printed).not.toMatch(/canary| new\b| old\b/);
+  });
+
+  it('is not in the log of a command', async () => {
+    const entries: unknown[] = [];
+    const { act } = createCommandSideEffects({
+      hosts: createHosts(''),
+      printer: createPrinter({ json: false, out: () => undefined, err: () => undefined }),
+      log: { ...discardingLog, write: (_, details) => void entries.push(details) },
+      secrets: [],
+      stopping: () => false,
+      mayRestart: false,
+    });
+    await act({ on: 'db1', summary: 'pcs', run: ['pcs', 'snmp_priv_passwd=canary old'] });
+    expect(entries).toMatchObject([{ argv: ['pcs', 'snmp_priv_passwd=(not shown)'] }]);
+  });
+
+  it('is masked in the CIB difference of --plan', async () => {
+    const region = new PretendHosts(withSecret('canary old'));
+    await reachGoals(listGoals(withSecret('canary old')), region.facts, region);
+    let printed = '';
+    const print = (text: string) => void (printed += text);
+    const request = { printer: createPrinter({ json: false, out: print, err: print }) };
+    const run = { request, context, hosts: createHosts('<nvpair name="snmp_priv_passwd" value="canary new"/>') };
+    await printPlan(run as BootstrapRunContext, region.facts, listGoals(context));
+    expect(printed).toContain('<nvpair name="snmp_priv_passwd" value="***"/>');
+    expect(printed).not.toContain('canary');
   });
 
   it('is masked in the error of the fence agent, as is the password', () => {
