@@ -48,11 +48,11 @@ export function listAutomaticRestarts({ needrestart }: AutomaticUpdates): string
 
 /**
  * Returns a description of the problem if automatic updates include packages whose installation restarts the cluster or PostgreSQL.
- * `major`: the major version of PostgreSQL.
+ * `server`: the name of the PostgreSQL server's package.
  */
-export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, major: string | undefined): string[] {
+export function listAutomaticInstallations({ upgrades }: AutomaticUpdates, server: string | undefined): string[] {
   if (upgrades === undefined) return [];
-  const packages = ['corosync', 'pacemaker', ...(major === undefined ? [] : [`postgresql-${major}`])];
+  const packages = ['corosync', 'pacemaker', ...(server === undefined ? [] : [server])];
   const included = packages.filter((name) => !isExcludedFromUpdates(name, upgrades.by, upgrades.except));
   const program = upgrades.by === 'dnf' ? 'dnf-automatic' : 'unattended-upgrades';
   return included.length === 0 ? [] : [`${program} installs updates of ${included.join(', ')}`];

@@ -23,6 +23,7 @@ import type { HostProbe } from '../look/probe.ts';
 import type { Message } from '../messages/messages.ts';
 import { selectStartersForData } from '../look/postgres-starters.ts';
 import { findSourceLocation } from '../region-file/schema.ts';
+import { findPackaging } from '../../lib/postgres/packagings.ts';
 import { listAutomaticInstallations, listAutomaticRestarts, type AutomaticUpdates } from '../look/automatic-updates.ts';
 
 export type PreflightInput = {
@@ -103,7 +104,8 @@ function listAutomaticUpdateFindings(
   host: string,
   updates: AutomaticUpdates = {},
 ): Message[] {
-  const found = [...listAutomaticRestarts(updates), ...listAutomaticInstallations(updates, String(layout.version))];
+  const { server } = findPackaging(layout.bindir, layout.version);
+  const found = [...listAutomaticRestarts(updates), ...listAutomaticInstallations(updates, server)];
   return found.map((what) => ({ code: 'AUTOMATIC_UPDATES', host, what }));
 }
 

@@ -11,6 +11,8 @@ export type Packaging = {
   /** `unit`: the systemd unit that starts PostgreSQL at boot. `service`: the systemd service that starts only this instance. */
   readonly unit: string;
   readonly service: string;
+  /** The package of the server. */
+  readonly server: string;
   /** The package with pg_waldump and the extensions. The server package does not always depend on this package. */
   readonly contrib: string;
 };
@@ -18,9 +20,9 @@ export type Packaging = {
 /** Each function takes a major version, or `*` to get the paths as shell globs. */
 // prettier-ignore
 const packagings = {
-  debian:    (v: string): Packaging => ({ programs: `/usr/lib/postgresql/${v}/bin`, home: '/var/lib/postgresql', data: `/var/lib/postgresql/${v}/main`, unit: 'postgresql.service',      service: `postgresql@${v}-main`, contrib: `postgresql-${v}` }),
-  pgdg:      (v: string): Packaging => ({ programs: `/usr/pgsql-${v}/bin`,          home: '/var/lib/pgsql',      data: `/var/lib/pgsql/${v}/data`,      unit: `postgresql-${v}.service`, service: `postgresql-${v}`,      contrib: `postgresql${v}-contrib` }),
-  appStream: (_: string): Packaging => ({ programs: '/usr/bin',                     home: '/var/lib/pgsql',      data: '/var/lib/pgsql/data',           unit: 'postgresql.service',      service: 'postgresql',           contrib: 'postgresql-contrib' }),
+  debian:    (v: string): Packaging => ({ programs: `/usr/lib/postgresql/${v}/bin`, home: '/var/lib/postgresql', data: `/var/lib/postgresql/${v}/main`, unit: 'postgresql.service',      service: `postgresql@${v}-main`, server: `postgresql-${v}`,       contrib: `postgresql-${v}` }),
+  pgdg:      (v: string): Packaging => ({ programs: `/usr/pgsql-${v}/bin`,          home: '/var/lib/pgsql',      data: `/var/lib/pgsql/${v}/data`,      unit: `postgresql-${v}.service`, service: `postgresql-${v}`,      server: `postgresql${v}-server`, contrib: `postgresql${v}-contrib` }),
+  appStream: (_: string): Packaging => ({ programs: '/usr/bin',                     home: '/var/lib/pgsql',      data: '/var/lib/pgsql/data',           unit: 'postgresql.service',      service: 'postgresql',           server: 'postgresql-server',     contrib: 'postgresql-contrib' }),
 } as const;
 
 /** The programs without which a region cannot start, or cannot rejoin a former primary. */

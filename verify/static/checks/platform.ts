@@ -1,5 +1,8 @@
 // Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
 // cluster.
+import { dirname } from 'node:path';
+import { findPackaging } from '../../../lib/postgres/packagings.ts';
+import type { CibFacts } from '../facts.ts';
 import { readParameter } from '../cib-queries.ts';
 import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/look/automatic-updates.ts';
 import { selectStartersForData } from '../../../bootstrap/look/postgres-starters.ts';
@@ -94,11 +97,17 @@ export const platformChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'automatic updates exclude Corosync, Pacemaker and PostgreSQL: otherwise all nodes would restart them in the same hour',
     source: 'docs/operations.md, “Automatic updates”',
-    judge: ({ nodes }) => {
+    judge: ({ nodes, cib }) => {
       if (nodes.every(({ platform }) => platform.upgrades === undefined)) return passCheck('there are no automatic updates');
-      const bad = nodes.flatMap(({ node, platform, versions }) => listAutomaticInstallations(platform, /^\d+/.exec(versions['postgres'] ?? '')?.[0]).map((what) => `${node}: ${what}`));
+      const bad = nodes.flatMap(({ node, platform, versions }) => listAutomaticInstallations(platform, findServerPackage(cib, versions['postgres'])).map((what) => `${node}: ${what}`));
       return failIfProblems(bad, 'automatic updates exclude these packages');
     },
     remedy: 'with apt: Unattended-Upgrade::Package-Blacklist { "corosync"; "pacemaker"; "postgresql"; }; with dnf: excludepkgs=corosync*,pacemaker*,postgresql*',
   },
 ];
+
+/** Returns the name of the PostgreSQL server's package; undefined if the node has not reported a version, such as `15.5`. */
+function findServerPackage({ postgres }: CibFacts, version = ''): string | undefined {
+  const major = Number.parseInt(version, 10);
+  return Number.isNaN(major) ? undefined : findPackaging(dirname(readParameter(postgres, 'pgctl')), major).server;
+}
