@@ -1,5 +1,6 @@
 // Builds the input of a fence agent from the options of its fence device.
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
+import { isSecretName } from '../host/log.ts';
 import type { Primitive } from './cib/sections.ts';
 import { parseHostMap } from './fence-host-map.ts';
 import { isSameNode, findValueForNode } from './node-name.ts';
@@ -37,6 +38,12 @@ export function findFirstPlug(device: Device, node: string): string | undefined 
 export function formatFenceOptions(device: Device, plug: string, action: string): string {
   const own = Object.entries(device.attributes).filter(([name]) => !name.startsWith('pcmk_') && name !== 'action');
   return [...own, ['action', action], ['plug', plug]].map(([name, value]) => `${name ?? ''}=${value ?? ''}\n`).join('');
+}
+
+/** Returns the values of the devices' secret options. Mask them in the output of a fence agent, which may repeat its options. */
+export function listFenceSecrets(devices: readonly Device[]): string[] {
+  const options = devices.flatMap(({ attributes }) => Object.entries(attributes));
+  return options.filter(([name]) => isSecretName(name)).map(([, value]) => value);
 }
 
 /**

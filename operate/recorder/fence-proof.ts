@@ -3,12 +3,17 @@
 // the device identifies the nodes. The result of the test is a `FenceProof`.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { maskSecrets, secretNamePattern } from '../../lib/host/log.ts';
+import { maskSecrets } from '../../lib/host/log.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib, type Primitive } from '../../lib/pacemaker/cib/sections.ts';
-import { findFirstPlug, formatFenceOptions, type FenceProof } from '../../lib/pacemaker/fence-device.ts';
+import {
+  findFirstPlug,
+  formatFenceOptions,
+  listFenceSecrets,
+  type FenceProof,
+} from '../../lib/pacemaker/fence-device.ts';
 import { fenceProofFile } from '../../lib/pacemaker/status-record.ts';
 import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
 
@@ -105,10 +110,10 @@ export async function queryPower(
   });
   if (code === 0) return { power: 'on' };
   if (code === 2) return { power: 'off' };
-  const secrets = Object.entries(device.attributes).flatMap(([name, value]) =>
-    new RegExp(secretNamePattern, 'i').test(name) ? [value] : [],
-  );
-  return {
-    problem: failure ?? cleanLine(maskSecrets(stderr.trim().split('\n').at(-1) ?? '', secrets) || 'no answer', 200),
-  };
+  const lastLine =
+    maskSecrets(stderr, listFenceSecrets([device]))
+      .trim()
+      .split('\n')
+      .at(-1) ?? '';
+  return { problem: failure ?? cleanLine(lastLine || 'no answer', 200) };
 }

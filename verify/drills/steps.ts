@@ -2,6 +2,7 @@
 import { startLoadClients } from '../client/writer.ts';
 import { runScript } from '../hosts.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { maskSecrets } from '../../lib/host/log.ts';
 import type { DrillBaseline, DrillObservation, DrillStep } from './drill.ts';
 import { observeSystem, waitForNextPoll, StepFailed, type DrillRun } from './drill-run.ts';
 import { runRecordedUndo } from './undo.ts';
@@ -55,13 +56,14 @@ async function runStepScript<S extends DrillBaseline, State>(
   if (step.mayFail === true) return;
   const output = `${result.stdout}${result.stderr}`.trim();
   const succeeded = step.expects === undefined ? result.code === 0 : step.expects.test(output);
-  if (!succeeded)
-    throw new StepFailed(`${result.failure ?? `exit code ${String(result.code)}`}: ${output.slice(-600)}`);
+  if (succeeded) return;
+  const shown = maskSecrets(output, system.secrets).slice(-600);
+  throw new StepFailed(`${result.failure ?? `exit code ${String(result.code)}`}: ${shown}`);
 }
 
 async function pollStepScript<S extends DrillBaseline, State>(
   step: StepOfKind<State, 'poll'>,
-  { system: { context } }: DrillRun<S, State>,
+  { system: { context, secrets } }: DrillRun<S, State>,
 ): Promise<void> {
   const end = monotonicMs() + step.seconds * 1000;
   for (;;) {
@@ -69,7 +71,7 @@ async function pollStepScript<S extends DrillBaseline, State>(
     if (step.expects.test(stdout)) return;
     if (monotonicMs() > end)
       throw new StepFailed(
-        `did not happen within ${String(step.seconds)} s: ${`${stdout}${stderr}`.trim().slice(-400)}`,
+        `did not happen within ${String(step.seconds)} s: ${maskSecrets(`${stdout}${stderr}`, secrets).trim().slice(-400)}`,
       );
     await waitForNextPoll(context);
   }

@@ -45,6 +45,8 @@ export type SystemUnderTest<Baseline extends DrillBaseline, State> = {
    * writable.
    */
   readonly hasPacketFilters: boolean;
+  /** The secrets that the scripts of steps contain. The error message of a step masks them. */
+  readonly secrets: readonly string[];
   readonly journal: JournalSource;
   readonly limits: DrillLimits;
 };

@@ -1,8 +1,10 @@
 // Lets the drills observe a region, and judge whether it is healthy.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
 import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';
+import { listFenceDevices } from '../static/cib-queries.ts';
 import { collectFacts } from '../static/facts-collection.ts';
 import type { CibFacts } from '../static/facts.ts';
 import type { NodeState, RegionBaseline } from './drill.ts';
@@ -20,8 +22,9 @@ type RegionSystemOptions = {
   readonly onNode: string | undefined;
 };
 
-export function createRegionSystem(options: RegionSystemOptions, { view }: CibFacts): RegionSystem {
+export function createRegionSystem(options: RegionSystemOptions, cib: CibFacts): RegionSystem {
   const { context } = options;
+  const { view } = cib;
   return {
     subject: 'region',
     context,
@@ -32,6 +35,7 @@ export function createRegionSystem(options: RegionSystemOptions, { view }: CibFa
     describe: describeRegion,
     waitUntilHealthy: () => waitUntilHealthy(options),
     hasPacketFilters: false,
+    secrets: listFenceSecrets(listFenceDevices(cib)),
     journal: {
       services: 'pacemaker|corosync|IPaddr2|cfpgsql|pgsql|stonith',
       signs: clusterLogPatterns,

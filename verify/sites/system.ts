@@ -1,4 +1,5 @@
 // Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
+import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
 import { remoteCommand } from '../../sites/paths.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { pollUntilGood } from '../drills/polling.ts';
@@ -32,6 +33,7 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
     waitUntilHealthy: () => waitUntilHealthy(context, baseline),
     failback: { proceed: (states) => continueFailback(states, context, baseline), notes: listFailbackNotes },
     hasPacketFilters: true,
+    secrets: listFenceSecrets(baseline.fencing === undefined ? [] : [baseline.fencing]),
     journal: { services: 'cfha', signs: siteLogPatterns, vip: undefined },
     limits: { firstWrites: 30, scriptSeconds: 60, healthySeconds: 300, maxWriteGapMs: 2000 },
   };

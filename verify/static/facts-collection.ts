@@ -1,8 +1,10 @@
 // Collects the facts for the static checks from all nodes. Nothing is changed on the nodes.
 import { findConnectionError } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { maskSecrets } from '../../lib/host/log.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
 import {
@@ -14,6 +16,7 @@ import {
 } from './node-script.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
+import { listFenceDevices } from './cib-queries.ts';
 import { parseCibFacts } from './cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockReading } from './node-facts.ts';
 import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
@@ -43,7 +46,10 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
     await queryClock(hosts, name);
     const clock = await queryClock(hosts, name);
     const script = { text: createNodeScript(cib), seconds: calculateNodeScriptSeconds(cib) };
-    return { node: parseNodeFacts(name, await runScript(hosts, name, script), clock) };
+    const node = parseNodeFacts(name, await runScript(hosts, name, script), clock);
+    const secrets = listFenceSecrets(listFenceDevices(cib));
+    const fencing = node.fencing.map((test) => ({ ...test, says: maskSecrets(test.says, secrets) }));
+    return { node: { ...node, fencing } };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { name, silent: error.message };
