@@ -2,11 +2,17 @@
 import type { Stage } from './stage.ts';
 
 const pacemakerLog = '/var/log/pacemaker/pacemaker.log';
+/** The scheduler repeats its warnings in each transition. A tab separates the message from the time. */
+const dropRepeats = `awk -F '\\t' '!seen[$2]++'`;
 
 const evidence = [
   ['crm_mon', '-Afr', '-1'],
   // Failures have a query of their own: the lines of the recovery would push them out of the last 25.
-  ['sh', '-c', `grep -hE "error:|warning:|ERROR:|WARNING:|Actions:|Quorum lost" ${pacemakerLog} | tail -40`],
+  [
+    'sh',
+    '-c',
+    `grep -hE "error:|warning:|ERROR:|WARNING:|Actions:|Quorum lost" ${pacemakerLog} | ${dropRepeats} | tail -40`,
+  ],
   ['sh', '-c', `grep -hE " cfpgsql|postgresql_" ${pacemakerLog} | grep -v cib_perform_op | tail -25`],
   ['sh', '-c', 'tail -n 15 /var/lib/postgresql/*/main/log/* /var/log/postgresql/* 2>/dev/null'],
 ] as const;
