@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildByHand } from '../../migration/by-hand.ts';
-import { fingerprintOfRegion } from './drift.ts';
+import { expectNoChange } from '../node-contents.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import { untilHealthy, type Stage } from '../stage.ts';
 import { expect } from '../waiting.ts';
@@ -31,11 +31,10 @@ type Adoption = Readonly<{ path: string; primary: string; standby: string }>;
 
 /** The bootstrap reports the cluster that it found, and takes over nothing. */
 async function refused(stage: Stage, { path }: Adoption): Promise<void> {
-  const before = await fingerprintOfRegion(stage);
-  const { code, stderr, stdout } = await stage.on('admin', [stage.cfha, 'bootstrap', path]);
+  const bootstrap = () => stage.on('admin', [stage.cfha, 'bootstrap', path]);
+  const { code, stderr, stdout } = await expectNoChange(stage, 'bootstrapped', bootstrap);
   expect(code === 2 && stderr.includes('BUILT_BY_HAND'), `not refused: exit code ${code}\n${stdout}${stderr}`);
   expect(stderr.includes('postgresql (ocf:heartbeat:pgsql)'), `it does not say what was found:\n${stderr}`);
-  expect((await fingerprintOfRegion(stage)) === before, 'the refusal has changed something');
   stage.say(stderr.trim());
 }
 

@@ -2,20 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionCase } from '../../suite/on-testbed.ts';
+import { expectNoChange } from '../node-contents.ts';
 import { untilHealthy, type Stage } from '../stage.ts';
 import { expect, waitUntil } from '../waiting.ts';
 
 const postmaster = ['sh', '-c', 'head -n 1 /var/lib/postgresql/*/main/postmaster.pid'] as const;
 const postmasters = (stage: Stage) => Promise.all(stage.nodes.map((node) => stage.must(node, postmaster)));
-
-// What a running region does not change by itself.
-const print = `{ find /etc /usr /opt /root/.ssh /var/lib/pcsd -xdev -not -type d -printf '%p %s %T@ %m %u %l\\n' | sort
-cibadmin --query --scope=resources; cibadmin --query --scope=constraints; cibadmin --query --scope=crm_config
-cat /var/lib/postgresql/*/main/*.conf; } | sha256sum`;
-/** Stands for all that bootstrap could have changed on the nodes of a region that runs. */
-export async function fingerprintOfRegion(stage: Stage): Promise<string> {
-  return (await Promise.all(stage.nodes.map((node) => stage.must(node, ['sh', '-c', print])))).join('');
-}
 
 /** Changes by another administrator, and the goal that each breaks. */
 const changes: readonly (readonly [goal: string, where: 0 | 1, script: string])[] = [
@@ -37,11 +29,9 @@ async function play(stage: Stage): Promise<void> {
   await ended(stage, 0, '--check');
   const before = await postmasters(stage);
   for (const [, where, script] of changes) await stage.must(stage.nodes[where], ['sh', '-euc', script]);
-  const prints = await fingerprintOfRegion(stage);
-  const drift = await ended(stage, 3, '--check');
+  const drift = await expectNoChange(stage, 'bootstrapped', () => ended(stage, 3, '--check'));
   stage.say(drift);
   for (const [goal] of changes) expect(drift.includes(goal), `--check does not say ${goal}:\n${drift}`);
-  expect((await fingerprintOfRegion(stage)) === prints, '--check has changed something');
   await ended(stage, 0);
   await ended(stage, 0, '--check');
   expect(String(await postmasters(stage)) === String(before), 'PostgreSQL was restarted by the repair');

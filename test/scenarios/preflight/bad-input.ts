@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Stage } from '../stage.ts';
+import { expectNoChange } from '../node-contents.ts';
 import { expect } from '../waiting.ts';
 
 type Edit = (text: string) => string;
@@ -42,28 +43,14 @@ export async function tryFile(stage: Stage, edit: Edit): Promise<Refused> {
   return { code, text: stdout + stderr };
 }
 
-// What a bootstrap could change; not what a running machine changes by itself.
-const places = '/etc /usr /opt /root/.ssh /var/lib/pcsd /var/lib/pacemaker /var/lib/corosync /var/lib/postgresql';
-const print = `find ${places} -xdev -not -type d -printf '%p %s %T@ %m %u %l\\n' | sort | sha256sum`;
-
-/** Stands for all that bootstrap could have changed on both nodes. */
-export async function fingerprint(stage: Stage): Promise<string> {
-  const prints: string[] = [];
-  for (const node of stage.nodes.filter((name) => stage.testbed.isOn(name)))
-    prints.push(await stage.must(node, ['sh', '-c', print]));
-  return prints.join('');
-}
-
 /** A refusal is complete: code, words, and both nodes as they were. */
 export async function expectRefusal(
   stage: Stage,
   attempt: () => Promise<Refused>,
   says: readonly RegExp[],
 ): Promise<void> {
-  const before = await fingerprint(stage);
-  const { code, text } = await attempt();
+  const { code, text } = await expectNoChange(stage, 'bare', attempt);
   expect(code === 2, `exit code ${code}, not 2:\n${text}`);
   const missing = says.filter((pattern) => !pattern.test(text));
   expect(missing.length === 0, `it does not say ${missing.join(', ')}:\n${text}`);
-  expect((await fingerprint(stage)) === before, `something was changed:\n${text}`);
 }

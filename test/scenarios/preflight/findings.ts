@@ -1,8 +1,7 @@
 // Every finding is provoked once on real servers: it is reported with its code and its sentence, and nothing is changed.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fingerprint } from './bad-input.ts';
-import { fingerprintOfRegion } from '../bootstrap/drift.ts';
+import { expectNoChange } from '../node-contents.ts';
 import { provocations, type Provocation } from './provocations.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import { begin, type Stage, type State } from '../stage.ts';
@@ -20,9 +19,6 @@ function edited(text: string, all: readonly Provocation[]): string {
     }, text);
 }
 
-// What a running region changes by itself is not looked at.
-const prints = { bare: fingerprint, bootstrapped: fingerprintOfRegion } as const satisfies Record<State, unknown>;
-
 async function provoked(stage: Stage, from: State, all: readonly Provocation[]): Promise<readonly Told[]> {
   await begin(stage, from);
   const [first, second] = stage.nodes;
@@ -32,11 +28,9 @@ async function provoked(stage: Stage, from: State, all: readonly Provocation[]):
   }
   const path = join(stage.region.folder, 'provoked.yaml');
   writeFileSync(path, edited(stage.region.text, all));
-  const print = prints[from];
-  const before = await print(stage);
-  const { code, stdout, stderr } = await stage.on('admin', [stage.cfha, 'bootstrap', path, '--json']);
+  const bootstrap = () => stage.on('admin', [stage.cfha, 'bootstrap', path, '--json']);
+  const { code, stdout, stderr } = await expectNoChange(stage, from, bootstrap);
   expect(code === 2, `exit code ${String(code)}, not 2:\n${stdout}${stderr}`);
-  expect((await print(stage)) === before, `something was changed:\n${stdout}`);
   return stdout
     .split('\n')
     .filter(Boolean)
