@@ -201,7 +201,7 @@ export const parameters = {
     type: 'integer',
     default: '5',
     short: 'Time limit for writing an attribute',
-    long: 'Time limit in seconds for writing one permanent node attribute.',
+    long: 'Time limit in seconds for one attempt to write a permanent node attribute. The agent repeats an essential write until the action times out.',
   },
   external_standby_node_list: {
     type: 'string',

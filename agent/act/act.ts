@@ -1,7 +1,7 @@
 // Executes the steps that the rules have decided.
 import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
+import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
@@ -88,9 +88,9 @@ async function setAttribute(
   const attribute = name(context.call.resource);
   // A node's name may have upper-case letters in the CIB. The snapshot has the node's name in lower case.
   const node = cache.cluster?.nodes[step.node]?.name ?? step.node;
-  const limit = lifetime === 'forever' ? context.call.parameters.crm_attr_timeout * 1000 : 10_000;
+  const limitMs = lifetime === 'forever' ? context.call.parameters.crm_attr_timeout * 1000 : 10_000;
   const argv = writeAttributeArgv({ node, name: attribute, lifetime, value: step.value });
-  const result = await context.exec({ argv, timeoutMs: Math.max(500, Math.min(limit, timeLeftMs(context))) });
+  const result = await runAttributeWrite({ argv, limitMs, isRequired: step.must === true }, context);
   if (result.code === 0) {
     cacheAttribute(cache, step, { attribute, lifetime });
     return {};
@@ -101,6 +101,26 @@ async function setAttribute(
     message: describeProgramExit(result),
   };
   return step.must === true ? { failed: reason } : { remark: reason };
+}
+
+/** `limitMs`: the time limit of one attempt. `isRequired`: the action fails without the attribute. */
+type AttributeWrite = { readonly argv: Argv; readonly limitMs: number; readonly isRequired: boolean };
+
+const minWriteTimeoutMs = 500;
+
+/**
+ * Returns the result of the last attempt to write an attribute. A required write that times out is repeated until the action's deadline.
+ * After the loss of a node, writes of the CIB block until Corosync has formed the new membership. That must not fail a healthy primary.
+ */
+async function runAttributeWrite(
+  { argv, limitMs, isRequired }: AttributeWrite,
+  context: ActionContext,
+): Promise<Result> {
+  for (;;) {
+    const timeoutMs = Math.max(minWriteTimeoutMs, Math.min(limitMs, timeLeftMs(context)));
+    const result = await context.exec({ argv, timeoutMs });
+    if (!isRequired || result.failure !== 'timed out' || timeLeftMs(context) < minWriteTimeoutMs) return result;
+  }
 }
 
 /** Applies the written value to the cached CIB, so that the agent does not read the CIB again. */

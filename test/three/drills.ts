@@ -23,6 +23,17 @@ async function loseStandby(stage: Stage, { primary, standby }: Pair): Promise<vo
   expect(now === primary, `the loss of the standby ${standby} moved the primary from ${primary} to ${now}`);
 }
 
+/**
+ * Gives the other standby an outdated `data-status`, as just after its return, so that the primary's next monitor must write the CIB. That
+ * write blocks until Corosync has formed the new membership, which takes longer than crm_attr_timeout.
+ */
+async function loseStandbyDuringCibWrite(stage: Stage, pair: Pair): Promise<void> {
+  const other = stage.nodes.find((node) => node !== pair.primary && node !== pair.standby) ?? '';
+  const attribute = [`--node=${other}`, '--name=postgresql-data-status', '--lifetime=forever'];
+  await stage.must(pair.primary, ['crm_attribute', ...attribute, '--update=CATCHUP|ASYNC']);
+  await loseStandby(stage, pair);
+}
+
 async function untilAllStream(stage: Stage): Promise<void> {
   const all = async (): Promise<boolean> => {
     const seen = await stage.look();
@@ -59,6 +70,12 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
       core: true,
       seconds: 240,
       disrupt: loseStandby,
+    },
+    {
+      name: 'a standby’s plug pulled while the primary records the other standby',
+      core: true,
+      seconds: 240,
+      disrupt: loseStandbyDuringCibWrite,
     },
     {
       name: 'primary’s network cut',
