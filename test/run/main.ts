@@ -138,6 +138,7 @@ function failureText(results: readonly Result[]): string {
 
 async function runAll({ chosen, whole }: Choice): Promise<Counts> {
   if (!(await isBuilt(chosen))) return { passed: 0, failed: 1 };
+  const isAlone = ({ alone, timed }: Part): boolean => alone === true || (whole && timed === true);
   const results = [
     ...(await runChecks(chosen.filter(isCheck), whole)),
     ...(await runInOrder(
@@ -145,13 +146,10 @@ async function runAll({ chosen, whole }: Choice): Promise<Counts> {
       whole,
     )),
     ...(await runSuites(
-      chosen.filter(({ fast, alone }) => !fast && !alone),
+      chosen.filter((part) => !part.fast && !isAlone(part)),
       whole,
     )),
-    ...(await runInOrder(
-      chosen.filter(({ alone }) => alone),
-      whole,
-    )),
+    ...(await runInOrder(chosen.filter(isAlone), whole)),
   ];
   if (chosen.some(usesTestbed) && process.getuid?.() === 0) await runQuietly(cleanUp);
   process.stdout.write(`== all parts\n${results.map(judgement).join('')}${failureText(results)}`);

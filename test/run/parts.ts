@@ -26,6 +26,8 @@ export type Part = Readonly<{
   testbed?: 'shared' | 'own';
   /** No other suite runs beside it: it emulates processors, or needs most of the disk. */
   alone?: true;
+  /** Played whole, it limits the gaps that clients see. It then has the host alone, because other suites lengthen those gaps. */
+  timed?: true;
   /** Of a suite: the command without options. */
   program?: Command;
   /** A part that takes longer than this is stopped, and has failed: [core, whole]. Generous, because two suites run at a time. */
@@ -71,6 +73,7 @@ type SuiteSpec = Readonly<{
   /** Boots nodes of a testbed of its own. */
   nodes?: true;
   alone?: true;
+  timed?: true;
 }>;
 
 /** A suite. `--core` limits it to the tests that are played by default; 0 minutes for them: there are none. */
@@ -162,7 +165,11 @@ export const parts: readonly Part[] = [
   },
   suite('testbed', 'the testbed behaves as servers do', { minutes: [30, 30], nodes: true }),
   suite('differential', 'upstream’s agent and ours, side by side', { minutes: [30, 120] }),
-  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { minutes: [30, 60], nodes: true }),
+  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', {
+    minutes: [30, 60],
+    nodes: true,
+    timed: true,
+  }),
   suite(
     'rejoin',
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
@@ -207,11 +214,13 @@ export const parts: readonly Part[] = [
     minutes: [30, 60],
     program: ['test/scenarios/run.ts', 'region'],
     shared: true,
+    timed: true,
   }),
   suite('releases', 'Debian 11 and 13: from bare servers, and what a region survives', {
     minutes: [0, 60],
     nodes: true,
     program: ['test/scenarios/run.ts', 'releases'],
+    timed: true,
   }),
   suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
     minutes: [25, 120],
@@ -240,7 +249,11 @@ export const parts: readonly Part[] = [
     minutes: [15, 240],
     shared: true,
   }),
-  suite('endings', 'every ending: two nodes again, and nothing lost', { minutes: [30, 120], shared: true }),
+  suite('endings', 'every ending: two nodes again, and nothing lost', {
+    minutes: [30, 120],
+    shared: true,
+    timed: true,
+  }),
   {
     name: 'simulation',
     title: 'simulated regions: no acknowledged commit is lost, whatever comes when',
@@ -268,6 +281,7 @@ export const parts: readonly Part[] = [
   suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
     minutes: [30, 150],
     shared: true,
+    timed: true,
   }),
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
     minutes: [0, 90],
