@@ -1,6 +1,5 @@
 // Checks of the operating system: collation libraries, tablespace directories, and programs that start or restart services without the
 // cluster.
-import { dirname } from 'node:path';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import type { CibFacts } from '../facts.ts';
 import { readParameter } from '../cib-queries.ts';
@@ -109,5 +108,6 @@ export const platformChecks: readonly Check[] = [
 /** Returns the name of the PostgreSQL server's package; undefined if the node has not reported a version, such as `15.5`. */
 function findServerPackage({ postgres }: CibFacts, version = ''): string | undefined {
   const major = Number.parseInt(version, 10);
-  return Number.isNaN(major) ? undefined : findPackaging(dirname(readParameter(postgres, 'pgctl')), major).server;
+  const programs = readParameter(postgres, 'pgctl').replace(/\/pg_ctl$/, '');
+  return Number.isNaN(major) ? undefined : findPackaging(programs, major).server;
 }

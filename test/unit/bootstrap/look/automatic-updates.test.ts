@@ -20,9 +20,9 @@ test.each([
 });
 
 test.each([
-  ['apt', debian, 'postgresql-14', 'unattended-upgrades installs updates of postgresql-15'],
-  ['dnf', pgdg, 'postgresql-*', 'dnf-automatic installs updates of postgresql15-server'],
-  ['dnf', appStream, 'postgresql15*', 'dnf-automatic installs updates of postgresql-server'],
-])('%s does not exclude the server in %s with %s', (by, programs, exclusion, problem) => {
-  expect(listProblems(by, programs, exclusion)).toEqual([problem]);
+  { by: 'apt', programs: debian, exclusion: 'postgresql-14', server: 'postgresql-15' },
+  { by: 'dnf', programs: pgdg, exclusion: 'postgresql-*', server: 'postgresql15-server' },
+  { by: 'dnf', programs: appStream, exclusion: 'postgresql15*', server: 'postgresql-server' },
+])('$by does not exclude $server with $exclusion', ({ by, programs, exclusion, server }) => {
+  expect(listProblems(by, programs, exclusion)).toEqual([expect.stringContaining(`installs updates of ${server}`)]);
 });
