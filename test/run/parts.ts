@@ -26,7 +26,7 @@ export type Part = Readonly<{
   testbed?: 'shared' | 'own';
   /** No other suite runs beside it: it emulates processors, or needs most of the disk. */
   alone?: true;
-  /** Played whole, it limits the gaps that clients see. It then has the host alone, because other suites lengthen those gaps. */
+  /** The whole suite limits the gaps that clients see, so it has the host alone. Other suites would lengthen those gaps. */
   timed?: true;
   /** Of a suite: the command without options. */
   program?: Command;
