@@ -5,7 +5,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
 import { findOwnNetworkDevice } from '../static/checks/nodes.ts';
-import { readParameter } from '../static/cib-queries.ts';
+import { readBindir, readParameter } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 import type { RegionBaseline } from './drill.ts';
 import { calculateGapLimits } from './gap-limits.ts';
@@ -47,7 +47,7 @@ function readServerLocation(cib: CibFacts): RegionBaseline['place'] {
   const { socketdir } = cib.postgres.attributes;
   return {
     pgdata: read('pgdata'),
-    bindir: read('pgctl').replace(/\/pg_ctl$/, ''),
+    bindir: readBindir(cib),
     pgdba: read('pgdba'),
     port: read('pgport'),
     socket: socketdir === undefined ? '' : `-h ${quoted(socketdir)}`,

@@ -50,3 +50,8 @@ export function readOperationTimeout(
 ): string {
   return operation?.['timeout'] ?? operationDefaults['timeout'] ?? '20s';
 }
+
+/** Returns the directory of PostgreSQL's programs, from the parameter `pgctl`. */
+export function readBindir({ postgres }: CibFacts): string {
+  return readParameter(postgres, 'pgctl').replace(/\/pg_ctl$/, '');
+}

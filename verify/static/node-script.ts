@@ -10,7 +10,7 @@ import type { ParameterName } from '../../meta/parameters.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { CibFacts } from './facts.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
-import { listFenceDevices, readParameter } from './cib-queries.ts';
+import { listFenceDevices, readBindir, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
@@ -154,7 +154,7 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     ...(isOwnAgent(cib.postgres.agent)
       ? { launcher: agentPath, executable: executablePath }
       : { launcher: '/dev/null', executable: '/dev/null' }),
-    bindir: read('pgctl').replace(/\/pg_ctl$/, ''),
+    bindir: readBindir(cib),
     user: read('pgdba'),
     pgdata: read('pgdata'),
     tmpdir: read('tmpdir'),

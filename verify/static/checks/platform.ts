@@ -2,7 +2,7 @@
 // cluster.
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import type { CibFacts } from '../facts.ts';
-import { readParameter } from '../cib-queries.ts';
+import { readBindir, readParameter } from '../cib-queries.ts';
 import { listAutomaticInstallations, listAutomaticRestarts } from '../../../bootstrap/look/automatic-updates.ts';
 import { selectStartersForData } from '../../../bootstrap/look/postgres-starters.ts';
 import {
@@ -106,8 +106,7 @@ export const platformChecks: readonly Check[] = [
 ];
 
 /** Returns the name of the PostgreSQL server's package; undefined if the node has not reported a version, such as `15.5`. */
-function findServerPackage({ postgres }: CibFacts, version = ''): string | undefined {
+function findServerPackage(cib: CibFacts, version = ''): string | undefined {
   const major = Number.parseInt(version, 10);
-  const programs = readParameter(postgres, 'pgctl').replace(/\/pg_ctl$/, '');
-  return Number.isNaN(major) ? undefined : findPackaging(programs, major).server;
+  return Number.isNaN(major) ? undefined : findPackaging(readBindir(cib), major).server;
 }
