@@ -5,11 +5,11 @@ import { expect } from './waiting.ts';
 const listFiles = (folders: string): string =>
   `find /etc /usr /opt /root/.ssh /var/lib/pcsd ${folders} -xdev -not -type d -printf '%p %s %T@ %m %u %l\\n'`;
 
-/** The scripts leave out what a node in that state changes by itself. */
+/** The scripts leave out what a node in that state changes by itself. Line numbers reveal a moved or repeated line. */
 const listingScripts = {
   bare: listFiles('/var/lib/pacemaker /var/lib/corosync /var/lib/postgresql'),
   bootstrapped: `${listFiles('')}
-for scope in resources constraints crm_config; do cibadmin --query --scope=$scope; done
+for scope in resources constraints crm_config; do cibadmin --query --scope=$scope | grep -Hn --label=$scope ''; done
 grep -Hn '' /var/lib/postgresql/*/main/*.conf`,
 } as const satisfies Record<State, string>;
 
