@@ -5,7 +5,7 @@ import { findSituation, type Situation } from '../sites/rules/classification.ts'
 import { decideSiteSteps, rulesBySituation } from '../sites/rules/situations.ts';
 import { allSay, aPrimary, aPromotedNode, aStandby, aStandbyNode, silent } from '../test/unit/sites/pretend-sites.ts';
 import { formatMermaidDiagram, type Edge } from './state-diagrams.ts';
-import type { FormatTable } from './docs-faults.ts';
+import { formatTable } from './markdown-table.ts';
 
 /** An event that changes what a site observes, such as the loss of the other site. */
 type SiteEvent = Readonly<{ label: string; changes: Partial<Facts> }>;
@@ -147,7 +147,7 @@ const formatStepAndLogCells = (facts: Facts): readonly string[] => {
 };
 
 /** Returns the text of docs/site-situations.md. Throws if a situation occurs in no scenario. */
-export function formatSituationsPage(formatTable: FormatTable): string {
+export function formatSituationsPage(): string {
   const examples = new Map<Situation, Facts>();
   const all = [scenariosWithWitnesses, scenariosWithoutWitnesses, scenariosOfRegions];
   const [withWitnesses = '', without = '', ofRegions = ''] = all.map((scenarios) =>

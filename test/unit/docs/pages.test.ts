@@ -66,6 +66,17 @@ function listRows(page: string): readonly (readonly string[])[] {
   return [...read(page).matchAll(/^\| (.+) \|$/gm)].map(([, row = '']) => row.split(' | ').map((cell) => cell.trim()));
 }
 
+test('every row of a table has as many cells as its head: GitHub hides the others', () => {
+  const countCells = (row = ''): number => row.split(/(?<!\\)\|/).length;
+  const unevenRows = pages.flatMap((page) =>
+    (read(page).match(/(?:^ *\|.*\|\n){2,}/gm) ?? []).flatMap((table) => {
+      const rows = table.trimEnd().split('\n');
+      return rows.filter((row) => countCells(row) !== countCells(rows[0])).map((row) => `${page}: ${row}`);
+    }),
+  );
+  expect(unevenRows).toEqual([]);
+});
+
 test('the times in comparison.md are those of performance.md', () => {
   const compared = listRows('docs/comparison.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
   const measured = listRows('docs/performance.md').map(([work, own, , pgsql]) => [work, own, pgsql]);
