@@ -18,7 +18,7 @@ function listKeyRows(keys: readonly FileKey[]): readonly Row[] {
   const sources = findPasswordSources(keys);
   const formatValue = ({ path, must = '' }: FileKey): string => {
     if (sources.includes(path)) return 'a [password source](#password-sources)';
-    return must === safePathRule ? 'a [safe path](#paths)' : must;
+    return must === safePathRule ? 'a [safe path](#paths)' : must.replace(/^a whole number from /, '');
   };
   return keys
     .filter(({ path }) => !sources.some((source) => path.startsWith(`${source}.`)))
@@ -50,6 +50,8 @@ A password source is a mapping with exactly one of these keys, such as \`passwor
 
 ${formatTable(['key', 'meaning', 'value'], sourceRows)}
 ## Keys
+
+A range, such as 1 to 9, allows only whole numbers.
 
 ${formatTable(['key', 'meaning', 'value', 'default'], listKeyRows(listRegionFileKeys()))}`;
 }

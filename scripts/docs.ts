@@ -26,7 +26,7 @@ import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
 import { formatRegionFilePage } from './docs-region-file.ts';
-import { formatTable } from './markdown-table.ts';
+import { formatTable, replaceRepeatedCells } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
 import { drawAgentDiagram } from './state-diagrams.ts';
 
@@ -133,18 +133,20 @@ function formatProblemTable(problems: Readonly<Record<string, readonly [text: st
 }
 
 export function formatMessagesPage(): string {
-  const rows = Object.entries(reasons).map(([code, text]) => [
+  const messages = Object.entries(reasons).map(([code, text]) => [
     formatAnchor(code),
     escapeHtml(fillPlaceholders(text)),
     remedies[code as keyof typeof reasons],
   ]);
+  // Messages with the same remedy are neighbours, so that the reader sees the row to which they refer.
+  const rows = [...Map.groupBy(messages, ([, , remedy]) => remedy).values()].flat();
   return `${generatedFileNotice}
 # Messages of the agent
 
 The log and Pacemaker's exit reason have the code in brackets before the text. Pacemaker cuts an exit reason after 127 bytes.
 \`cfha explain CODE\` prints a row of these tables.
 
-${formatTable(['code', 'text', 'what to do'], rows)}
+${formatTable(['code', 'text', 'what to do'], replaceRepeatedCells(rows))}
 # Problems that cfha status reports
 
 \`cfha status\` prints the object and the exact command, \`cfha status --json\` also the code.

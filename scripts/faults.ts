@@ -89,7 +89,7 @@ const nodeFaults: readonly Fault[] = [
     19,
     'a node is frozen, and continues after its resources have moved',
     [simulationTest('frozen')],
-    'the testbed has one kernel',
+    'no test on the testbed lets the node continue',
   ),
   fault(20, 'orderly reboot', [drill('reboot'), test('endings/endings.ts', 'both servers are rebooted')]),
   fault(21, 'node standby and unstandby', [drill('standby'), test('endings/endings.ts', 'put into standby and back')]),
@@ -268,7 +268,7 @@ const dataCentreFaults: readonly Fault[] = [
   fault(70, 'a region fails over without a synchronised slot', [test('feed/failover.ts', 'the feed continues after a failover'), test('feed/cases.ts', 'repair continues a feed that has lost its slot')]),
   fault(71, 'a row conflicts, and the apply worker stops', [test('feed/cases.ts', 'skip shows the transaction that stops a feed')]),
   fault(72, 'schemas differ', [test('feed/cases.ts', 'init --plan reports all problems at once')]),
-  fault(73, 'the global database is down for a day', [], 'max_slot_wal_keep_size limits the WAL of the region, and cfha feed repair continues after it; no test waits for the limit'),
+  fault(73, 'the global database is down for a day', [test('feed/regions/events.ts', 'limit of WAL reached')], 'the test lowers max_slot_wal_keep_size instead of waiting'),
 ]; // prettier-ignore
 
 const environmentFaults: readonly Fault[] = [

@@ -190,11 +190,17 @@ function buildAlertName(code: string): string {
   return `CfhaProblem${words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')}`;
 }
 
+/** Returns the PromQL condition of the alert for a problem of a region. */
+export const formatProblemCondition = (code: string): string => `max by (region) (cfha_problem{code="${code}"}) > 0`;
+
+/** Returns the PromQL condition of the alert for a problem of a pair of sites. */
+export const formatSiteProblemCondition = (code: string): string => `cfha_site_problem{code="${code}"} == 1`;
+
 const problemAlerts = Object.entries(problemAlertSettings).map(
   ([name, [seconds, drill]]): [string, AlertDeclaration] => {
     const code = name as ProblemCode;
     const severity = criticalCodes.includes(code) ? 'critical' : 'warning';
-    const when = `max by (region) (cfha_problem{code="${code}"}) > 0`;
+    const when = formatProblemCondition(code);
     return [buildAlertName(code), { code, severity, seconds, when, says: statusProblems[code][0], drill }];
   },
 );
@@ -215,7 +221,7 @@ const siteAlertSettings: Readonly<Record<SiteProblemCode, readonly [seconds: num
 const siteAlerts = Object.entries(siteAlertSettings).map(([name, [seconds, drill]]): [string, AlertDeclaration] => {
   const code = name as SiteProblemCode;
   const severity = code === 'PORT_UNREACHABLE' ? 'critical' : 'warning';
-  const when = `cfha_site_problem{code="${code}"} == 1`;
+  const when = formatSiteProblemCondition(code);
   return [buildAlertName(code), { code, severity, seconds, when, says: siteProblems[code][0], drill }];
 });
 

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/message-list.ts';
+import { alerts } from '../../../health/metrics/alerts.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -86,10 +87,9 @@ test('the times in comparison.md are those of performance.md', () => {
 
 test('every alert links to the remedy of a message', () => {
   const codes = documentedMessages.map(({ code }) => code);
-  const alerts = listRows('docs/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
-  expect(alerts.length).toBeGreaterThan(10);
-  for (const [, , meaning = ''] of alerts)
-    expect(codes).toContain(/\[runbook\]\(messages\.md#(\w+)\)/.exec(meaning)?.[1]);
+  const rows = listRows('docs/metrics.md').filter(([name = '']) => name.includes('`Cfha'));
+  expect(rows).toHaveLength(Object.keys(alerts).length);
+  for (const [, , meaning = ''] of rows) expect(codes).toContain(/\]\(messages\.md#(\w+)\)/.exec(meaning)?.[1]);
 });
 
 /** Returns the paths that a page names: code spans that start with a folder of the project, without a placeholder. */
