@@ -64,10 +64,11 @@ async function queryDashboard(region: Monitored): Promise<void> {
   const evaluate = await startPrometheus(region);
   const file = join(import.meta.dirname, '../../docs/monitoring/cfha-dashboard.json');
   const { panels } = JSON.parse(readFileSync(file, 'utf8')) as { panels: { targets: { expr: string }[] }[] };
-  // A healthy region has no series of problems, feeds and failovers.
+  // A healthy region has no series of problems, feeds, failovers and sites.
   for (const { expr } of panels.flatMap(({ targets }) => targets))
     expect(
-      (await evaluate(expr.replace('$region', 'dc1'))).length > 0 || /problem|feed|failover_last|slot/.test(expr),
+      (await evaluate(expr.replace('$region', 'dc1'))).length > 0 ||
+        /problem|feed|failover_last|slot|cfha_site_/.test(expr),
       `no series: ${expr}`,
     );
   expect((await evaluate('ALERTS')).length === 0, 'a healthy region has an alert');
