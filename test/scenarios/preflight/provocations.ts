@@ -65,9 +65,13 @@ const networks: readonly Provocation[] = [
   { code: 'MACHINE_ID_SHARED', by: 'a copied machine', says: 'db1 and db2 have the same /etc/machine-id: one is a copy of the other', there: 'umount /etc/machine-id 2>/dev/null || true; echo 0123456789abcdef0123456789abcdef >/etc/machine-id', here: 'umount /etc/machine-id 2>/dev/null || true; echo 0123456789abcdef0123456789abcdef >/etc/machine-id' },
   { code: 'FENCING_UNKNOWN', by: 'a machine that the vCenter has not', says: 'db1: the fence device fencing has no machine "absent" for db2; the device lists dc1-db1-vm, dc1-db2-vm', file: [[/db2: [^ ,}]*(?= })/, 'db2: absent']] },
   { code: 'SCHEDULING_DELAYED', by: 'a program that stands still for a second', says: 'db2: a process waited … ms for a processor, more than the 200 ms that a token timeout of 1000 ms allows: the node could be fenced although it is healthy', there: before('python3', 'cat >/run/program; /usr/bin/python3 /run/program & sleep 1; kill -STOP $!; sleep 1; kill -CONT $!; wait $!'), file: [['failover: safe', 'failover: fast']] },
-  { code: 'FOREIGN_CLUSTER', by: 'a member of another cluster', says: 'db2: this host is a member of another cluster: "elsewhere" (other 10.99.0.1)', there: "printf 'totem {\\n version: 2\\n cluster_name: elsewhere\\n}\\nnodelist {\\n node {\\n ring0_addr: 10.99.0.1\\n name: other\\n nodeid: 1\\n }\\n}\\n' >/etc/corosync/corosync.conf" },
   { code: 'NODES_DIFFER', by: 'a file with one more node', says: "db2: the region's cluster has other nodes than the region file: db2 10.77.0.12", there: "printf 'totem {\\n version: 2\\n cluster_name: dc1\\n}\\nnodelist {\\n node {\\n ring0_addr: 10.77.0.12\\n name: db2\\n nodeid: 1\\n }\\n}\\n' >/etc/corosync/corosync.conf" },
   { code: 'HOST_FOREIGN_DATA', by: 'data of another instance', says: 'db2: /var/lib/postgresql/15/main contains files that cfha bootstrap did not create', there: `mkdir -p ${data}/base; echo 15 >${data}/PG_VERSION` },
+];
+
+// prettier-ignore
+const foreign: readonly Provocation[] = [
+  { code: 'FOREIGN_CLUSTER', by: 'a member of another cluster', says: 'db2: this host is a member of another cluster: "elsewhere" (other 10.99.0.1)', there: "printf 'totem {\\n version: 2\\n cluster_name: elsewhere\\n}\\nnodelist {\\n node {\\n ring0_addr: 10.99.0.1\\n name: other\\n nodeid: 1\\n }\\n}\\n' >/etc/corosync/corosync.conf" },
 ];
 
 // prettier-ignore
@@ -196,7 +200,7 @@ type Together = Readonly<{ from: State; all: readonly Provocation[] }>;
 
 /** Provoked together; the nodes have their state before each of them. */
 export const provocations: readonly Together[] = [
-  ...[servers, networks, disks, mounts, sizes, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
+  ...[servers, networks, foreign, disks, mounts, sizes, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
   ...[changed, restarted, lines, byHand, renamed].map((all): Together => ({ from: 'bootstrapped', all })),
 ]; // prettier-ignore
 

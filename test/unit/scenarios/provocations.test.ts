@@ -33,6 +33,16 @@ describe('what the preflight may find', () => {
     );
   });
 
+  it('is not undone by another provocation of the same run that overwrites the same file', () => {
+    const overwritten = provocations.flatMap(({ all }) =>
+      (['here', 'there'] as const).flatMap((node) => {
+        const files = all.flatMap((one) => [...new Set(one[node]?.match(/(?<= >)\/(?!dev\/)[^\s;]+/g))]);
+        return files.filter((file, n) => files.indexOf(file) < n);
+      }),
+    );
+    expect(overwritten).toEqual([]);
+  });
+
   it.each([
     ['db1: it is 15.3 (beta)', 'db1: it is … (beta)', true],
     ['db1: it is 15.3', 'db1: it is …', true],
