@@ -95,7 +95,7 @@ async function play(stage: Stage): Promise<void> {
 
     for (const node of stage.nodes) await attach(node, await make({ name: `late-${node}`, size: '64M' }), 'late');
     const late = await run(stage, prepared(stage.region.text, '/dev/late'));
-    const says = 'db1: there are data already, which are not on /dev/late';
+    const says = 'db1: the data already exist, and are not on /dev/late';
     expect(late.code === 2 && late.text.includes('STORAGE_LATE') && late.text.includes(says), late.text);
     stage.say(`| STORAGE_LATE           | another disk for a region that runs       | ${says}`);
   });
