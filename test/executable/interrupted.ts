@@ -1,4 +1,5 @@
 // An action that is killed at any step and called again ends in the same state as an uninterrupted one.
+import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { differences, show } from '../differential/compare.ts';
 import { observe, type Observation } from '../differential/observe.ts';
@@ -10,8 +11,8 @@ import type { Case } from '../suite/case.ts';
 
 type Ending = { readonly seen: Observation; readonly steps: readonly string[] };
 
-async function prepare(rig: Rig, one: InterruptedAction, name: string): Promise<Side> {
-  const root = join(rig.root, `${one.name.replaceAll(/[^a-z]+/g, '-').slice(0, 24)}-${name}`);
+async function prepare(rig: Rig, one: InterruptedAction): Promise<Side> {
+  const root = mkdtempSync(join(rig.root, `${one.action}-`));
   const side = await makeSide({ rig, agent: 'ours', root, nodes: ['n1', 'n2'], parameters: one.parameters });
   for (const step of one.before) {
     await step.run(side);
@@ -22,7 +23,7 @@ async function prepare(rig: Rig, one: InterruptedAction, name: string): Promise<
 
 /** Plays the case; `killAt` 0 is without interruption. */
 async function ending(rig: Rig, one: InterruptedAction, killAt: number): Promise<Ending> {
-  const side = await prepare(rig, one, String(killAt));
+  const side = await prepare(rig, one);
   try {
     const options = { action: one.action, node: one.node, env: one.env };
     let last = await call(side, { ...options, ...(killAt > 0 ? { killAt } : {}) });
