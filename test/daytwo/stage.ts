@@ -8,7 +8,7 @@ import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import type { Options } from '../suite/options.ts';
 import { addressOf } from '../testbed/layout.ts';
-import { sleep } from '../testbed/processes.ts';
+import { killProcessGroup, sleep } from '../testbed/processes.ts';
 import { parseJson } from '../../lib/json.ts';
 import { combineStatus, nodeStatusSchema } from '../../operate/observation/endpoint-status.ts';
 
@@ -107,8 +107,7 @@ export function monitoredCase(
       try {
         await play({ ...stage, primary, standby: stage.otherThan(primary), background, file }, options);
       } finally {
-        for (const { pid, exitCode } of children)
-          if (pid !== undefined && exitCode === null) process.kill(-pid, 'SIGKILL');
+        await Promise.all(children.map(killProcessGroup));
       }
       await untilGreen(stage);
     },

@@ -1,5 +1,6 @@
 // Programs of the host that the testbed is made with: run one, get what came of it.
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
@@ -69,6 +70,13 @@ export function passSignal(child: ChildProcess, signal: NodeJS.Signals): void {
     comm === 'nsenter' ? readOr('', `/proc/${child.pid}/task/${child.pid}/children`).split(' ').filter(Boolean) : [];
   for (const pid of inner) process.kill(Number(pid), signal);
   if (inner.length === 0) child.kill(signal);
+}
+
+/** Kills a child that was started with `detached`, and its process group. Returns when the child has ended, and so has freed its ports. */
+export async function killProcessGroup(child: ChildProcess): Promise<void> {
+  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+  process.kill(-child.pid, 'SIGKILL');
+  await once(child, 'exit');
 }
 
 function readOr(otherwise: string, path: string): string {

@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { startPrometheus, untilFits } from '../../daytwo/stage.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { addressOf } from '../../testbed/layout.ts';
+import { killProcessGroup } from '../../testbed/processes.ts';
 import { mirror } from '../archive/mirror.ts';
 import type { Case } from '../cases.ts';
 import { built, sites, statusOf, untilStandby, type Pair, type SiteNode } from '../pair.ts';
@@ -17,12 +18,12 @@ async function withPrometheus(pair: Pair, work: (evaluate: Evaluate) => Promise<
     const evaluate = await startPrometheus({
       nodes: sites,
       file: (name, text) => writeAdminFile(pair, name, text),
-      background: (argv) => void children.push(pair.testbed.start('admin', argv, { stdio: 'ignore' })),
+      background: (argv) => void children.push(pair.testbed.start('admin', argv, { stdio: 'ignore', detached: true })),
       must: async (node, argv) => (await pair.on(node, argv)).stdout,
     });
     await work(evaluate);
   } finally {
-    for (const child of children) child.kill('SIGKILL');
+    await Promise.all(children.map(killProcessGroup));
   }
 }
 
