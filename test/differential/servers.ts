@@ -51,7 +51,7 @@ export async function ask<R extends pg.QueryResultRow>(
   return (await askOnce<R>(side, node, sql)) ?? askOnce<R>(side, node, sql);
 }
 
-async function askOnce<R extends pg.QueryResultRow>(side: Side, node: string, sql: string): Promise<R[] | undefined> {
+function createClient(side: Side, node: string): pg.Client {
   const client = new pg.Client({
     host: socketFolder(side, node),
     port: Number(side.parameters['pgport'] ?? '5432'),
@@ -61,6 +61,32 @@ async function askOnce<R extends pg.QueryResultRow>(side: Side, node: string, sq
     query_timeout: 10000,
   });
   client.on('error', () => undefined);
+  return client;
+}
+
+/** Takes every connection of a server, the superusers' too. The sessions last until the server ends. */
+export async function takeAllConnections(side: Side, node: string): Promise<void> {
+  const deadline = performance.now() + 120_000;
+  let [taken, limit] = [0, 1];
+  while (taken < limit) {
+    const client = createClient(side, node);
+    try {
+      await client.connect();
+      limit = Number(
+        (await client.query<{ max_connections: string }>('show max_connections')).rows[0]?.max_connections,
+      );
+      taken++;
+    } catch (error) {
+      // The host is slow, or an earlier session has not ended yet.
+      await client.end().catch(() => undefined);
+      if (performance.now() > deadline) throw error;
+      await pause(50);
+    }
+  }
+}
+
+async function askOnce<R extends pg.QueryResultRow>(side: Side, node: string, sql: string): Promise<R[] | undefined> {
+  const client = createClient(side, node);
   try {
     await client.connect();
     return (await client.query<R>(sql)).rows;

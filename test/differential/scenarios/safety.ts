@@ -1,5 +1,4 @@
 // Where upstream endangers data, hangs or says what is not so, and ours does not: each deviation of that kind, alone.
-import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import {
   act,
@@ -14,8 +13,8 @@ import {
   type Scenario,
   type Step,
 } from '../scenario.ts';
-import { ask, postmaster } from '../servers.ts';
-import { dataFolder, socketFolder, type Side } from '../side.ts';
+import { postmaster, takeAllConnections } from '../servers.ts';
+import { dataFolder } from '../side.ts';
 import { pair } from './golden.ts';
 import { quick } from './pairs.ts';
 
@@ -26,19 +25,8 @@ const freeze = (node: string): Step =>
     return Promise.resolve();
   });
 
-/** Clients take every connection, the superusers' too, for as long as the scenario lasts. */
-async function occupy(side: Side, node: string): Promise<void> {
-  const words = ['-h', socketFolder(side, node), '-U', 'postgres', '-d', 'template1', '-c', 'select pg_sleep(25)'];
-  for (let n = 0; n < 34; n++) {
-    spawn(`${side.rig.programs}/psql`, words, { stdio: 'ignore' })
-      .on('error', () => undefined)
-      .unref();
-  }
-  const full = async () => (await ask(side, node, 'select 1')) === undefined;
-  for (let tries = 0; tries < 400 && !(await full()); tries++) await new Promise((resolve) => setTimeout(resolve, 50));
-}
-
-const fill = (node: string): Step => fault(`clients take every connection of ${node}`, (side) => occupy(side, node));
+const fill = (node: string): Step =>
+  fault(`clients take every connection of ${node}`, (side) => takeAllConnections(side, node));
 const otherPid: Step = fault('the pid file of n1 holds the number of another server', (side) => {
   const other = readFileSync(`${dataFolder(side, 'n2')}/postmaster.pid`, 'utf8').split('\n')[0] ?? '';
   return file('n1', 'data/postmaster.pid', `${other}\n`).run(side);
