@@ -26,7 +26,7 @@ import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
 import { formatRegionFilePage } from './docs-region-file.ts';
-import { formatTable, replaceRepeatedCells } from './markdown-table.ts';
+import { formatTable, replaceRepeatedCells, type Row } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
 import { drawAgentDiagram } from './state-diagrams.ts';
 
@@ -138,8 +138,9 @@ export function formatMessagesPage(): string {
     escapeHtml(fillPlaceholders(text)),
     remedies[code as keyof typeof reasons],
   ]);
+  const findFirstWithRemedy = ([, , remedy]: Row): number => messages.findIndex((other) => other[2] === remedy);
   // Messages with the same remedy are neighbours, so that the reader sees the row to which they refer.
-  const rows = [...Map.groupBy(messages, ([, , remedy]) => remedy).values()].flat();
+  const rows = messages.toSorted((a, b) => findFirstWithRemedy(a) - findFirstWithRemedy(b));
   return `${generatedFileNotice}
 # Messages of the agent
 
