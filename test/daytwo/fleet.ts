@@ -5,6 +5,7 @@ import { median } from '../bench/figures.ts';
 import { stageOfRegion } from '../scenarios/several.ts';
 import type { Stage } from '../scenarios/stage.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
+import { clearArchiveFindings } from '../sites/archive/mirror.ts';
 import { layOut, pairOn, sites } from '../sites/pair.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
@@ -16,6 +17,7 @@ async function buildFleet(stage: Stage): Promise<string> {
   await layOut(pair);
   for (const node of sites) await pair.sh(node, 'cfha sites install');
   await pair.sh('db2', 'pgsql-standby-initialize');
+  await clearArchiveFindings(pair);
   for (const node of sites) await pair.sh(node, 'cfha serve --install');
   const regions = [1, 2, 3].map((n) =>
     stageOfRegion(stage, n, { name: `dc${n}`, change: (text) => `${text}monitoring: { allow: [10.77.0.0/24] }\n` }),

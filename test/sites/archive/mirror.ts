@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { installPackages } from '../../suite/debian-packages.ts';
 import { nodeFiles } from '../../testbed/layout.ts';
 import { sites, type Pair, type SiteNode } from '../pair.ts';
 import { cfha } from '../tell.ts';
@@ -13,6 +14,7 @@ export const [archive, mirror] = [`${home}/archive`, `${home}/archive-of-other`]
 export async function copyArchive(pair: Pair, to: SiteNode, folder: string): Promise<void> {
   const locate = (node: SiteNode, path: string) => `${join(nodeFiles(pair.testbed.layout, node).root, path)}/`;
   const options = ['-a', '--numeric-ids', '--delete', '--exclude=.*.cfha-new'];
+  installPackages({ rsync: '/usr/bin/rsync' });
   await promisify(execFile)('rsync', [...options, locate(to === 'db1' ? 'db2' : 'db1', archive), locate(to, folder)]);
 }
 
