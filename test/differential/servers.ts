@@ -4,6 +4,7 @@ import { existsSync, readFileSync, readdirSync, readlinkSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
+import { until } from '../testbed/processes.ts';
 import { family, kill } from './call.ts';
 import { dataFolder, socketFolder, vipNode, type Side } from './side.ts';
 
@@ -66,23 +67,22 @@ function createClient(side: Side, node: string): pg.Client {
 
 /** Takes every connection of a server, the superusers' too. The sessions last until the server ends. */
 export async function takeAllConnections(side: Side, node: string): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  let [taken, limit] = [0, 1];
-  while (taken < limit) {
+  let [taken, limit, failure] = [0, 1, ''];
+  const takeOne = async (): Promise<boolean> => {
     const client = createClient(side, node);
     try {
       await client.connect();
-      limit = Number(
-        (await client.query<{ max_connections: string }>('show max_connections')).rows[0]?.max_connections,
-      );
-      taken++;
+      const { rows } = await client.query<{ max_connections: string }>('show max_connections');
+      [taken, limit] = [taken + 1, Number(rows[0]?.max_connections)];
     } catch (error) {
       // The host is slow, or an earlier session has not ended yet.
+      failure = String(error);
       await client.end().catch(() => undefined);
-      if (performance.now() > deadline) throw error;
-      await pause(50);
     }
-  }
+    return taken >= limit;
+  };
+  if (!(await until(takeOne, { seconds: 120, everyMs: 5 })))
+    throw new Error(`${node} accepted only ${taken} of ${limit} connections: ${failure}`);
 }
 
 async function askOnce<R extends pg.QueryResultRow>(side: Side, node: string, sql: string): Promise<R[] | undefined> {
@@ -163,15 +163,13 @@ function environmentOf(side: Side, pid: number): Pick<Server, 'path' | 'inherite
   }
 }
 
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-
 /** Kills a postmaster and its children, as a crash does, and waits until they are gone. */
 export async function crash(side: Side, node: string): Promise<void> {
   const pid = postmaster(side, node);
   if (pid === undefined) return;
   const members = family(pid);
   members.forEach(kill);
-  for (let tries = 0; tries < 800 && members.some(alive); tries++) await pause(10);
+  await until(() => !members.some(alive), { seconds: 8, everyMs: 10 });
 }
 
 /** A process that has ended counts as long as its parent has not taken note: kill -0, which upstream asks, finds it. */
@@ -198,8 +196,7 @@ const caughtUp = (standby: Row, primary: Row) => standby.receiving === true && s
 
 /** Waits until every standby that can stream does, and has everything; gives up on those that cannot. */
 export async function settle(side: Side, limitMs = 2500): Promise<void> {
-  const until = performance.now() + limitMs;
-  while (performance.now() < until && (await unsettled(side))) await pause(40);
+  await until(async () => !(await unsettled(side)), { seconds: limitMs / 1000, everyMs: 40 });
 }
 
 /** The process ids of a side's servers end here, however they are. */

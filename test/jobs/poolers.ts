@@ -8,6 +8,7 @@ import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { installPackages } from '../suite/debian-packages.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { adminAddress } from '../testbed/layout.ts';
+import { killProcessGroup } from '../testbed/processes.ts';
 import { applyRegionFile, untilPrimary } from './stage.ts';
 
 const conninfo = `host=${adminAddress} port=6432 user=cloudforms dbname=vmdb_production`;
@@ -101,8 +102,7 @@ export const poolerCase: RegionCase = {
         (argv) => void children.push(stage.testbed.start('admin', argv, { stdio: 'ignore', detached: true })),
       );
     } finally {
-      for (const { pid, exitCode } of children)
-        if (pid !== undefined && exitCode === null) process.kill(-pid, 'SIGKILL');
+      await Promise.all(children.map(killProcessGroup));
     }
   },
 };
