@@ -1,10 +1,10 @@
 // What a region records of its past: the history, events, and the archive for a colleague.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitForPrimary } from '../endings/until.ts';
 import { data, shell } from '../endings/words.ts';
 import { sqlOn } from '../scenarios/several.ts';
 import { expect } from '../scenarios/waiting.ts';
+import { listDashboardQueries } from './dashboard.ts';
 import { isPromotionSince, parseLines } from './history.ts';
 import {
   eventCommand,
@@ -62,14 +62,11 @@ async function deliverEvents(region: Monitored): Promise<void> {
 
 async function queryDashboard(region: Monitored): Promise<void> {
   const evaluate = await startPrometheus(region);
-  const file = join(import.meta.dirname, '../../docs/monitoring/cfha-dashboard.json');
-  const { panels } = JSON.parse(readFileSync(file, 'utf8')) as { panels: { targets: { expr: string }[] }[] };
-  // A healthy region has no series of problems, feeds, failovers and sites.
-  for (const { expr } of panels.flatMap(({ targets }) => targets))
+  // A healthy region has no series of problems, feeds, failovers and sites. The suite `sites` checks the last kind.
+  for (const query of listDashboardQueries())
     expect(
-      (await evaluate(expr.replace('$region', 'dc1'))).length > 0 ||
-        /problem|feed|failover_last|slot|cfha_site_/.test(expr),
-      `no series: ${expr}`,
+      (await evaluate(query)).length > 0 || /problem|feed|failover_last|slot|cfha_site_/.test(query),
+      `no series: ${query}`,
     );
   expect((await evaluate('ALERTS')).length === 0, 'a healthy region has an alert');
   const { code, stdout } = await cfha(region, 'diagnose', region.region.path);

@@ -1,5 +1,6 @@
 // The endpoints of both sites, as a real Prometheus and `cfha status --host` see them from the administrator's host.
 import type { ChildProcess } from 'node:child_process';
+import { listDashboardQueries } from '../../daytwo/dashboard.ts';
 import { startPrometheus, untilFits } from '../../daytwo/stage.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { addressOf } from '../../testbed/layout.ts';
@@ -36,6 +37,8 @@ async function untilTrue(evaluate: Evaluate, queries: readonly string[]): Promis
 
 const fires = (alert: string, node?: SiteNode): string =>
   `ALERTS{alertname="${alert}",alertstate="firing"${node === undefined ? '' : `,${on(node)}`}}`;
+
+const isAboutSites = (query: string): boolean => /cfha_(site|gate)_/.test(query);
 
 const untilNoAlert = (evaluate: Evaluate) => untilFits('no alert remains', () => evaluate('ALERTS'), (all) => all.length === 0); // prettier-ignore
 
@@ -97,6 +100,7 @@ export const endpointCases: readonly Case[] = [
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
+        await untilTrue(evaluate, listDashboardQueries().filter(isAboutSites));
         await untilEndpointsReport(pair, 0, '"primary":"db1"');
         await provokeStandbyAlerts(pair, evaluate);
         await provokeArchiveAlert(pair, evaluate);
