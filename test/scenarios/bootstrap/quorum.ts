@@ -72,7 +72,11 @@ async function lives(pair: Stage, third: string): Promise<void> {
   await untilVotes(pair, 3);
   await testbed.power('off', pair.nodes[1]);
   await untilVotes(pair, 2);
-  await waitUntil('the primary continues alone', async () => (await pair.look())?.promoted[0] === pair.nodes[0], 30);
+  // Pacemaker reports both nodes online until the quorum device has voted, seconds after Corosync counts the loss.
+  await waitUntil('the primary continues alone', async () => {
+    const seen = await pair.look();
+    return seen?.online.join() === pair.nodes[0] && seen.promoted.join() === pair.nodes[0];
+  }, 60); // prettier-ignore
   // fencing gives the power back
   await untilHealthy(pair, 240);
   await untilVotes(pair, 3);
