@@ -281,7 +281,7 @@ const environmentFaults: readonly Fault[] = [
   fault(80, 'data of PostgreSQL 12, whose programs lack options that the agent needs', [test('reports/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'), test('differential/scenarios/replication.ts', 'data of PostgreSQL 12')]),
   fault(81, 'the configuration is outside the data directory, a standby.signal remains, and a killed primary is rewound', [test('reports/cases/37-configuration-outside.ts', 'rewound')]),
   fault(82, 'quotes, backslashes and blanks in the replication user’s name and password', [test('reports/cases/38-quoted-name.ts', 'scram-sha-256')]),
-  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('reports/cases/40-ahead-of-the-fork.ts', 'ahead of the fork')]),
+  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('reports/cases/40-ahead-of-the-fork.ts', 'ahead of the fork'), test('reports/cases/40-ahead-of-fork.ts', 'a running standby is ahead')]),
   fault(84, 'the WAL that a rewind needs was removed', [test('reports/cases/41-rewind-without-wal.ts', 'ends in a copy')]),
   fault(85, 'the tmpdir of rep_mode=slave is missing', [test('reports/cases/46-slave-without-tmpdir.ts', 'tmpdir')]),
   fault(86, 'another product’s failover monitor polls the servers', [test('reports/cases/48-other-monitor.ts', 'failover monitor')], 'switch it off: operations.md, Another monitor that fails over'),

@@ -63,7 +63,7 @@ function readDataFacts(pgdata: string, alive: boolean): Pick<Snapshot, 'copy' | 
 
 /**
  * Adds the comparison with the primary's data to the snapshot, and before a start also the state of the preserved WAL. The agent needs the
- * comparison before a start, and while this standby's attribute `data-status` is DISCONNECT.
+ * comparison before a start, and while the primary records this standby as not streaming.
  */
 export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   return needsStandbyDivergenceCheck(context.action, seen, context.call)

@@ -14,27 +14,31 @@ import {
 } from './rejoin.ts';
 
 /**
- * Returns true if this node must compare its data with the primary's: this standby has been disconnected for a while, and a rejoin is
- * allowed. The comparison takes a second or two.
+ * Returns true if this node must compare its data with the primary's: this standby does not stream, and a rejoin is allowed.
+ * The comparison takes a second or two.
  */
 export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   const isRecurringMonitor = action === 'monitor' && !call.probe && isReplicated(call);
   return (
     isRecurringMonitor &&
-    isLongDisconnected(snapshot, call) &&
+    isRecordedAsNotStreaming(snapshot, call) &&
     readAllowedRejoinMethods({ snapshot, call }).methods.length > 0
   );
 }
 
 /**
- * Returns true if the primary has recorded this standby as disconnected, and the standby still has no WAL receiver. The attribute `status`
- * must also be HS:alone, which shows that an earlier monitor has already seen the disconnection.
+ * Returns true if the primary has recorded that this standby does not stream. Such a standby is in one of two states:
+ * - Disconnected: it still has no WAL receiver. The attribute `status` must be HS:alone, so an earlier monitor has seen the same.
+ * - Idle: its WAL receiver has reached the end of a former timeline and stays connected. The primary reports the state `startup`. A standby
+ *   with WAL beyond the start of the primary's timeline never leaves that state (`WalRcvWaitForStartPosition` in walreceiver.c).
  */
-function isLongDisconnected(snapshot: Snapshot, call: AgentCall): boolean {
+function isRecordedAsNotStreaming(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });
   const answer = getServerStatus(snapshot);
-  const isNotStreaming = answer?.inRecovery === true && !answer.walReceiver && hasPromotedNode(snapshot);
-  return isNotStreaming && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
+  if (answer?.inRecovery !== true || !hasPromotedNode(snapshot)) return false;
+  return answer.walReceiver
+    ? own('dataStatus')?.startsWith('STARTUP|') === true
+    : own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }
 
 /** Why a standby cannot stream from the primary. `restart`: true if a restart would rewind or clone the standby. */

@@ -47,11 +47,18 @@ describe('the outlook is asked for', () => {
   });
 
   const streams = { session: { answer: anAnswer() } };
+  const idle = { dataStatus: 'STARTUP|ASYNC', status: 'HS:connected' } as const;
+  it('where its WAL receiver is connected and idle', () => {
+    expect(needsStandbyDivergenceCheck('monitor', aStandby(streams, idle), call('rewind'))).toBe(true);
+  });
+
   const alone = { cluster: { nodes: { db1: aNode('db1', missed), db2: aNode('db2') }, quorate: true, fencing: true } };
   it.each([
     ['by a start', 'start', aStandby(), 'rewind,clone'],
     ['with rejoin=manual', 'monitor', aStandby(), 'manual'],
     ['where it streams', 'monitor', aStandby(streams), 'rewind,clone'],
+    ['where it catches up', 'monitor', aStandby(streams, { ...idle, dataStatus: 'CATCHUP|ASYNC' }), 'rewind'],
+    ['where it has a WAL receiver and no record', 'monitor', aStandby(streams, {}), 'rewind'],
     ['without a primary', 'monitor', aStandby(alone), 'rewind,clone'],
     ['at the first monitor', 'monitor', aStandby({}, { ...missed, status: 'HS:async' }), 'rewind,clone'],
     ['before the primary misses it', 'monitor', aStandby({}, { ...missed, dataStatus: 'STREAMING|ASYNC' }), 'rewind'],
