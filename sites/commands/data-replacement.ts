@@ -16,6 +16,7 @@ import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
 import { decidePrimaryInitialize, decideStandbyInitialize, decideStandbyRelease } from '../rules/job-rules.ts';
 import { findSituation } from '../rules/classification.ts';
+import { isOnFormerTimeline } from '../rules/region.ts';
 import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
@@ -71,6 +72,8 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
  * at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
+  // A new WAL receiver first requests the rest of the former timeline.
+  await waitUntil(async () => !isOnFormerTimeline(await lookAtSite(site)), 10);
   const facts = await lookAtSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }

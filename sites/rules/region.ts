@@ -116,20 +116,23 @@ export function isStandbyWithinRegion({ server, region }: Facts): boolean {
   return server === 'standby' && region !== undefined && (region.role ?? 'leading') === 'leading';
 }
 
-/** Whether the other site is a region whose primary is on a timeline that this standby has not reached. */
-export function isBehindRegionFailover({ isOtherRegion, other, timeline }: Facts): boolean {
-  return isOtherRegion === true && other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
+/**
+ * Whether the other site's primary is on a timeline that this standby has not reached. A diverged standby never reaches it, although its
+ * WAL receiver stays connected.
+ */
+export function isOnFormerTimeline({ other, timeline }: Facts): boolean {
+  return other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
 }
 
-/**
- * Whether this host is a standby that is set to stream from the other site. False if the standby is still on the timeline from before a
- * failover within that site.
- */
+/** Whether the other site is a region whose primary is on a timeline that this standby has not reached. */
+export function isBehindRegionFailover(facts: Facts): boolean {
+  return facts.isOtherRegion === true && isOnFormerTimeline(facts);
+}
+
+/** Whether this host is a standby that is set to stream from the other site, and has reached the timeline of that site. */
 export function canFollowOtherSite(facts: Facts): boolean {
   const { server, region } = facts;
-  return (
-    server === 'standby' && (region === undefined || region.role === 'following') && !isBehindRegionFailover(facts)
-  );
+  return server === 'standby' && (region === undefined || region.role === 'following') && !isOnFormerTimeline(facts);
 }
 
 /** Whether another node of this region renews the lease, and so accepts clients. */

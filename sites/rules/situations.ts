@@ -9,6 +9,7 @@ import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLa
 import {
   continueTakeover,
   isBehindRegionFailover,
+  isOnFormerTimeline,
   grantRegionTicket,
   suspendTakeover,
   continueRegionEpoch,
@@ -174,14 +175,15 @@ function followPrimary(facts: Facts): Decision {
 
 /**
  * Returns the epoch (turn as the primary) whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless
- * this site streams from the other site. Returns 0 if the other site is a region that has promoted another node, and this standby has not
- * reached the new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic promotion.
+ * this site streams on the other site's timeline. Returns 0 if the other site is a region that has promoted another node, and this standby
+ * has not reached the new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic
+ * promotion.
  */
 function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;
   const { streams, reports, site } = facts;
   const report = reports?.other;
-  return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
+  return streams && !isOnFormerTimeline(facts) && report?.holder === findOtherSite(site) ? report.epoch : undefined;
 }
 
 /**

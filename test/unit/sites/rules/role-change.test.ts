@@ -31,6 +31,12 @@ describe('rejoin', () => {
       { clone: true },
       { way: 'clone', stopFirst: true },
     ],
+    [
+      'one whose WAL receiver idles on a former timeline',
+      { server: 'standby', streams: true, timeline: 0 },
+      {},
+      { way: 'rewind', stopFirst: true },
+    ],
     ['one that streams', { server: 'standby', streams: true }, {}, { way: 'nothing', stopFirst: false }],
     [
       'no primary to follow',
