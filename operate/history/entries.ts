@@ -133,7 +133,7 @@ function findOutageStartPhases(
   { during }: EventsAroundPromotion,
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
-  const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findLastEventMs(during, 'stopping')];
+  const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findStoppingMs(during, beganMs)];
   // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished demotion.
   // PostgreSQL stops before that event, so the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
@@ -144,6 +144,16 @@ function findOutageStartPhases(
     ['last write', isWriteRecent ? writtenMs : undefined],
     ['noticed', beganMs],
   ];
+}
+
+/**
+ * Returns when the former primary withdrew its promotion score before its demotion; -Infinity if that is not logged. Later withdrawals,
+ * during a restart of the cluster, do not start the outage.
+ */
+function findStoppingMs(during: readonly LoggedEvent[], beganMs: number): number {
+  const demotedMs = during.find(({ kind, atMs }) => kind === 'demoted' && atMs >= beganMs)?.atMs ?? Infinity;
+  const untilDemotion = during.filter(({ atMs }) => atMs <= demotedMs);
+  return findLastEventMs(untilDemotion, 'stopping');
 }
 
 /** Returns the time of the last logged event of a kind; -Infinity if there is none. */

@@ -3,7 +3,7 @@ import { findHistoryEntries } from '../../../../operate/history/entries.ts';
 import { parseLoggedEvents, type LoggedEvent } from '../../../../operate/history/signs.ts';
 
 const of = (
-  kind: 'promoted' | 'lost' | 'resigned' | 'found primary' | 'in standby',
+  kind: 'promoted' | 'lost' | 'resigned' | 'found primary' | 'in standby' | 'stopping' | 'demoted',
   seconds: number,
   node = 'db1',
 ): LoggedEvent => ({ kind, node, atMs: seconds * 1000 });
@@ -73,6 +73,11 @@ it('three promotions within seconds are three entries', () => {
 it('a planned change without a known last commit starts when the server is stopped, not at the request', () => {
   const { phases } = findLastEntry(request, { kind: 'stopping', node: 'db1', atMs: 8_998_000 }) ?? {};
   expect(phases?.[0]).toMatchObject({ phase: 'stopping', atMs: 8_998_000 });
+});
+
+it('a score that is withdrawn after the demotion does not start the outage', () => {
+  const events = [of('stopping', 8950), of('resigned', 8951), of('demoted', 8952), of('stopping', 8999)];
+  expect(findLastEntry(...events)?.phases[0]).toMatchObject({ phase: 'stopping', atMs: 8_950_000 });
 });
 
 it('a demotion without a request starts when the server is stopped, too', () => {
