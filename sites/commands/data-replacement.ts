@@ -12,11 +12,11 @@ import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.
 import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
 import { readControlData, takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
-import { lookAtSite, lookAtOwnServer } from '../site/site-facts.ts';
+import { lookAtSite, lookAtOtherServer, lookAtOwnServer } from '../site/site-facts.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
 import { decidePrimaryInitialize, decideStandbyInitialize, decideStandbyRelease } from '../rules/job-rules.ts';
 import { findSituation } from '../rules/classification.ts';
-import { isOnFormerTimeline } from '../rules/region.ts';
+import { isStreamingFrom } from '../rules/streaming.ts';
 import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
@@ -27,10 +27,10 @@ async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site)
   return exit === 0 && steps.length > 0 && takeSteps(steps, site);
 }
 
-/** Whether this site's PostgreSQL is a standby with a running WAL receiver. */
+/** Whether this site's PostgreSQL is a standby that streams from the other site. */
 export async function isStreaming(site: Site): Promise<boolean> {
-  const { server, says } = await lookAtOwnServer(site);
-  return server === 'standby' && says?.walReceiver === true;
+  const [{ says }, other] = await Promise.all([lookAtOwnServer(site), lookAtOtherServer(site)]);
+  return isStreamingFrom(says, other);
 }
 
 /**
@@ -72,8 +72,6 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
  * at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
-  // A new WAL receiver first requests the rest of the former timeline.
-  await waitUntil(async () => !isOnFormerTimeline(await lookAtSite(site)), 10);
   const facts = await lookAtSite(site);
   if (findSituation(facts) === 'standby') await takeSteps(decideSiteSteps(facts).steps, site);
 }

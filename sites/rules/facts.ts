@@ -64,7 +64,7 @@ export type Facts = {
   readonly server: ServerState;
   readonly timeline: number | undefined;
   readonly systemId: string | undefined;
-  /** Whether this site's PostgreSQL is a standby that receives WAL from the other site. */
+  /** Whether this site's PostgreSQL is a standby that receives WAL from the other site: see `isStreamingFrom`. */
   readonly streams: boolean;
   /** The role in which PostgreSQL would start. `nothing`: there is no data directory. */
   readonly startsAs: 'primary' | 'standby' | 'nothing';

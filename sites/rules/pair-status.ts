@@ -11,24 +11,11 @@ import {
   type RetentionStatus,
 } from '../wal-retention/policy.ts';
 import type { VoterReports } from '../lease/voter.ts';
-import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
-import { isWaitingForConfirmation } from './classification.ts';
+import { holdsUnusedEpoch, isOtherSiteRogue } from './step-down.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
-import {
-  canFollowOtherSite,
-  isPeerAcceptingClients,
-  isStandbyWithinRegion,
-  selectRegionAction,
-  type ActionHint,
-} from './region.ts';
-import { hasStreamedFromLastPrimary } from './role-change.ts';
-import {
-  hasEnoughWitnessAnswers,
-  isEpochSuperseded,
-  isLeaseRunning,
-  isRenewalBlocked,
-  countWitnessesNeeded,
-} from '../lease/majority.ts';
+import { canFollowOtherSite, isPeerAcceptingClients, isStandbyWithinRegion, selectRegionAction } from './region.ts';
+import { hasWitnessesForFailover, isOwnVoterSilent, selectNextAction, type PortReachability } from './next-action.ts';
+import { isLeaseRunning, countWitnessesNeeded } from '../lease/majority.ts';
 
 export type PairStatus = {
   readonly here: {
@@ -93,8 +80,6 @@ function calculateUnreceivedBytes(written: bigint | undefined, received: bigint 
   return written > received ? written - received : 0n;
 }
 
-type PortReachability = { readonly reached: number; readonly tried: number };
-
 /** What the status needs in addition to `Facts`: the end of WAL on both sites, the lag, the port test and the retained WAL. */
 type Measurements = {
   readonly here: string | undefined;
@@ -145,8 +130,6 @@ function summarizeLease({ hosts, site }: Facts, reports: VoterReports): NonNulla
   return { holder: holder === undefined ? null : hosts[holder], ownVoter: reports.own !== undefined };
 }
 
-const isOwnVoterSilent = ({ reports }: Facts): boolean => reports !== undefined && reports.own === undefined;
-
 /**
  * Whether the pair has a standby site that could take over. If the primary site is a Pacemaker cluster, its standby nodes cannot measure
  * the other site's lag. On such a node it is enough that the other site answers.
@@ -176,162 +159,12 @@ function selectExitCode(writable: PairStatus['writable'], canFailOver: boolean):
   return canFailOver ? 0 : 3;
 }
 
-function hasWitnessesForFailover({ reports }: Facts): boolean {
-  return reports === undefined || hasEnoughWitnessAnswers(reports);
-}
-
 function findWritableSite(facts: Facts): PairStatus['writable'] {
   const { server, gate, other } = facts;
   if (server === 'primary' && gate === 'open') return 'here';
   if (isOtherSiteRogue(facts) || holdsUnusedEpoch(facts)) return 'nowhere';
   if (isPeerAcceptingClients(facts)) return 'in this region';
   return other.answers && !other.inRecovery ? 'there, if its gate is open' : 'nowhere';
-}
-
-/**
- * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch (turn as the primary).
- * That standby has not been promoted.
- */
-function isLeaseBlocked(facts: Facts): boolean {
-  const { server, site, reports, state } = facts;
-  return (
-    server === 'primary' &&
-    isOtherSiteStandby(facts) &&
-    reports !== undefined &&
-    isRenewalBlocked(reports, site, state.epoch)
-  );
-}
-
-/** Whether cfha's packet filter admits clients, but no witness can connect to the port. */
-function isPortUnreachable({ gate }: Facts, outside: PortReachability | undefined): boolean {
-  return gate === 'open' && outside?.reached === 0;
-}
-
-/** Returns what an administrator should do if this site is a standby and the primary does not answer. */
-function selectActionWithoutPrimary(facts: Facts): string {
-  const { hosts, site } = facts;
-  const there = hosts[findOtherSite(site)];
-  if (hasWitnessesForFailover(facts) && !hasStreamedFromLastPrimary(facts))
-    return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss`;
-  return site === 'second'
-    ? `wait for the promotion here, or bring ${there} back`
-    : `bring ${there} back; if it is lost, run cfha sites failover here: the first site is never promoted automatically`;
-}
-
-const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
-const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;
-
-/**
- * Returns the command that starts PostgreSQL on a site. The first site starts through `cfha sites check-start`, the second through systemd.
- */
-const describeStartCommand = ({ hosts, site }: Pick<Facts, 'hosts' | 'site'>): string =>
-  `${hosts[site]}: ${site === 'first' ? 'cfha sites check-start' : 'systemctl start, with the service in postgres.service'}`;
-
-/**
- * Returns what an administrator should do if this site is stopped and the other site is a standby, as after an interrupted switchover. The
- * advice prefers a start of this site, which loses nothing. Unlike a failover, a start also works if the witnesses disagree about which
- * site was the primary last.
- */
-function selectActionForStoppedSite(facts: Facts): string {
-  const { reports, site, state, startsAs } = facts;
-  const there = getOtherHostName(facts);
-  return startsAs === 'nothing' || (reports !== undefined && isEpochSuperseded(reports, site, state.epoch))
-    ? `cfha sites failover on ${there}: it is a standby, and this site cannot be the primary`
-    : `start the database here (${describeStartCommand(facts)}), because ${there} is a standby; if it cannot start, run cfha sites failover on ${there}`;
-}
-
-/** Returns which database to start if neither site answers. Only witnesses can show which site was the primary last. */
-function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion }: Facts): string {
-  if (reports === undefined)
-    return `start the database of the site that was the primary last (${describeStartCommand({ hosts, site: 'first' })})`;
-  const last = isEpochSuperseded(reports, site, state.epoch) ? findOtherSite(site) : site;
-  const command =
-    last !== site && isOtherRegion === true ? 'cfha status there' : describeStartCommand({ hosts, site: last });
-  return `start the database on ${hosts[last]}, because the witnesses report no later primary (${command})`;
-}
-
-/**
- * Whether both sites run as primaries, and this site accepts no clients. This state can last: if the witnesses disagree about which site
- * was promoted last, neither site stops by itself.
- */
-const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
-  reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;
-
-const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
-  const { server, other, hosts, site } = facts;
-  const byJob = describeStartCommand(facts);
-  return [
-    [server === 'starting', 'the database here is starting or stopping: run cfha sites status again'],
-    [server === 'hung', 'the database here runs, but does not answer: check its log'],
-    [server === 'stopped' && isOtherSiteStandby(facts), selectActionForStoppedSite(facts)],
-    [
-      server === 'stopped' && isOtherSiteRogue(facts),
-      `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
-    ],
-    [server === 'stopped' && other.answers, `cfha sites rejoin on ${hosts[site]}`],
-    [server === 'stopped', selectActionWithoutServers(facts)],
-  ];
-};
-
-/** Returns what an administrator should do while this site blocks clients because `failover.automatic` is false. */
-function describeConfirmationAdvice(facts: Facts): string {
-  const there = getOtherHostName(facts);
-  return facts.other.answers
-    ? `${there} is not the standby of this site, so the port stays closed to clients: run cfha sites rejoin on the site whose data you give up`
-    : `bring ${there} back; or switch ${there} off, then run cfha sites confirm-off ${there} here`;
-}
-
-/** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-function selectNextAction(facts: Facts, { lag, outside, watch }: Measurements): string {
-  const { server, other, hosts, site, gate } = facts;
-  const there = getOtherHostName(facts);
-  const hints: readonly ActionHint[] = [
-    ...listStoppedServerHints(facts),
-    [
-      isRogue(facts) && !other.answers,
-      `bring ${there} back, then run cfha sites rejoin here: the database here was promoted outside cfha; if ${there} is lost, run cfha sites failover here`,
-    ],
-    [
-      isRogue(facts),
-      `cfha sites rejoin on ${hosts[site]}: its database was promoted outside cfha, and the witnesses name ${there} as the primary`,
-    ],
-    [
-      isOtherSiteRogue(facts),
-      `cfha sites rejoin on ${there}: its database was promoted outside cfha, and the witnesses name ${hosts[site]} as the primary`,
-    ],
-    [
-      holdsUnusedEpoch(facts),
-      `cfha sites switchover on ${hosts[site]}: it has acquired the last epoch (turn as the primary) without being promoted, so ${there} cannot renew its lease`,
-    ],
-    [watch === 'stopped', 'the failover service does not run here: systemctl start cfha-global-watch'],
-    [isWaitingForConfirmation(facts), describeConfirmationAdvice(facts)],
-    [server === 'primary' && !other.answers, `find out why ${there} does not answer, then run cfha sites rejoin there`],
-    [
-      hasTwoPrimariesWithoutLease(facts),
-      'both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal',
-    ],
-    [
-      isLeaseBlocked(facts),
-      `cfha sites switchover on ${there}: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease`,
-    ],
-    [
-      isPortUnreachable(facts, outside),
-      'cfha admits clients, but no witness reaches the port: check the other firewalls',
-    ],
-    [!hasWitnessesForFailover(facts), 'find out why the witnesses do not answer: no failover is possible without them'],
-    [isOwnVoterSilent(facts), 'the voter of this site does not answer: systemctl status cfha-global-keeper'],
-    [
-      server === 'primary' && gate !== 'open',
-      'the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why',
-    ],
-    [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts)],
-    [
-      server === 'standby' && isOtherSiteStandby(facts),
-      `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
-    ],
-    [lag === undefined, 'find out why the standby does not stream: check its log'],
-  ];
-  return hints.find(([applies]) => applies)?.[1] ?? 'nothing';
 }
 
 const formatWalPosition = (timeline: number | undefined, position: string | undefined): string =>

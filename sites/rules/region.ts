@@ -12,6 +12,7 @@ import {
 import type { VoterReports } from '../lease/voter.ts';
 import { createDecision, type Decision, type Facts, type OtherServer, type RegionFacts } from './facts.ts';
 import { isSupersededByOtherSite } from './step-down.ts';
+import { isOnFormerTimeline } from './streaming.ts';
 
 export type RegionSituation =
   | 'not promoted by Pacemaker'
@@ -114,14 +115,6 @@ export function selectRepresentativeAnswer(answers: readonly (OtherServer | unde
 /** Whether this host is a standby of its own region's primary, or might be one because the CIB cannot be read. */
 export function isStandbyWithinRegion({ server, region }: Facts): boolean {
   return server === 'standby' && region !== undefined && (region.role ?? 'leading') === 'leading';
-}
-
-/**
- * Whether the other site's primary is on a timeline that this standby has not reached. A diverged standby never reaches it, although its
- * WAL receiver stays connected.
- */
-export function isOnFormerTimeline({ other, timeline }: Facts): boolean {
-  return other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
 }
 
 /** Whether the other site is a region whose primary is on a timeline that this standby has not reached. */

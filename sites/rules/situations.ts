@@ -9,7 +9,6 @@ import { isOtherSiteRogue, formatOtherRogueWarning, stopForLaterEpoch, stopForLa
 import {
   continueTakeover,
   isBehindRegionFailover,
-  isOnFormerTimeline,
   grantRegionTicket,
   suspendTakeover,
   continueRegionEpoch,
@@ -183,7 +182,7 @@ function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;
   const { streams, reports, site } = facts;
   const report = reports?.other;
-  return streams && !isOnFormerTimeline(facts) && report?.holder === findOtherSite(site) ? report.epoch : undefined;
+  return streams && report?.holder === findOtherSite(site) ? report.epoch : undefined;
 }
 
 /**

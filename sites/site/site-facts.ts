@@ -13,6 +13,7 @@ import { buildLocalConnectionTarget, calculateQueryTimeoutMs, readLivePidFile } 
 import { fetchVoterReports, waitForEnoughAnswers } from '../lease/lease.ts';
 import type { Facts, GateStatus, OtherServer, ServerState } from '../rules/facts.ts';
 import { selectRepresentativeAnswer } from '../rules/region.ts';
+import { isStreamingFrom } from '../rules/streaming.ts';
 import { lookAtRegion } from '../region/cluster.ts';
 import { removeImplausibleReports } from '../lease/majority.ts';
 import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
@@ -136,7 +137,7 @@ export async function lookAtSite(site: Site): Promise<Facts> {
     server: local.server,
     timeline: local.says?.timeline,
     systemId: local.says?.systemIdentifier,
-    streams: local.says?.walReceiver ?? false,
+    streams: isStreamingFrom(local.says, other),
     startsAs: asServiceUser(site.user, () => findStartRole(spec.postgres.data)),
     other,
     state,

@@ -5,6 +5,7 @@ import { expect, staysWhile, waitUntil } from '../scenarios/waiting.ts';
 import { sleep } from '../testbed/processes.ts';
 import { lookEvery } from './bootstrap/built-pair.ts';
 import { failBackByOldNames } from './bootstrap/procedures.ts';
+import { rejoinDivergedStandby } from './divergence.ts';
 import { statusOf, untilServing, untilStandby, type Check, type Pair, type SiteNode } from './pair.ts';
 import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack } from './tell.ts'; // prettier-ignore
 
@@ -99,6 +100,13 @@ export const cases: readonly Case[] = [
       pair.say(await cfha(pair, 'db2', 'rejoin --yes'));
       await untilStandby(pair, 'db2');
     },
+  },
+  {
+    name: 'the former primary is made a standby by hand, without a rewind',
+    core: false,
+    lossless: false,
+    person: 'rejoin, switchover',
+    play: rejoinDivergedStandby,
   },
   {
     name: 'first site’s plug pulled, and back',

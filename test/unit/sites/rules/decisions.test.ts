@@ -60,7 +60,6 @@ const rows: readonly Row[] = [
   ['uses an epoch that was granted', { ...aPrimary, state: state(0, 1) }, [['INFO', 'The voters have granted epoch 1 to this site: continuing with it']], [save({ epoch: 1 }), { do: 'renew lease', epoch: 1 }]],
   ['follows a primary', aStandby, [['DEBUG', 'Primary db1 is up, nothing to do.']], []],
   ['closes the gate of a standby', { ...aStandby, gate: 'open' }, [['DEBUG', 'Primary db1 is up, nothing to do.']], closing],
-  ['saves no epoch while it is on a former timeline', { ...aStandby, timeline: 0, state: state(0, 0, 0, 1) }, [['INFO', 'Resetting failure count to 0']], [save({ failures: 0 })]],
   ['saves the epoch that it follows, and forgets failures', { ...aStandby, state: state(0, 0, 0, 1) }, [['INFO', 'Resetting failure count to 0']], [save({ failures: 0 }), save({ followed: 1 })]],
   ['follows no epoch without its WAL', { ...aStandby, streams: false, state: state(0) }, [['DEBUG', 'Primary db1 is up, nothing to do.']], []],
   ['reports two standbys', { ...aStandby, other: aPrimary.other, gate: 'open' }, [['WARNING', 'db1 answers, but it is a standby as well. No site is the primary: run cfha sites failover on one of the two']], closing],

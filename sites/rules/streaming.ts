@@ -1,0 +1,34 @@
+// Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays connected, and
+// receives nothing. The standby must also have reached the primary's timeline.
+import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
+import { findOtherSite } from '../config/site-name.ts';
+import type { Facts, OtherServer } from './facts.ts';
+
+/** Whether the other site's primary is on a timeline that this standby has not reached. */
+export function isOnFormerTimeline({ other, timeline }: Pick<Facts, 'other' | 'timeline'>): boolean {
+  return other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
+}
+
+/** Whether an instance streams from the other site. If the other site does not answer, the WAL receiver alone decides. */
+export function isStreamingFrom(
+  own: Pick<ServerStatus, 'walReceiver' | 'timeline'> | undefined,
+  other: OtherServer,
+): boolean {
+  return own?.walReceiver === true && !isOnFormerTimeline({ other, timeline: own.timeline });
+}
+
+/** Returns the host name of the site that is a standby on a former timeline; undefined if neither site is. */
+function findSiteOnFormerTimeline(facts: Facts): string | undefined {
+  const { hosts, site, other, timeline } = facts;
+  if (isOnFormerTimeline(facts)) return hosts[site];
+  const isOtherBehind = other.answers && other.inRecovery && other.timeline < (timeline ?? 0);
+  return isOtherBehind ? hosts[findOtherSite(site)] : undefined;
+}
+
+/** Returns what an administrator should do if the pair has a primary and a standby that does not stream. */
+export function selectActionWithoutStream(facts: Facts): string {
+  const standby = findSiteOnFormerTimeline(facts);
+  return standby === undefined
+    ? 'find out why the standby does not stream: check its log'
+    : `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby has not reached the primary’s timeline`;
+}

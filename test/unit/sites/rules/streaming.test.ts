@@ -1,0 +1,36 @@
+// When a standby counts as streaming, and the advice if it does not.
+import { describe, expect, it } from '@jest/globals';
+import type { Facts } from '../../../../sites/rules/facts.ts';
+import { isStreamingFrom, selectActionWithoutStream } from '../../../../sites/rules/streaming.ts';
+import { aPrimary, aStandby, silent } from '../pretend-sites.ts';
+
+const primaryOn = (timeline: number) =>
+  ({ answers: true, inRecovery: false, systemId: '1', position: 0n, timeline }) as const;
+const standbyOn = (timeline: number) => ({ ...primaryOn(timeline), inRecovery: true });
+
+describe('whether an instance streams from the other site', () => {
+  it.each([
+    ['a WAL receiver on the primary’s timeline', { walReceiver: true, timeline: 2 }, true],
+    ['a WAL receiver on a former timeline', { walReceiver: true, timeline: 1 }, false],
+    ['no WAL receiver', { walReceiver: false, timeline: 2 }, false],
+    ['no answer from the instance', undefined, false],
+  ] as const)('%s', (_, own, streams) => {
+    expect(isStreamingFrom(own, primaryOn(2))).toBe(streams);
+  });
+
+  it('is decided by the WAL receiver if the other site does not answer', () => {
+    expect(isStreamingFrom({ walReceiver: true, timeline: 1 }, silent)).toBe(true);
+  });
+});
+
+describe('the next action if the standby does not stream', () => {
+  it.each<readonly [string, Facts, string]>([
+    ['this standby is on a former timeline', { ...aStandby, timeline: 1, other: primaryOn(2) }, 'rejoin on db2'],
+    ['the other standby is on a former timeline', { ...aPrimary, timeline: 2, other: standbyOn(1) }, 'rejoin on db2'],
+    ['this standby is on the primary’s timeline', { ...aStandby, timeline: 2, other: primaryOn(2) }, 'check its log'],
+    ['the other standby is on this timeline', { ...aPrimary, timeline: 2, other: standbyOn(2) }, 'check its log'],
+    ['the other site is a primary', { ...aPrimary, timeline: 2, other: primaryOn(1) }, 'check its log'],
+  ])('%s', (_, facts, action) => {
+    expect(selectActionWithoutStream(facts)).toContain(action);
+  });
+});
