@@ -130,10 +130,10 @@ const maxDetectionMs = 180_000;
  * can write until the old primary stops.
  */
 function findOutageStartPhases(
-  { during }: EventsAroundPromotion,
+  events: EventsAroundPromotion,
   { beganMs, isPlanned }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
-  const [writtenMs, stoppingMs] = [findLastEventMs(during, 'last write'), findStoppingMs(during, beganMs)];
+  const [writtenMs, stoppingMs] = [findLastEventMs(events.during, 'last write'), findStoppingMs(events, beganMs)];
   // If no cfha command has logged a request, `beganMs` is the time of the first logged event, which can be the finished demotion.
   // PostgreSQL stops before that event, so the outage can start before `beganMs`.
   if (isPlanned && beganMs - stoppingMs < maxConfirmationAgeMs)
@@ -150,11 +150,15 @@ function findOutageStartPhases(
  * Returns when the former primary withdrew its promotion score before its demotion; -Infinity if that is not logged. Later withdrawals,
  * during a restart of the cluster, do not start the outage.
  */
-function findStoppingMs(during: readonly LoggedEvent[], beganMs: number): number {
-  const demotedMs = during.find(({ kind, atMs }) => kind === 'demoted' && atMs >= beganMs)?.atMs ?? Infinity;
-  const untilDemotion = during.filter(({ atMs }) => atMs <= demotedMs);
+function findStoppingMs(events: EventsAroundPromotion, beganMs: number): number {
+  const own = listFormerPrimaryEvents(events);
+  const demotedMs = own.find(({ kind, atMs }) => kind === 'demoted' && atMs >= beganMs)?.atMs ?? Infinity;
+  const untilDemotion = own.filter(({ atMs }) => atMs <= demotedMs);
   return findLastEventMs(untilDemotion, 'stopping');
 }
+
+const listFormerPrimaryEvents = ({ from, during }: EventsAroundPromotion): readonly LoggedEvent[] =>
+  during.filter((event) => 'node' in event && isSameNode(event.node, from ?? ''));
 
 /** Returns the time of the last logged event of a kind; -Infinity if there is none. */
 const findLastEventMs = (events: readonly LoggedEvent[], wanted: LoggedEvent['kind']): number =>
@@ -162,10 +166,10 @@ const findLastEventMs = (events: readonly LoggedEvent[], wanted: LoggedEvent['ki
 
 /** Returns when the former primary left the membership, was fenced and was demoted. */
 function findFormerPrimaryPhases(
-  { from, during }: EventsAroundPromotion,
+  events: EventsAroundPromotion,
   { beganMs }: Trigger,
 ): readonly PhaseWithOptionalTime[] {
-  const own = during.filter((event) => event.atMs >= beganMs && 'node' in event && isSameNode(event.node, from ?? ''));
+  const own = listFormerPrimaryEvents(events).filter(({ atMs }) => atMs >= beganMs);
   const timeOf = (kind: LoggedEvent['kind']) =>
     own.find((event) => event.kind === kind && !('ok' in event && !event.ok))?.atMs;
   return [
