@@ -38,7 +38,11 @@ async function untilTrue(evaluate: Evaluate, queries: readonly string[]): Promis
 const fires = (alert: string, node?: SiteNode): string =>
   `ALERTS{alertname="${alert}",alertstate="firing"${node === undefined ? '' : `,${on(node)}`}}`;
 
-const isAboutSites = (query: string): boolean => /cfha_(site|gate)_/.test(query);
+function listSiteQueries(): readonly string[] {
+  const queries = listDashboardQueries().filter((query) => /cfha_(site|gate)_/.test(query));
+  expect(queries.length > 0, 'the dashboard has no query about the sites');
+  return queries;
+}
 
 const untilNoAlert = (evaluate: Evaluate) => untilFits('no alert remains', () => evaluate('ALERTS'), (all) => all.length === 0); // prettier-ignore
 
@@ -100,7 +104,7 @@ export const endpointCases: readonly Case[] = [
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
-        await untilTrue(evaluate, listDashboardQueries().filter(isAboutSites));
+        await untilTrue(evaluate, listSiteQueries());
         await untilEndpointsReport(pair, 0, '"primary":"db1"');
         await provokeStandbyAlerts(pair, evaluate);
         await provokeArchiveAlert(pair, evaluate);
