@@ -85,7 +85,8 @@ async function readEntries(region: Monitored, ending: Ending) {
   for (const node of region.nodes) await sqlOn(region, node, 'alter system reset all; select pg_reload_conf()');
   const printed = await region.must('admin', [region.cfha, 'history', region.region.path, '--json']);
   const entries = parseLines(printed).filter(({ at }) => at >= times.since && at <= times.until);
-  return { entries, since: times.since, gap: client.longestGap };
+  // An entry begins at the last commit that the new primary received, so lost inserts count as part of the gap.
+  return { entries, since: times.since, gap: client.longestGapInTable };
 }
 
 const formatEntry = ({ event, cause, code }: Entry): string => `${[event, code].filter(Boolean).join(' ')}: ${cause}`;

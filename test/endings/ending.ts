@@ -34,7 +34,7 @@ export type Ending = Readonly<{
 
 export type Row = Readonly<{
   name: string;
-  client: Pick<Report, 'longestGap' | 'acknowledged' | 'missing'> | undefined;
+  client: Pick<Report, 'longestGap' | 'longestGapInTable' | 'acknowledged' | 'missing'> | undefined;
   /** Seconds from the end of the disruption until all nodes stream; undefined: never. */
   streamingAfter: number | undefined;
   byItself: boolean;

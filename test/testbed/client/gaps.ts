@@ -12,6 +12,8 @@ export type Report = Readonly<{
   longestGap: number;
   /** The longest gap without the time in which the whole machine stood still: what the cluster answers for. */
   longestOwnGap: number;
+  /** The longest gap between the inserts that are still in the table: an outage, plus the time of the inserts that it has lost. */
+  longestGapInTable: number;
   seconds: number;
   /** If it kept lists beside its inserts. */
   lists?: ListsReport;
@@ -29,6 +31,7 @@ export type Run = Readonly<{
 export function reportOf(run: Run): Report {
   const missing = [...run.acknowledgedAt.keys()].filter((n) => !run.present.has(n));
   const times = [...run.acknowledgedAt.values()];
+  const timesInTable = [...run.acknowledgedAt].flatMap(([n, at]) => (run.present.has(n) ? [at] : []));
   const gaps = findWriteGaps(times, run.endMs);
   const longest = measureLongestGap(times, run.endMs);
   return {
@@ -39,6 +42,7 @@ export function reportOf(run: Run): Report {
     gaps,
     longestGap: longest,
     longestOwnGap: gaps.length === 0 ? longest : Math.max(...gaps.map((gap) => secondsWithoutStalls(gap, run.beats))),
+    longestGapInTable: measureLongestGap(timesInTable, run.endMs),
     seconds: msToSeconds(run.endMs),
   };
 }

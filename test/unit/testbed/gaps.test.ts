@@ -35,6 +35,7 @@ test('acknowledged numbers that are not in the table are missing; unknown ones a
     gaps: [{ at: 0.04, seconds: 2 }],
     longestGap: 2,
     longestOwnGap: 2,
+    longestGapInTable: 2.02,
     seconds: 2.06,
   });
 });
