@@ -1,4 +1,4 @@
-// A former primary that an administrator has made a standby by hand, without a rewind. Its WAL receiver connects, and receives nothing.
+// A former primary that an administrator has made a standby by hand, without a rewind. The WAL receiver connects, and receives nothing.
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { ask } from './bootstrap/stage.ts';
