@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
+import { selectOneSenderPerName } from '../../lib/postgres/server/senders.ts';
 
 /** The lag of one standby, as the primary reports it. */
 export type StandbyLag = {
@@ -83,7 +84,9 @@ function parseReplicationRole(row: Row | undefined): ReplicationRole {
     return { role: 'standby', behindBytes: parseNumber(behind), silentSeconds: parseNumber(silent) };
   if (standby !== false || typeof senders !== 'string')
     throw new OperationalError('the server returned an unexpected row');
-  return { role: 'primary', standbys: parseJsonArray(senders).map(parseStandbyLag), waiting: parseCommitWait(waits) };
+  const lags = parseJsonArray(senders).map(parseStandbyLag);
+  const standbys = selectOneSenderPerName(lags, ({ node: name, state }) => ({ name, state }));
+  return { role: 'primary', standbys, waiting: parseCommitWait(waits) };
 }
 
 function parseCommitWait(text: unknown): CommitWait | undefined {

@@ -31,14 +31,14 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
  * - Disconnected: it still has no WAL receiver. The attribute `status` must be HS:alone, so an earlier monitor has seen the same.
  * - Idle: its WAL receiver has reached the end of a former timeline and stays connected. The primary reports the state `startup`. A standby
  *   with WAL beyond the start of the primary's timeline never leaves that state (`WalRcvWaitForStartPosition` in walreceiver.c).
+ *   An abandoned sender has the same state, and hides a disconnected standby (lib/postgres/server/senders.ts).
  */
 function isRecordedAsNotStreaming(snapshot: Snapshot, call: AgentCall): boolean {
   const own = (key: 'dataStatus' | 'status') => readAttribute(snapshot, call, { node: call.node, key });
   const answer = getServerStatus(snapshot);
   if (answer?.inRecovery !== true || !hasPromotedNode(snapshot)) return false;
-  return answer.walReceiver
-    ? own('dataStatus')?.startsWith('STARTUP|') === true
-    : own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
+  if (own('dataStatus')?.startsWith('STARTUP|') === true) return true;
+  return !answer.walReceiver && own('dataStatus') === 'DISCONNECT' && own('status') === 'HS:alone';
 }
 
 /** Why a standby cannot stream from the primary. `restart`: true if a restart would rewind or clone the standby. */

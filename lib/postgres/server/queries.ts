@@ -12,6 +12,7 @@ import {
   throwInvalidColumn,
   type Row,
 } from '../client/row.ts';
+import { selectOneSenderPerName } from './senders.ts';
 
 /** One standby in pg_stat_replication. `state` is undefined if the agent's role (parameter monitor_user) lacks pg_monitor. */
 export type StandbySender = {
@@ -48,6 +49,7 @@ export type ServerStatus = {
   /** The end of WAL of a primary; undefined on a standby. */
   readonly written: Lsn | undefined;
   readonly walReceiver: boolean;
+  /** One sender for each name: see `selectOneSenderPerName`. */
   readonly senders: readonly StandbySender[];
   readonly physicalSlots: readonly string[];
   /** Inactive physical slots that have exceeded max_slot_wal_keep_size and retain no WAL any more. */
@@ -127,7 +129,7 @@ export function readServerStatus(answer: Row | undefined): ServerStatus {
     replayed: readOptionalLsn(row, 'replayed'),
     written: readOptionalLsn(row, 'written'),
     walReceiver: readBoolean(row, 'wal_receiver'),
-    senders: readList(row, 'senders').map(readSender),
+    senders: readSenders(row),
     physicalSlots: readList(row, 'slots').map(String),
     lostSlots: readList(row, 'lost_slots').map(String),
     strayLogicalSlots: readList(row, 'stray_slots').map(String),
@@ -157,6 +159,11 @@ function readLogicalSlots(row: Row): Pick<ServerStatus, 'logicalSlots'> {
 function readPausedLimits(row: Row): Pick<ServerStatus, 'pausedWith'> {
   const value = row['paused_with'] ?? null;
   return value === null ? {} : { pausedWith: readStandbyLimits(parseJson(readText(row, 'paused_with'))) };
+}
+
+function readSenders(row: Row): readonly StandbySender[] {
+  const senders = readList(row, 'senders').map(readSender);
+  return selectOneSenderPerName(senders, ({ applicationName: name, state }) => ({ name, state }));
 }
 
 function readSender(entry: unknown): StandbySender {

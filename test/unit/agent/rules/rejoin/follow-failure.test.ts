@@ -52,6 +52,10 @@ describe('the outlook is asked for', () => {
     expect(needsStandbyDivergenceCheck('monitor', aStandby(streams, idle), call('rewind'))).toBe(true);
   });
 
+  it('where it has no WAL receiver, and the primary still has an abandoned sender', () => {
+    expect(needsStandbyDivergenceCheck('monitor', aStandby({}, idle), call('rewind'))).toBe(true);
+  });
+
   const alone = { cluster: { nodes: { db1: aNode('db1', missed), db2: aNode('db2') }, quorate: true, fencing: true } };
   it.each([
     ['by a start', 'start', aStandby(), 'rewind,clone'],
