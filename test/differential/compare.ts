@@ -17,6 +17,8 @@ export type Deviation = {
   readonly where: RegExp;
   /** Of `writes`: the lines in which the two sides may differ. */
   readonly lines?: RegExp;
+  /** The text that only our side has. Without it, the two sides must be equal. */
+  readonly addition?: string;
   /** After it the two sides have gone different ways: nothing later is compared. */
   readonly parts?: boolean;
 };
@@ -44,7 +46,8 @@ export type Verdict = {
   readonly unseen: readonly string[];
 };
 
-function explains({ where, lines }: Deviation, d: Difference): boolean {
+function explains({ where, lines, addition }: Deviation, d: Difference): boolean {
+  if (addition !== undefined && d.ours.replace(addition, '') !== d.upstream) return false;
   const others = (writes: string) => writes.split('\n').filter((line) => lines?.test(line) !== true);
   const same = lines === undefined || others(d.upstream).join('\n') === others(d.ours).join('\n');
   return same && where.test(`${d.says} · ${d.what}`);

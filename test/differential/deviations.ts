@@ -6,6 +6,8 @@ export const everywhere: readonly Deviation[] = [
   { id: 'D01', where: /^(?!start on).* · file [^ /]+\/(data\/postgresql\.conf|tmp owner and mode)$/ },
   // recovery.conf may hold a password.
   { id: 'D02', where: / · file [^ /]+\/tmp\/recovery\.conf owner and mode$/ },
+  // From PostgreSQL 16 on, a standby refuses to send its password in clear text.
+  { id: 'D65', where: / · file [^ /]+\/tmp\/recovery\.conf$/, addition: ' require_auth=!password' },
   // A server does not need its resource's parameters, and the kernel must not kill it when memory runs out.
   { id: 'D53', where: / · server [^ /]+ inherited$/ },
   { id: 'D54', where: / · server [^ /]+ oom$/ },
