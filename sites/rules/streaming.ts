@@ -17,12 +17,16 @@ export function isStreamingFrom(
   return own?.walReceiver === true && !isOnFormerTimeline({ other, timeline: own.timeline });
 }
 
+/** Whether the other site is a standby that has not reached this primary's timeline. */
+export function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
+  return other.answers && other.inRecovery && other.timeline < (timeline ?? 0);
+}
+
 /** Returns the host name of the site that is a standby on a former timeline; undefined if neither site is. */
 function findSiteOnFormerTimeline(facts: Facts): string | undefined {
-  const { hosts, site, other, timeline } = facts;
+  const { hosts, site } = facts;
   if (isOnFormerTimeline(facts)) return hosts[site];
-  const isOtherBehind = other.answers && other.inRecovery && other.timeline < (timeline ?? 0);
-  return isOtherBehind ? hosts[findOtherSite(site)] : undefined;
+  return isOtherOnFormerTimeline(facts) ? hosts[findOtherSite(site)] : undefined;
 }
 
 /** Returns what an administrator should do if the pair has a primary and a standby that does not stream. */

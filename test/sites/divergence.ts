@@ -2,7 +2,7 @@
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { addressOf } from '../testbed/layout.ts';
 import { ask } from './bootstrap/stage.ts';
-import { data, statusOf, untilServing, type Pair } from './pair.ts';
+import { data, statusOf, untilServing, untilStandby, type Pair } from './pair.ts';
 import { failBack, isRefused, serverStopped } from './tell.ts';
 
 /** Starts db1 as a standby of db2, with the connection that db2 has used for db1. Returns when its WAL receiver idles. */
@@ -17,15 +17,28 @@ async function startWithoutRewind(pair: Pair): Promise<void> {
      runuser -u postgres -- touch ${data}/standby.signal
      systemctl start ${pair.service}`,
   );
-  const isIdle = async () => (await ask(pair, 'db2', 'select state from pg_stat_replication')) === 'startup';
-  await waitUntil('the WAL receiver of db1 idles', isIdle, 60);
+  // Every new connection passes through the state `startup`.
+  const lasting = "select state from pg_stat_replication where backend_start < now() - interval '3 s'";
+  await waitUntil('the WAL receiver of db1 idles', async () => (await ask(pair, 'db2', lasting)) === 'startup', 60);
+}
+
+/**
+ * Makes db2 the primary, and leaves db1 stopped with WAL that db2 lacks. The server is killed, because a shutdown would begin a new WAL
+ * segment. The primary refuses a WAL receiver that requests a segment after the fork, and that receiver then ends.
+ */
+async function divergeWithinSegment(pair: Pair): Promise<void> {
+  await ask(pair, 'db1', 'select pg_switch_wal()');
+  await untilStandby(pair, 'db2');
+  await pair.testbed.net('cut', 'db1');
+  await untilServing(pair, 'db2');
+  await ask(pair, 'db1', "select pg_logical_emit_message(true, 'here only', 'x')");
+  await pair.sh('db1', `systemctl kill --signal KILL ${pair.service}`);
+  await pair.testbed.net('heal', 'db1');
+  await serverStopped(pair, 'db1');
 }
 
 export async function rejoinDivergedStandby(pair: Pair): Promise<void> {
-  await pair.testbed.net('cut', 'db1');
-  await untilServing(pair, 'db2');
-  await pair.testbed.net('heal', 'db1');
-  await serverStopped(pair, 'db1');
+  await divergeWithinSegment(pair);
   await startWithoutRewind(pair);
   for (const node of ['db2', 'db1']) {
     const status = await statusOf(pair, node);

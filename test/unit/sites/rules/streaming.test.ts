@@ -1,6 +1,7 @@
 // When a standby counts as streaming, and the advice if it does not.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
+import { calculateLagBytes } from '../../../../sites/rules/pair-status.ts';
 import { isStreamingFrom, selectActionWithoutStream } from '../../../../sites/rules/streaming.ts';
 import { aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
@@ -21,6 +22,12 @@ describe('whether an instance streams from the other site', () => {
   it('is decided by the WAL receiver if the other site does not answer', () => {
     expect(isStreamingFrom({ walReceiver: true, timeline: 1 }, silent)).toBe(true);
   });
+});
+
+it('the primary reports no lag for a standby on a former timeline', () => {
+  const lagOn = (timeline: number) =>
+    calculateLagBytes({ ...aPrimary, timeline: 2, other: standbyOn(timeline) }, { here: 300n, sent: 100n });
+  expect([lagOn(1), lagOn(2)]).toEqual([undefined, 200n]);
 });
 
 describe('the next action if the standby does not stream', () => {
