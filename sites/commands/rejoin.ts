@@ -18,6 +18,7 @@ import {
 } from '../../lib/postgres/data/rewind.ts';
 import { matchesSegmentName, isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import { walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
+import { waitUntil } from '../site/programs.ts';
 import { takeStep } from '../site/steps.ts';
 import {
   takeOtherSiteBackup,
@@ -28,7 +29,7 @@ import {
 } from './base-backup.ts';
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
-import { confirmStreamingAndRemoveOldData, saveStreamedEpoch } from './data-replacement.ts';
+import { confirmStreamingAndRemoveOldData, isStreaming, saveStreamedEpoch } from './data-replacement.ts';
 import { listNonStreamingNodes, rejoinRegion } from '../region/rejoin.ts';
 import type { Facts } from '../rules/facts.ts';
 import { planRejoin, type RejoinPlan } from '../rules/role-change.ts';
@@ -77,6 +78,8 @@ async function rejoinAllNodes(site: Site, { other, region }: Facts, clone: boole
     site.log(['INFO', 'All nodes stream from the other site already: nothing to do']);
   else {
     await rejoinRegion(site, clone);
+    // A new WAL receiver first requests the rest of the former timeline.
+    await waitUntil(() => isStreaming(site), 10);
     await saveStreamedEpoch(site);
     site.log(['INFO', 'All nodes stream from the other site']);
   }

@@ -8,6 +8,7 @@ import { queryRetainedWal } from '../wal-retention/slot.ts';
 import { findStandbyWalEnd, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
+import { findFlushedLsn } from '../rules/streaming.ts';
 import { listHostNames } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
@@ -45,8 +46,7 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
   const here = findOwnWalEnd(says);
-  const receivers = listHostNames(getOtherSiteSpec(site));
-  const sent = says?.senders.find(({ applicationName }) => receivers.includes(applicationName))?.flushed;
+  const sent = findFlushedLsn(says?.senders ?? [], listHostNames(getOtherSiteSpec(site)));
   const status = summarizePairStatus(facts, {
     here: formatOptionalLsn(here),
     there: facts.other.answers ? formatOptionalLsn(facts.other.position) : undefined,

@@ -7,9 +7,8 @@ import { setUpstreamArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
-import { isStreamingFrom } from '../rules/streaming.ts';
 import { waitUntil } from '../site/programs.ts';
-import { lookAtOtherServer, queryHostServer } from '../site/site-facts.ts';
+import { queryHostServer } from '../site/site-facts.ts';
 import {
   expectUnpaused,
   readRegionView,
@@ -25,18 +24,15 @@ const maxIdleMs = 300_000;
 /** Time limit for the whole rejoin, in seconds. A node may need a base backup. */
 const rejoinTimeoutSeconds = 24 * 3600;
 
-/** Returns the nodes of this region that do not stream from the other site, or have not received the WAL up to `position`. */
+/**
+ * Returns the nodes of this region that have no WAL receiver, or have not received the WAL up to `position`. Timelines are not compared,
+ * because `queryHostServer` can return an outdated timeline for a standby. The agent rejoins a node that has diverged.
+ */
 export async function listNonStreamingNodes(site: Site, position = 0n): Promise<readonly string[]> {
   const nodes = listSiteHosts(site.spec[site.site]);
-  const [other, ...answers] = await Promise.all([
-    lookAtOtherServer(site),
-    ...nodes.map((node) => queryHostServer(site, node)),
-  ]);
+  const answers = await Promise.all(nodes.map((node) => queryHostServer(site, node)));
   const streams = (answer: (typeof answers)[number] | undefined): boolean =>
-    answer !== undefined &&
-    'says' in answer &&
-    isStreamingFrom(answer.says, other) &&
-    (answer.says.received ?? 0n) >= position;
+    answer !== undefined && 'says' in answer && answer.says.walReceiver && (answer.says.received ?? 0n) >= position;
   return nodes.filter((_, index) => !streams(answers[index])).map(({ host }) => host);
 }
 

@@ -12,7 +12,6 @@ import {
 } from '../wal-retention/policy.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue } from './step-down.ts';
-import { isOtherOnFormerTimeline } from './streaming.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
 import { canFollowOtherSite, isPeerAcceptingClients, isStandbyWithinRegion, selectRegionAction } from './region.ts';
 import { hasWitnessesForFailover, isOwnVoterSilent, selectNextAction, type PortReachability } from './next-action.ts';
@@ -67,10 +66,10 @@ export type PairStatus = {
 /** `here`: the end of WAL on this site. `sent`: on a primary, the LSN up to which the standby has flushed the WAL. */
 type WalPositions = { readonly here: bigint | undefined; readonly sent: bigint | undefined };
 
-/** Returns how many bytes of the primary's WAL the standby has not received; undefined if unknown, or on a former timeline. */
+/** Returns how many bytes of the primary's WAL the standby has not received; undefined if unknown. */
 export function calculateLagBytes(facts: Facts, { here, sent }: WalPositions): bigint | undefined {
   const { server, other } = facts;
-  if (server === 'primary') return isOtherOnFormerTimeline(facts) ? undefined : calculateUnreceivedBytes(here, sent);
+  if (server === 'primary') return calculateUnreceivedBytes(here, sent);
   return canFollowOtherSite(facts) && other.answers && !other.inRecovery
     ? calculateUnreceivedBytes(other.position, here)
     : undefined;

@@ -1,6 +1,6 @@
 // Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays connected, and
 // receives nothing. The standby must also have reached the primary's timeline.
-import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
+import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import type { Facts, OtherServer } from './facts.ts';
 
@@ -17,8 +17,16 @@ export function isStreamingFrom(
   return own?.walReceiver === true && !isOnFormerTimeline({ other, timeline: own.timeline });
 }
 
-/** Whether the other site is a standby that has not reached this primary's timeline. */
-export function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
+/**
+ * Returns the LSN up to which a standby with one of these names has flushed this primary's WAL; undefined if no such standby receives WAL.
+ * The sender of a diverged standby has a flush position too, but idles in the state `startup`.
+ */
+export function findFlushedLsn(senders: readonly StandbySender[], names: readonly string[]): bigint | undefined {
+  return senders.find(({ applicationName, state }) => names.includes(applicationName) && state !== 'STARTUP')?.flushed;
+}
+
+/** Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be outdated. */
+function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
   return other.answers && other.inRecovery && other.timeline < (timeline ?? 0);
 }
 
@@ -34,5 +42,5 @@ export function selectActionWithoutStream(facts: Facts): string {
   const standby = findSiteOnFormerTimeline(facts);
   return standby === undefined
     ? 'find out why the standby does not stream: check its log'
-    : `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby has not reached the primary’s timeline`;
+    : `cfha sites rejoin on ${standby}, unless its WAL position still advances: that standby reports a former timeline`;
 }

@@ -69,7 +69,10 @@ export function findStandbyWalEnd({
   return received > replayed ? received : replayed;
 }
 
-/** Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. */
+/**
+ * Connects to PostgreSQL on a host of the pair as `database.user`. Returns that instance's status, or why the check failed. That role may
+ * not read the WAL receiver's timeline, so a standby's timeline can be outdated until its next restartpoint.
+ */
 export function queryHostServer(site: Site, { address: host, host: name }: SiteHost): Promise<StatusAnswer> {
   const { database, postgres } = site.spec;
   const passwords = asServiceUser(site.user, () => readText(database.passfile)) ?? '';

@@ -41,7 +41,9 @@ export async function rejoinDivergedStandby(pair: Pair): Promise<void> {
   await divergeWithinSegment(pair);
   await startWithoutRewind(pair);
   for (const node of ['db2', 'db1']) {
-    const status = await statusOf(pair, node);
+    // Once a second, the receiver requests the former timeline again, and its sender streams for a moment.
+    const first = await statusOf(pair, node);
+    const status = first?.code === 3 ? first : await statusOf(pair, node);
     pair.say(`${node}: ${status?.todo ?? ''}`);
     expect(
       status?.code === 3 && status.todo.includes('cfha sites rejoin on db1'),

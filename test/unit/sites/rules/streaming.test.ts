@@ -1,8 +1,7 @@
 // When a standby counts as streaming, and the advice if it does not.
 import { describe, expect, it } from '@jest/globals';
 import type { Facts } from '../../../../sites/rules/facts.ts';
-import { calculateLagBytes } from '../../../../sites/rules/pair-status.ts';
-import { isStreamingFrom, selectActionWithoutStream } from '../../../../sites/rules/streaming.ts';
+import { findFlushedLsn, isStreamingFrom, selectActionWithoutStream } from '../../../../sites/rules/streaming.ts';
 import { aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
 const primaryOn = (timeline: number) =>
@@ -24,10 +23,11 @@ describe('whether an instance streams from the other site', () => {
   });
 });
 
-it('the primary reports no lag for a standby on a former timeline', () => {
-  const lagOn = (timeline: number) =>
-    calculateLagBytes({ ...aPrimary, timeline: 2, other: standbyOn(timeline) }, { here: 300n, sent: 100n });
-  expect([lagOn(1), lagOn(2)]).toEqual([undefined, 200n]);
+it('only the sender of the other site, and only if it sends WAL, has a flush position', () => {
+  const find = (applicationName: string, state: string) =>
+    findFlushedLsn([{ applicationName, state, syncState: 'ASYNC', flushed: 100n }], ['db2']);
+  expect([find('db2', 'STREAMING'), find('db2', 'CATCHUP')]).toEqual([100n, 100n]);
+  expect([find('db2', 'STARTUP'), find('db3', 'STREAMING')]).toEqual([undefined, undefined]);
 });
 
 describe('the next action if the standby does not stream', () => {
