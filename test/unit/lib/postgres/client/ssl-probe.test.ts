@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { probeWithStartupMessage, probeWithSslRequest } from '../../../../../lib/postgres/server/ssl-probe.ts';
 
+/** The time limit of a probe that must get an answer. A busy machine can stall for seconds. */
+const patienceMs = 30_000;
+
 let folder: string;
 let server: Server | undefined;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'cfha-probe-'))));
@@ -19,7 +22,7 @@ function listening(answer: (socket: Socket) => void): Promise<void> {
   return new Promise((resolve) => server?.listen(join(folder, '.s.PGSQL.5432'), resolve));
 }
 
-const probeSsl = (limitMs = 2000) => probeWithSslRequest({ host: folder, port: 5432 }, limitMs);
+const probeSsl = (limitMs = patienceMs) => probeWithSslRequest({ host: folder, port: 5432 }, limitMs);
 
 it('sends an SSLRequest of eight bytes and receives one byte', async () => {
   const received = new Promise<string | Buffer>((resolve) => {
@@ -40,10 +43,11 @@ it('fails if the server is silent, closes the connection, or does not exist', as
   await expect(probeSsl(30)).resolves.toBe('ETIMEDOUT');
   server?.removeAllListeners('connection').on('connection', (socket) => socket.destroy());
   await expect(probeSsl()).resolves.toMatch(/ECONNRESET|EPIPE/);
-  await expect(probeWithSslRequest({ host: join(folder, 'no'), port: 5432 }, 2000)).resolves.toBe('ENOENT');
+  await expect(probeWithSslRequest({ host: join(folder, 'no'), port: 5432 }, patienceMs)).resolves.toBe('ENOENT');
 });
 
-const probe = (limitMs = 2000) => probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator' }, limitMs);
+const probe = (limitMs = patienceMs) =>
+  probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator' }, limitMs);
 const error = (fields: string): Buffer => {
   const body = Buffer.from(`${fields}\0`);
   const length = Buffer.alloc(4);
@@ -76,7 +80,7 @@ it('sends nothing but an SSLRequest in clear text if the connection must be encr
       socket.write('N');
     });
   });
-  await expect(probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator', encrypted: true }, 2000)).resolves.toBe('answers'); // prettier-ignore
+  await expect(probeWithStartupMessage({ host: folder, port: 5432, user: 'replicator', encrypted: true }, patienceMs)).resolves.toBe('answers'); // prettier-ignore
   expect([...Buffer.concat(received)]).toEqual([0, 0, 0, 8, 4, 210, 22, 47]);
 });
 
