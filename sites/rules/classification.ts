@@ -2,7 +2,7 @@
 // The gate is the packet filter that opens or closes PostgreSQL's port to clients. An epoch is one site's numbered turn as the primary. The
 // voters, a service on each site and each witness, grant the epochs.
 import type { SiteName } from '../config/site-name.ts';
-import type { Facts } from './facts.ts';
+import { answersAsStandby, type Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
 import { findRegionSituation, type RegionSituation } from './region.ts';
 import { isSupersededByOtherSite, isOtherPrimaryPromotedLater } from './step-down.ts';
@@ -56,7 +56,7 @@ function findServerSituation(facts: Facts): Situation {
 export function isWaitingForConfirmation({ needsConfirmation, server, gate, other, systemId }: Facts): boolean {
   if (needsConfirmation !== true) return false;
   if (server === 'standby') return !other.answers;
-  const isFollowed = other.answers && other.inRecovery && other.systemId === systemId;
+  const isFollowed = answersAsStandby(other) && other.systemId === systemId;
   return server === 'primary' && gate !== 'open' && !isFollowed;
 }
 

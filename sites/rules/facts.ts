@@ -6,17 +6,25 @@ import type { VoterReports } from '../lease/voter.ts';
 /** The state of PostgreSQL on a site. `hung`: the postmaster runs, but does not answer. */
 export type ServerState = 'stopped' | 'starting' | 'standby' | 'primary' | 'hung';
 
+type Answer = {
+  readonly answers: true;
+  readonly inRecovery: boolean;
+  readonly timeline: number;
+  readonly systemId: string;
+  /** The end of WAL on the other site; undefined if unknown. */
+  readonly position: bigint | undefined;
+};
+
 /** The result of a check of the other site's PostgreSQL: its role and WAL position, or why it did not answer. */
-export type OtherServer =
-  | {
-      readonly answers: true;
-      readonly inRecovery: boolean;
-      readonly timeline: number;
-      readonly systemId: string;
-      /** The end of WAL on the other site; undefined if unknown. */
-      readonly position: bigint | undefined;
-    }
-  | { readonly answers: false; readonly because: string };
+export type OtherServer = Answer | { readonly answers: false; readonly because: string };
+
+export function answersAsPrimary(other: OtherServer): other is Answer & { readonly inRecovery: false } {
+  return other.answers && !other.inRecovery;
+}
+
+export function answersAsStandby(other: OtherServer): other is Answer & { readonly inRecovery: true } {
+  return other.answers && other.inRecovery;
+}
 
 /** The state that a site saves on its disk. */
 export type SiteState = {

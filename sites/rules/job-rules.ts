@@ -2,7 +2,7 @@
 // scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time. The gate is the packet filter on
 // PostgreSQL's port.
 import { findOtherSite } from '../config/site-name.ts';
-import { createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
+import { answersAsPrimary, createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
 import { decideSiteSteps } from './situations.ts';
 import { isEpochSuperseded } from '../lease/majority.ts';
 
@@ -42,7 +42,7 @@ export function decideCheckStart(facts: Facts, passfile: string): Decision {
 
 function decidePrimaryStart(facts: Facts): Decision {
   const { other, reports, site, state } = facts;
-  const runs = other.answers && !other.inRecovery;
+  const runs = answersAsPrimary(other);
   // With witnesses, PostgreSQL may start even if the other site claims to be the primary, because that claim could be forged. The start is
   // safe: the port stays closed to clients until the other site or a majority of the witnesses renews this site's lease.
   const isSuperseded = reports !== undefined && isEpochSuperseded(reports, site, state.epoch);
@@ -142,7 +142,7 @@ export function decideStandbyRelease(facts: Facts): Decision {
   if (facts.site !== 'second')
     return createRefusal(['ERROR', `Not on ${facts.hosts.second}: ${getOwnHostName(facts)} has nothing to release`]);
   const { other, startsAs } = facts;
-  if (other.answers && !other.inRecovery)
+  if (answersAsPrimary(other))
     return createRefusal(['ERROR', `${getOtherHostName(facts)} is the primary: there is nothing to release`]);
   // An earlier, interrupted run of this job may have stopped PostgreSQL already.
   if (facts.server === 'stopped' && startsAs === 'primary')

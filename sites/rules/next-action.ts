@@ -3,7 +3,7 @@
 import { findOtherSite } from '../config/site-name.ts';
 import { hasEnoughWitnessAnswers, isEpochSuperseded, isRenewalBlocked } from '../lease/majority.ts';
 import { isWaitingForConfirmation } from './classification.ts';
-import type { Facts } from './facts.ts';
+import { answersAsPrimary, answersAsStandby, type Facts } from './facts.ts';
 import type { ActionHint } from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
@@ -30,10 +30,10 @@ export function hasWitnessesForFailover({ reports }: Facts): boolean {
  * That standby has not been promoted.
  */
 function isLeaseBlocked(facts: Facts): boolean {
-  const { server, site, reports, state } = facts;
+  const { server, site, reports, state, other } = facts;
   return (
     server === 'primary' &&
-    isOtherSiteStandby(facts) &&
+    answersAsStandby(other) &&
     reports !== undefined &&
     isRenewalBlocked(reports, site, state.epoch)
   );
@@ -56,7 +56,6 @@ function selectActionWithoutPrimary(facts: Facts): string {
 }
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
-const isOtherSiteStandby = ({ other }: Facts): boolean => other.answers && other.inRecovery;
 
 /**
  * Returns the command that starts PostgreSQL on a site. The first site starts through `cfha sites check-start`, the second through systemd.
@@ -92,7 +91,7 @@ function selectActionWithoutServers({ hosts, site, reports, state, isOtherRegion
  * was promoted last, neither site stops by itself.
  */
 const hasTwoPrimariesWithoutLease = ({ server, gate, other, reports }: Facts): boolean =>
-  reports !== undefined && server === 'primary' && gate !== 'open' && other.answers && !other.inRecovery;
+  reports !== undefined && server === 'primary' && gate !== 'open' && answersAsPrimary(other);
 
 const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
   const { server, other, hosts, site } = facts;
@@ -100,7 +99,7 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
   return [
     [server === 'starting', 'the database here is starting or stopping: run cfha sites status again'],
     [server === 'hung', 'the database here runs, but does not answer: check its log'],
-    [server === 'stopped' && isOtherSiteStandby(facts), selectActionForStoppedSite(facts)],
+    [server === 'stopped' && answersAsStandby(other), selectActionForStoppedSite(facts)],
     [
       server === 'stopped' && isOtherSiteRogue(facts),
       `start the database here, because the witnesses name this site as the primary (${byJob}); then run cfha sites rejoin on ${getOtherHostName(facts)}, which was promoted outside cfha`,
@@ -163,7 +162,7 @@ export function selectNextAction(facts: Facts, { lag, outside, watch }: Symptoms
     ],
     [server === 'standby' && !other.answers, selectActionWithoutPrimary(facts)],
     [
-      server === 'standby' && isOtherSiteStandby(facts),
+      server === 'standby' && answersAsStandby(other),
       `neither site is the primary: run cfha sites failover on the site with the newer WAL (${hosts[site]} or ${there})`,
     ],
     [lag === undefined, selectActionWithoutStream(facts)],

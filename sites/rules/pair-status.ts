@@ -3,7 +3,7 @@
 // primary. The voters, a service on each site and each witness, grant both.
 import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import { findOtherSite, siteNames } from '../config/site-name.ts';
-import type { Facts, GateStatus, ServerState } from './facts.ts';
+import { answersAsPrimary, type Facts, type GateStatus, type ServerState } from './facts.ts';
 import {
   summarizeRetention,
   formatRetention,
@@ -70,7 +70,7 @@ type WalPositions = { readonly here: bigint | undefined; readonly sent: bigint |
 export function calculateLagBytes(facts: Facts, { here, sent }: WalPositions): bigint | undefined {
   const { server, other } = facts;
   if (server === 'primary') return calculateUnreceivedBytes(here, sent);
-  return canFollowOtherSite(facts) && other.answers && !other.inRecovery
+  return canFollowOtherSite(facts) && answersAsPrimary(other)
     ? calculateUnreceivedBytes(other.position, here)
     : undefined;
 }
@@ -164,7 +164,7 @@ function findWritableSite(facts: Facts): PairStatus['writable'] {
   if (server === 'primary' && gate === 'open') return 'here';
   if (isOtherSiteRogue(facts) || holdsUnusedEpoch(facts)) return 'nowhere';
   if (isPeerAcceptingClients(facts)) return 'in this region';
-  return other.answers && !other.inRecovery ? 'there, if its gate is open' : 'nowhere';
+  return answersAsPrimary(other) ? 'there, if its gate is open' : 'nowhere';
 }
 
 const formatWalPosition = (timeline: number | undefined, position: string | undefined): string =>

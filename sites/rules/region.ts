@@ -10,7 +10,15 @@ import {
   isRenewalBlocked,
 } from '../lease/majority.ts';
 import type { VoterReports } from '../lease/voter.ts';
-import { createDecision, type Decision, type Facts, type OtherServer, type RegionFacts } from './facts.ts';
+import {
+  answersAsPrimary,
+  answersAsStandby,
+  createDecision,
+  type Decision,
+  type Facts,
+  type OtherServer,
+  type RegionFacts,
+} from './facts.ts';
 import { isSupersededByOtherSite } from './step-down.ts';
 import { isOnFormerTimeline } from './streaming.ts';
 
@@ -147,7 +155,7 @@ export function selectRegionAction(facts: Facts, isWatchStopped: boolean): strin
 export type ActionHint = readonly [applies: boolean, action: string];
 
 const isOtherSiteVotedPrimary = ({ other, site }: Facts, reports: VoterReports): boolean =>
-  other.answers && !other.inRecovery && isHolderByMajority(reports, findOtherSite(site));
+  answersAsPrimary(other) && isHolderByMajority(reports, findOtherSite(site));
 
 function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
   const { region, reports, server, site, hosts } = facts;
@@ -181,7 +189,7 @@ const hasOtherSiteRenewedLease = (site: Facts['site'], reports: VoterReports): b
 export function needsNewEpoch({ isOtherRegion, server, other, reports, site, state }: Facts): boolean {
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
   const isBlocked = isRenewalBlocked(reports, site, state.epoch) && !isHolderByMajority(reports, findOtherSite(site));
-  return isBlocked && other.answers && other.inRecovery;
+  return isBlocked && answersAsStandby(other);
 }
 
 function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
@@ -194,7 +202,7 @@ function listOtherRegionHints(facts: Facts): readonly ActionHint[] {
       `cfha sites rejoin on ${hosts[site]}, unless streaming resumes soon: another node of ${there} is the primary now, and this site does not follow that node`,
     ],
     [
-      other.answers && other.inRecovery && hasOtherSiteRenewedLease(site, reports),
+      answersAsStandby(other) && hasOtherSiteRenewedLease(site, reports),
       `wait for the failover within ${there}, and run cfha status there. If it has a primary that this host cannot reach, run cfha switchover there; if no promotion is possible, run cfha sites failover here`,
     ],
   ];

@@ -1,7 +1,7 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 // The gate is the packet filter on PostgreSQL's port. An epoch is one site's numbered turn as the primary, which the witnesses grant.
 import { findOtherSite } from '../config/site-name.ts';
-import type { Facts } from './facts.ts';
+import { answersAsPrimary, type Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
 import { isSiteEligible } from './classification.ts';
 import { canFollowOtherSite, isStandbyWithinRegion, needsNewEpoch } from './region.ts';
@@ -153,7 +153,7 @@ function findRoleOrWalObstacle(facts: Facts, { received = 0n, acceptLoss }: Fail
       server !== 'standby' && server !== 'primary',
       `the database of ${here} does not run as a standby (${server}): start it first`,
     ],
-    [other.answers && !other.inRecovery, `${there} is the primary, and answers: run cfha sites switchover`],
+    [answersAsPrimary(other), `${there} is the primary, and answers: run cfha sites switchover`],
     [
       other.answers && timeline === undefined,
       `the timeline of ${here} is unknown, because its database does not answer: run this command again`,
@@ -196,7 +196,7 @@ const describePromotionThere = ({ isOtherRegion }: Facts): string =>
  * port.
  */
 export function findGateOpeningObstacle({ needsConfirmation, other, hosts, site }: Facts): string | undefined {
-  return needsConfirmation === true && other.answers && !other.inRecovery
+  return needsConfirmation === true && answersAsPrimary(other)
     ? `${hosts[findOtherSite(site)]} has started as a primary during the promotion, so the port of this site stays closed to clients: run cfha sites status on both sites`
     : undefined;
 }

@@ -2,14 +2,14 @@
 // witnesses name for the last epoch. An epoch is one site's numbered turn as the primary. The other site's PostgreSQL must also answer as a
 // primary, but that answer alone stops nothing.
 import { findOtherSite } from '../config/site-name.ts';
-import { createDecision, type Decision, type Facts, type Step } from './facts.ts';
+import { answersAsPrimary, createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
 
 /** Whether the other site answers as a primary with the same system identifier as this site. */
 function isOtherPrimary({ other, systemId }: Facts): boolean {
-  return other.answers && !other.inRecovery && other.systemId === systemId;
+  return answersAsPrimary(other) && other.systemId === systemId;
 }
 
 /**

@@ -2,11 +2,11 @@
 // receives nothing. The standby must also have reached the primary's timeline.
 import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
 import { findOtherSite } from '../config/site-name.ts';
-import type { Facts, OtherServer } from './facts.ts';
+import { answersAsPrimary, answersAsStandby, type Facts, type OtherServer } from './facts.ts';
 
 /** Whether the other site's primary is on a timeline that this standby has not reached. */
 export function isOnFormerTimeline({ other, timeline }: Pick<Facts, 'other' | 'timeline'>): boolean {
-  return other.answers && !other.inRecovery && other.timeline > (timeline ?? Infinity);
+  return answersAsPrimary(other) && other.timeline > (timeline ?? Infinity);
 }
 
 /** Whether an instance streams from the other site. If the other site does not answer, the WAL receiver alone decides. */
@@ -27,7 +27,7 @@ export function findFlushedLsn(senders: readonly StandbySender[], names: readonl
 
 /** Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be outdated. */
 function isOtherOnFormerTimeline({ other, timeline }: Facts): boolean {
-  return other.answers && other.inRecovery && other.timeline < (timeline ?? 0);
+  return answersAsStandby(other) && other.timeline < (timeline ?? 0);
 }
 
 /** Returns the host name of the site that is a standby on a former timeline; undefined if neither site is. */
