@@ -1,6 +1,7 @@
 // Decides whether a standby streams from the other site. A WAL receiver is no proof: that of a diverged standby stays connected, and
 // receives nothing. The standby must also have reached the primary's timeline.
 import type { ServerStatus, StandbySender } from '../../lib/postgres/server/queries.ts';
+import { isSendingWal } from '../../lib/postgres/server/senders.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, answersAsStandby, type Facts, type OtherServer } from './facts.ts';
 
@@ -22,7 +23,7 @@ export function isStreamingFrom(
  * The sender of a diverged standby has a flush position too, but idles in the state `startup`.
  */
 export function findFlushedLsn(senders: readonly StandbySender[], names: readonly string[]): bigint | undefined {
-  return senders.find(({ applicationName, state }) => names.includes(applicationName) && state !== 'STARTUP')?.flushed;
+  return senders.find((sender) => names.includes(sender.applicationName) && isSendingWal(sender))?.flushed;
 }
 
 /** Whether the other site is a standby that reports a former timeline. That is no proof, because the report can be outdated. */
