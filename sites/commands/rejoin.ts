@@ -72,17 +72,24 @@ export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2>
   return facts.region === undefined ? rejoinServer(site, decision) : rejoinAllNodes(site, facts, clone);
 }
 
-async function rejoinAllNodes(site: Site, { other, region }: Facts, clone: boolean): Promise<0> {
+async function areAllNodesStreaming(site: Site, { other, region, streams }: Facts): Promise<boolean> {
   const position = other.answers ? other.position : undefined;
-  if (region?.role === 'following' && !clone && (await listNonStreamingNodes(site, position)).length === 0)
+  return region?.role === 'following' && streams && (await listNonStreamingNodes(site, position)).length === 0;
+}
+
+async function rejoinAllNodes(site: Site, facts: Facts, clone: boolean): Promise<0 | 1> {
+  if (!clone && (await areAllNodesStreaming(site, facts))) {
     site.log(['INFO', 'All nodes stream from the other site already: nothing to do']);
-  else {
-    await rejoinRegion(site, clone);
-    // A new WAL receiver first requests the rest of the former timeline.
-    await waitUntil(() => isStreaming(site), 10);
-    await saveStreamedEpoch(site);
-    site.log(['INFO', 'All nodes stream from the other site']);
+    return 0;
   }
+  await rejoinRegion(site, clone);
+  // A new WAL receiver first requests the rest of the former timeline.
+  if (!(await waitUntil(() => isStreaming(site), 60))) {
+    site.log(['ERROR', 'This node has not reached the primary’s timeline after 60 s: run cfha status']);
+    return 1;
+  }
+  await saveStreamedEpoch(site);
+  site.log(['INFO', 'All nodes stream from the other site']);
   return 0;
 }
 
