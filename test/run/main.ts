@@ -10,7 +10,7 @@ import { recordRun } from './report.ts';
 const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list] [--record]
 scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
 
-  (nothing)    every fast part, and the core of every other part that has one: 35 to 65 minutes on two cores
+  (nothing)    every fast part, and the core of every other part that has one: 35 to 70 minutes on two cores
   --fast       the parts that need no testbed: three to eight minutes
   --only NAME  one part, whole, with the parts NAME-…; may be given more than once
   --matrix     every platform of docs/support.md; the same as --only matrix
