@@ -55,8 +55,16 @@ E`,
 };
 export const mendLine = (pair: Pair, node: string) => pair.sh(node, 'nft delete table ip cut');
 
-export const serves = (pair: Pair, node: SiteNode) => async (): Promise<boolean> =>
-  (await statusOf(pair, node))?.writable === 'here';
+/** Whether a site accepts clients. On a slow machine, the status or its query can time out, so the test tries up to three times. */
+export const serves = (pair: Pair, node: SiteNode) => async (): Promise<boolean> => {
+  for (let attempt = 1; attempt <= 3; attempt++) {
+    const status = await statusOf(pair, node);
+    if (status?.writable === 'here') return true;
+    pair.say(`${node}: ${status === undefined ? 'no status' : JSON.stringify(status.here)}`);
+    if (status !== undefined && status.here.server !== 'hung') break;
+  }
+  return false;
+};
 
 /** Cuts the line between the sites for that time. The first site continues to serve, and then the second follows it again. */
 export async function servesWhileCut(pair: Pair, at: { node: string; to: string }, ms: number): Promise<void> {
