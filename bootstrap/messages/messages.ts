@@ -575,8 +575,8 @@ export const pairErrors = {
     'Restore the former value, or follow docs/sites-bootstrap.md, “Changes”.',
   ],
   PAIR_PASSWORD: (_: HostDetails): MessageText => [
-    'the password file would change, and this pair has no witnesses (hosts that vote on a failover). The second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
-    'First run the command with the former passwords and failover.automatic: false. Then run it with the new passwords. Finally run it with the former value of failover.automatic.',
+    'the password file would change, and no witnesses (hosts that vote on a failover) protect the primary yet. The second site would treat a refused login as a failure of the first, and be promoted while the first is still the primary',
+    'First run the command with the former passwords, then with the new ones. Without witnesses, set failover.automatic: false for both runs, and restore that key in a third run.',
   ],
   SITE_DATA_MISSING: (r: HostDetails & { data: string }): MessageText => [
     `${r.data} contains no instance, although the pair has been built before`,

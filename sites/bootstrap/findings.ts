@@ -2,6 +2,7 @@
 // findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a region).
 import { isDeepStrictEqual } from 'node:util';
 import { agentPath } from '../../bootstrap/inventory/paths.ts';
+import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
 import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
 import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
@@ -11,7 +12,7 @@ import type { PairSpec } from '../config/schema.ts';
 import { configFile } from '../config/site-name.ts';
 import { witnessFile } from '../paths.ts';
 import type { PairContext } from './context.ts';
-import { getMember, isPairBuilt, lacksData, listPrimaries, type PairFacts } from './facts.ts';
+import { getMember, isPairBuilt, lacksData, listPrimaries, type MemberFacts, type PairFacts } from './facts.ts';
 import { serviceUnit, voterSecretPath } from './paths.ts';
 import { formatConfigHeader } from './sites-file.ts';
 
@@ -40,6 +41,7 @@ export function listPairFindings(context: PairContext, facts: PairFacts): Messag
   return [
     ...listNodeNames(context).flatMap((host) => [
       ...listInstalledPairFindings(context, facts, host),
+      ...listPasswordFindings(context, facts, host),
       ...listMissingDataFindings(context, facts, host),
     ]),
     ...Object.keys(facts.witnesses).flatMap((host) => listWitnessFindings(context, facts, host)),
@@ -65,31 +67,44 @@ const fixedSections = [
 ] as const;
 
 function listInstalledPairFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
-  const { config: text, files, votesFor } = getMember(facts, host);
+  const member = getMember(facts, host);
+  const { config: text, votesFor } = member;
   if (votesFor.length > 0) return [{ code: 'PAIR_FOREIGN', host, file: witnessFile }];
   if (text === undefined) return [];
   const installed = parseInstalledConfig(text);
   if (installed === undefined || !text.startsWith(formatConfigHeader(context.keys)))
     return [{ code: 'PAIR_FOREIGN', host, file: configFile }];
-  const differs = ({ path, sha256 }: WantedFile) => (files[path]?.sha256 ?? sha256) !== sha256;
   const secrets = context.installations[host]?.inputs.filter(({ path }) => path === voterSecretPath) ?? [];
   const changed = [
     ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(installed[name], context.config[name]) ? [] : keys)),
-    ...secrets.filter(differs).map(() => 'the secret of the witnesses'),
+    ...secrets.filter((file) => isFileChanging(file, member)).map(() => 'the secret of the witnesses'),
   ];
-  const passfiles = canFailOverWithoutWitnesses(installed) ? context.secretFiles : [];
-  return [
-    ...changed.map((what) => ({ code: 'PAIR_CHANGED', host, what }) as const),
-    ...passfiles.filter(differs).map(() => ({ code: 'PAIR_PASSWORD', host }) as const),
-  ];
+  return changed.map((what) => ({ code: 'PAIR_CHANGED', host, what }));
+}
+
+/** Whether a host has this file with other content. False for a missing file. */
+const isFileChanging = ({ path, sha256 }: WantedFile, { files }: HostFacts): boolean =>
+  (files[path]?.sha256 ?? sha256) !== sha256;
+
+/**
+ * Returns a finding if a new password could cause a failover. A run writes the password files before it changes the roles. In between, the
+ * standby's checks of the primary fail, and only the primary's lease prevents a promotion.
+ */
+function listPasswordFindings(context: PairContext, facts: PairFacts, host: string): Message[] {
+  const member = getMember(facts, host);
+  const isChanging = context.secretFiles.some((file) => isFileChanging(file, member));
+  return isChanging && canFailOverWithoutLease(context, member) ? [{ code: 'PAIR_PASSWORD', host }] : [];
 }
 
 /**
- * Whether the second site promotes itself, without a vote, when it repeatedly cannot query the first site. A changed password could then
- * cause a failover, because these queries would fail.
+ * Whether failed checks can promote the standby while the primary holds no lease. A primary without global.yaml holds none, even if the
+ * sites file has witnesses, because the run installs the standby first.
  */
-const canFailOverWithoutWitnesses = ({ witnesses, failover }: PairSpec): boolean =>
-  witnesses === undefined && failover.automatic !== false;
+function canFailOverWithoutLease(context: PairContext, { config, server }: HostFacts & MemberFacts): boolean {
+  const installed = parseInstalledConfig(config);
+  if (installed === undefined) return server.state === 'primary' && context.config.failover.automatic !== false;
+  return installed.witnesses === undefined && installed.failover.automatic !== false;
+}
 
 /**
  * Returns a finding if a site of an existing pair has no data, and bootstrap must not clone it. Bootstrap clones only a site that has never

@@ -19,7 +19,7 @@ const version = 15;
 export const data = `/var/lib/postgresql/${version}/main`;
 /** PostgreSQL's service on a hand-made pair. */
 export const service = `postgresql@${version}-main`;
-const passwords = { cloudforms: 'of-the-clients', replicator: 'of-the-standby' } as const;
+export const passwords = { cloudforms: 'of-the-clients', replicator: 'of-the-standby' } as const;
 
 export type Options = Readonly<{
   guarded: boolean;

@@ -3,7 +3,7 @@ import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import type { Case } from '../../suite/case.ts';
 import { addressOf } from '../../testbed/layout.ts';
 import type { Testbed } from '../../testbed/testbed.ts';
-import { data, gtm, setUpTrafficManager, statusOf, untilServing, untilStandby, type Pair } from '../pair.ts';
+import { data, gtm, passwords, setUpTrafficManager, statusOf, untilServing, untilStandby, type Pair } from '../pair.ts';
 import { play } from '../play.ts';
 import { backToFirst, cfha } from '../tell.ts';
 import { provisionPair } from './provisioned.ts';
@@ -97,14 +97,18 @@ async function takeOverDebianInstance(pair: Pair, keys: Keys): Promise<void> {
   expect(conninfo.includes('sslmode=verify-full'), `the standby verifies the primary: ${conninfo}`);
 }
 
-/** The way of docs/sites-bootstrap.md. With the witness, the password can change too. */
+/** The way of docs/sites-bootstrap.md. The password can change only after the witness has been installed. */
 async function addWitness(pair: Pair, keys: Keys): Promise<void> {
   writeSecret(pair, 'cloudforms.password', 'a-new-password');
   await expectRun(pair, { code: 2, says: 'PAIR_PASSWORD' });
   writeSitesFile(pair, { ...keys, witnesses });
   await expectRun(pair, { code: 2, says: 'PAIR_CHANGED' });
   for (const node of ['db2', 'db1']) await pair.sh(node, 'cfha sites remove --yes; rm /etc/cfha/global.yaml');
-  await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
+  await expectRun(pair, { code: 2, says: 'PAIR_PASSWORD' });
+  for (const password of [passwords.cloudforms, 'a-new-password']) {
+    writeSecret(pair, 'cloudforms.password', password);
+    await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
+  }
 }
 
 async function reviveWitness(pair: Pair): Promise<void> {

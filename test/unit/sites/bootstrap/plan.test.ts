@@ -126,4 +126,21 @@ describe('the preflight of a pair', () => {
     const files = Object.fromEntries(wanted.secretFiles.map(({ path }) => [path, file]));
     expect(listCodes(builtFacts(wanted, { db2: { files } }), wanted)).toEqual(codes);
   });
+
+  it.each([
+    [['PAIR_PASSWORD'], {}],
+    [['PAIR_PASSWORD'], { witnesses: undefined }],
+    [[], { witnesses: undefined, failover: { automatic: false } }],
+  ])('returns %j for a new password with %j, if the running sites have no global.yaml', (codes, changes) => {
+    const wanted = aPairContext(changes);
+    const files = Object.fromEntries(wanted.secretFiles.map(({ path }) => [path, file]));
+    const removed = { files, config: undefined };
+    expect(listCodes(builtFacts(wanted, { db1: removed, db2: removed }), wanted)).toEqual(codes);
+  });
+
+  it('accepts a new password after an interrupted build, in which no server has started', () => {
+    const files = Object.fromEntries(context.secretFiles.map(({ path }) => [path, file]));
+    const unfinished = { ...stopped, files, config: undefined };
+    expect(listCodes(builtFacts(context, { db1: unfinished, db2: unfinished }))).toEqual([]);
+  });
 });
