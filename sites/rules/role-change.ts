@@ -98,7 +98,7 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
     ...listRegionObstacles(facts),
     [server !== 'standby' || !streams, `${here} is not a streaming standby (${server}): run cfha sites rejoin`],
     [
-      !other.answers || other.inRecovery,
+      !answersAsPrimary(other),
       `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
     ],
     [
