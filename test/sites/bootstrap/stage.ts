@@ -9,7 +9,7 @@ import { expect, waitUntil } from '../../scenarios/waiting.ts';
 import { say } from '../../suite/case.ts';
 import { addressOf } from '../../testbed/layout.ts';
 import type { Testbed } from '../../testbed/testbed.ts';
-import { pairOn, type Pair } from '../pair.ts';
+import { passwords, pairOn, type Pair } from '../pair.ts';
 
 const built = join(import.meta.dirname, '../../../dist/cfha');
 const pathOf = ({ testbed }: Pair, name: string): string => join(testbed.layout.dir, name);
@@ -29,7 +29,7 @@ export async function bootBareHosts(
   await testbed.up({ nodes, say });
   const pair = pairOn(testbed, { guarded: true, interval }, (line) => say(line.trimEnd()));
   await Promise.all(testbed.nodes().map((node) => pair.sh(node, purge, { timeoutMs: 600_000 })));
-  writeSecret(pair, 'cloudforms.password', 'of-the-clients');
+  writeSecret(pair, 'cloudforms.password', passwords.cloudforms);
   writeSecret(pair, 'replicator.password', 'of:the\\standby');
   writeSecret(pair, 'witness.secret', 'a secret of the testbed');
   return { ...pair, service: serviceName };
