@@ -85,7 +85,7 @@ async function rejoinAllNodes(site: Site, facts: Facts, clone: boolean): Promise
   await rejoinRegion(site, clone);
   // A new WAL receiver first requests the rest of the former timeline.
   if (!(await waitUntil(() => isStreaming(site), 60))) {
-    site.log(['ERROR', 'This node has not reached the primary’s timeline after 60 s: run cfha status']);
+    site.log(['ERROR', 'This node does not stream on the primary’s timeline after 60 s: run cfha status']);
     return 1;
   }
   await saveStreamedEpoch(site);
