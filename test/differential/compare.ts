@@ -15,7 +15,7 @@ export type Deviation = {
   readonly id: string;
   /** Matched with `step says · what`. */
   readonly where: RegExp;
-  /** Of `writes`: the lines in which the two sides may differ. */
+  /** The lines of the writes or of a file in which the two sides may differ. */
   readonly lines?: RegExp;
   /** The text that only our side has. Without it, the two sides must be equal. */
   readonly addition?: string;

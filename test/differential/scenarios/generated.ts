@@ -229,13 +229,19 @@ function parametersOf(random: () => number, names: readonly string[]): Record<st
 const quick = 3;
 export const sequences = 160;
 
-/** Data that ran as a primary, of a node that another one's promotion has recorded as out. */
-const rogueLock: Deviation = { id: 'D62', where: /^start on n2 · file n2\/tmp\/PGSQL\.lock( owner and mode)?$/ };
+/**
+ * The first start of n2 finds data without standby.signal, after a promotion of n1 and without a running primary. Such data may have been
+ * promoted by hand, so the agent leaves a lock and starts the server without a primary (docs/decisions/0013).
+ */
+const isolatedStart: readonly Deviation[] = [
+  { id: 'D62', where: /^start on n2 · file n2\/tmp\/PGSQL\.lock( owner and mode)?$/ },
+  { id: 'D62', where: /^start on n2 · file n2\/tmp\/recovery\.conf$/, lines: /^primary_conninfo = / },
+];
 
-/** What a sequence comes to by chance. */
+/** The deviations that a sequence reaches by chance. These sequences are in the core, because no named scenario reaches their states. */
 const deviating: Readonly<Record<number, readonly Deviation[]>> = {
-  103: [rogueLock],
-  110: [rogueLock],
+  103: isolatedStart,
+  110: isolatedStart,
   // The position of n1 is from before the promotion of n2: without it the election of n3 is over sooner.
   140: [{ id: 'D63', where: /^monitor on n3 · file n3\/tmp\/xlog_note\.\d$/, parts: true }],
 };
@@ -261,5 +267,6 @@ export function generated(seed: number): Scenario {
   }
   timePasses(world);
   const deviates = deviating[seed] ?? [];
-  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates, core: seed <= quick };
+  const core = seed <= quick || deviates.length > 0;
+  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates, core };
 }
