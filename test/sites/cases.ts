@@ -23,14 +23,14 @@ export type Case = Readonly<{
   /** Nothing that was acknowledged may be missing. */
   lossless: boolean;
   /** The actions of the administrator. */
-  person: string;
+  manualSteps: string;
   play: (pair: Pair) => Promise<void>;
   /** Changes the pair before the client starts, and back after its end. A restart of the watch may close the gate. */
   setting?: Readonly<Record<'apply' | 'undo', (pair: Pair) => Promise<void>>>;
 }>;
 
 const aWreck = (name: string, check: Check): Case => ({
-  ...{ name, check, core: false, lossless: false, person: 'rejoin, switchover' },
+  ...{ name, check, core: false, lossless: false, manualSteps: 'rejoin, switchover' },
   play: async (pair) => {
     await freeze(pair, 'db1');
     await untilServing(pair, 'db2');
@@ -52,7 +52,7 @@ export const cases: readonly Case[] = [
     core: false,
     gap: 60,
     lossless: true,
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
@@ -67,14 +67,14 @@ export const cases: readonly Case[] = [
     gap: 10,
     openings: { db1: 2, db2: 1 },
     lossless: true,
-    person: 'switchover twice',
+    manualSteps: 'switchover twice',
     play: thereAndBack,
   },
   {
     name: 'first site isolated, and back',
     core: true,
     lossless: false,
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await pair.testbed.net('cut', 'db1');
       await untilServing(pair, 'db2');
@@ -90,7 +90,7 @@ export const cases: readonly Case[] = [
     gap: 10,
     openings: { db1: 1, db2: 0 },
     lossless: true,
-    person: 'rejoin',
+    manualSteps: 'rejoin',
     play: async (pair) => {
       await pair.sh('db2', `runuser -u postgres -- psql -XAtqc 'select pg_promote()'`);
       await serverStopped(pair, 'db2');
@@ -105,14 +105,14 @@ export const cases: readonly Case[] = [
     name: 'the former primary is made a standby by hand, without a rewind',
     core: false,
     lossless: false,
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: rejoinDivergedStandby,
   },
   {
     name: 'first site’s plug pulled, and back',
     core: false,
     lossless: false,
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await pair.testbed.power('off', 'db1');
       await untilServing(pair, 'db2');
@@ -131,7 +131,7 @@ export const cases: readonly Case[] = [
     core: false,
     gap: 10,
     lossless: true,
-    person: '',
+    manualSteps: '',
     play: (pair) => servesWhileCut(pair, { node: 'db1', to: addressOf('db2') }, 10_000),
   },
   {
@@ -139,7 +139,7 @@ export const cases: readonly Case[] = [
     core: false,
     gap: 10,
     lossless: true,
-    person: '',
+    manualSteps: '',
     play: async (pair) => {
       for (const node of ['db4', 'db5']) await pair.testbed.net('cut', node);
       await staysWhile('the first site continues to serve', serves(pair, 'db1'), () => sleep(8000));
@@ -155,12 +155,12 @@ export const cases: readonly Case[] = [
     gap: 10,
     openings: { db1: 2, db2: 1 },
     lossless: true,
-    person: 'switchover twice',
+    manualSteps: 'switchover twice',
     play: thereAndBack,
   },
   {
     ...{ name: 'second site lost while the first is its standby', core: false, lossless: false },
-    person: 'rejoin, failover, rejoin',
+    manualSteps: 'rejoin, failover, rejoin',
     play: async (pair) => {
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
@@ -183,7 +183,7 @@ export const cases: readonly Case[] = [
   },
   {
     ...{ name: 'switchover there and back, looking every 60 s', core: false, gap: 10, lossless: true },
-    ...{ openings: { db1: 2, db2: 1 }, person: 'switchover twice' },
+    ...{ openings: { db1: 2, db2: 1 }, manualSteps: 'switchover twice' },
     setting: {
       apply: (pair) => lookEvery(pair, 60),
       undo: async (pair) => {
@@ -204,7 +204,7 @@ export const cases: readonly Case[] = [
     name: 'every procedure by its old name, with the failback by the two-step copy (5.1.3.1 to 5.1.3.7)',
     core: true,
     lossless: true,
-    person: 'release, initialize twice',
+    manualSteps: 'release, initialize twice',
     play: failBackByOldNames,
   },
 ];

@@ -67,7 +67,7 @@ const settleMs = 8000;
 
 export const clockJumps: Case = {
   ...{ name: 'clocks jump an hour ahead, then two hours back, then a takeover', core: false, gap: 20, lossless: true },
-  person: 'switchover twice; rejoin, switchover',
+  manualSteps: 'switchover twice; rejoin, switchover',
   play: async (pair) => {
     const all = [...sites, witness];
     for (const node of all) await giveClock(pair, node);

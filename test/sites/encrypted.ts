@@ -54,7 +54,7 @@ export const encrypted: Case = {
   name: 'with database.ca: a copy, and a switchover there and back, over TLS alone',
   core: false,
   lossless: true,
-  person: 'rejoin, switchover twice',
+  manualSteps: 'rejoin, switchover twice',
   play: async (pair) => {
     await demandTls(pair);
     pair.say(await cfha(pair, 'db2', 'rejoin --clone --yes'));

@@ -13,7 +13,7 @@ import { data, sites, statusOf, untilServing, untilStandby, type Pair } from './
 import { backToFirst, cfha, failBack, servesWhileCut, isRefused, serves, stopServer } from './tell.ts';
 
 /** The client must not notice: the longest gap is that of a busy machine. */
-const unnoticed = { core: false, gap: 10, lossless: true, person: '' } as const;
+const unnoticed = { core: false, gap: 10, lossless: true, manualSteps: '' } as const;
 const parent = data.replace(/\/main$/, '');
 const passfile = passfilePath({ home });
 
@@ -55,7 +55,7 @@ async function reached(pair: Pair): Promise<number | undefined> {
 /** Connected clients notice nothing; new clients are rejected until cfha has opened the port there. */
 function behind(firewall: 'iptables' | 'firewalld'): Case {
   return {
-    ...{ name: `behind ${firewall} that drops all but ssh`, core: false, gap: 20, lossless: true, person: 'install' },
+    ...{ name: `behind ${firewall} that drops all but ssh`, core: false, gap: 20, lossless: true, manualSteps: 'install' },
     play: async (pair) => {
       if (firewall === 'firewalld') await offerPackages(pair.testbed.layout, 'db1', { suite: 'bookworm', names: ['firewalld'], beside: pair.testbed.definition()?.rootfs });
       await pair.sh('db1', strict[firewall], { timeoutMs: 300_000 });
@@ -186,7 +186,7 @@ export const faults: readonly Case[] = [
     play: (pair) => servesWhileCut(pair, { node: 'db2', to: addressOf('db1') }, 8000),
   },
   {
-    ...{ name: 'both sites down, the first returns before the second', core: false, lossless: true, person: '' },
+    ...{ name: 'both sites down, the first returns before the second', core: false, lossless: true, manualSteps: '' },
     play: async (pair) => {
       for (const node of ['db2', 'db1']) await pair.testbed.power('off', node);
       await pair.testbed.power('on', 'db1');
@@ -197,7 +197,7 @@ export const faults: readonly Case[] = [
   },
   {
     ...{ name: 'both sites down, the second returns before the first', core: false, lossless: false },
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       for (const node of ['db1', 'db2']) await pair.testbed.power('off', node);
       await pair.testbed.power('on', 'db2');
@@ -210,7 +210,7 @@ export const faults: readonly Case[] = [
   },
   {
     ...{ name: 'the first site away while 300 MB are written, and parted', core: false, lossless: false },
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       const sql = async (text: string) => (await pair.sh('db2', `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 })).trim(); // prettier-ignore
       const kept = async () => (await statusOf(pair, 'db2'))?.kept;
@@ -258,7 +258,7 @@ export const faults: readonly Case[] = [
   },
   {
     ...{ name: 'the two-step copy with ssh refused at first', core: false, lossless: true },
-    person: 'release twice, initialize twice',
+    manualSteps: 'release twice, initialize twice',
     play: async (pair) => {
       await stopServer(pair, 'db1');
       await untilServing(pair, 'db2');
@@ -299,7 +299,7 @@ export const large: Case = {
     lastGap: 10,
     openings: { db1: 2, db2: 1 },
   },
-  person: 'rejoin, switchover',
+  manualSteps: 'rejoin, switchover',
   play: async (pair) => {
     const sql = (node: 'db1' | 'db2', text: string) => pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 1_800_000 }); // prettier-ignore
     await sql('db1', `create unlogged table stock as select n, repeat(md5(n::text), 30) t from generate_series(1, 5000000) n`); // prettier-ignore

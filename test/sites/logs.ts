@@ -16,7 +16,7 @@ async function untilLogged(pair: Pair, [node, file]: readonly [SiteNode, string]
 
 export const referenceLogs: Case = {
   ...{ name: 'the reference’s logs, and their rotation (5.1.3.4, 5.1.3.7)', core: false, lossless: true },
-  person: 'rejoin, switchover',
+  manualSteps: 'rejoin, switchover',
   play: async (pair) => {
     for (const node of sites)
       await pair.sh(node, `runuser -u nobody -- cat ${log} ${accessLog} /var/log/pgsql-primary-check-start.log`);

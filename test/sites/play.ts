@@ -4,7 +4,7 @@ import { addressOf } from '../testbed/layout.ts';
 import type { Report } from '../testbed/client/gaps.ts';
 import type { RunningClient } from '../testbed/testbed.ts';
 import type { Case } from './cases.ts';
-import type { Misfortune } from './reference/comparison.ts';
+import type { Fault } from './reference/comparison.ts';
 import { watchLanding } from './landing.ts';
 import { gtm, ports, sites, type Check, type Pair, type SiteNode } from './pair.ts';
 import { openings, overlapMs, watchGates, type Stretch } from './seen.ts';
@@ -94,15 +94,15 @@ async function untilWriting(pair: Pair, check: Check = 'tcp'): Promise<void> {
   }, 60); // prettier-ignore
 }
 
-const heads = ['case', 'gap', 'acknowledged', 'lost', 'two gates open', 'person needed'] as const;
+const heads = ['case', 'gap', 'acknowledged', 'lost', 'two gates open', 'manual steps'] as const;
 
 export function tableText(rows: readonly Row[]): string {
-  const cells = rows.map(({ case: { name, person }, report, bothMs, wrong }) => [
+  const cells = rows.map(({ case: { name, manualSteps }, report, bothMs, wrong }) => [
     name,
     gapOf(report),
     ...[String(report?.acknowledged ?? '?'), String(report?.missing ?? '?')],
     bothMs === undefined ? '?' : `${bothMs} ms`,
-    [person, ...wrong.map((line) => `FAIL: ${line}`)].filter(Boolean).join('; '),
+    [manualSteps, ...wrong.map((line) => `FAIL: ${line}`)].filter(Boolean).join('; '),
   ]);
   return columns([heads, ...cells]);
 }
@@ -122,11 +122,7 @@ export type Compared = Readonly<{
 }>;
 
 /** Whatever comes of it is a result. */
-export async function suffer(
-  pair: Pair,
-  { name, check, breaks }: Misfortune,
-  rules: Compared['rules'],
-): Promise<Compared> {
+export async function suffer(pair: Pair, { name, check, breaks }: Fault, rules: Compared['rules']): Promise<Compared> {
   pair.say(`-- ${name}: ${rules === 'cfha' ? 'cfha global' : 'the rules of the reference'}`);
   const gates = await watchGates(pair);
   const landing = watchLanding(pair, ports[check ?? 'tcp']);
@@ -145,7 +141,7 @@ export function comparedText(rows: readonly Compared[]): string {
     ...[name, rules === 'cfha' ? 'cfha global' : 'the reference’s', gapOf(report)],
     ...[String(report?.acknowledged ?? '?'), String(report?.missing ?? '?'), `${bothMs} ms`, String(landed)],
   ]);
-  const head = ['misfortune', 'rules', 'gap', 'acknowledged', 'lost', 'two ports open', 'connections to a standby'];
+  const head = ['fault', 'rules', 'gap', 'acknowledged', 'lost', 'two ports open', 'connections to a standby'];
   return columns([head, ...cells]);
 }
 

@@ -10,7 +10,7 @@ import { buildPair } from './bootstrap/built-pair.ts';
 import { bootstrapCases } from './bootstrap/cases.ts';
 import { archiveCases } from './archive/cases.ts';
 import { cases, type Case } from './cases.ts';
-import { misfortunes, settle, type Misfortune } from './reference/comparison.ts';
+import { comparedFaults, settle, type Fault } from './reference/comparison.ts';
 import { encrypted } from './encrypted.ts';
 import { faults, large } from './faults.ts';
 import { migrations } from './migration/cases.ts';
@@ -23,13 +23,13 @@ import { referenceLogs } from './logs.ts';
 import { verifications } from './verified.ts';
 import { beginAnew, removeReference, setUpReference } from './reference/scripts.ts';
 
-type Entry = Readonly<{ name: string; core: boolean; test?: Case; misfortune?: Misfortune }>;
+type Entry = Readonly<{ name: string; core: boolean; test?: Case; fault?: Fault }>;
 
 const entriesOf = (part: string, tests: readonly Case[]): readonly Entry[] =>
   tests.map((test) => ({ name: `${part}: ${test.name}`, core: test.core, test }));
 
 const entries: readonly Entry[] = [
-  ...misfortunes.map((misfortune) => ({ name: `compare: ${misfortune.name}`, core: false, misfortune })),
+  ...comparedFaults.map((fault) => ({ name: `compare: ${fault.name}`, core: false, fault })),
   ...entriesOf('cases', [...cases, encrypted]),
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
   ...entriesOf('faults', faults),
@@ -44,7 +44,7 @@ const entries: readonly Entry[] = [
 
 const rows: Row[] = [];
 
-async function byReference(pair: Pair, list: readonly Misfortune[]): Promise<readonly Compared[]> {
+async function byReference(pair: Pair, list: readonly Fault[]): Promise<readonly Compared[]> {
   const rows: Compared[] = [];
   if (list.length === 0) return rows;
   await setUpReference(pair);
@@ -56,7 +56,7 @@ async function byReference(pair: Pair, list: readonly Misfortune[]): Promise<rea
   return rows;
 }
 
-async function byOurs(pair: Pair, list: readonly Misfortune[]): Promise<readonly Compared[]> {
+async function byOurs(pair: Pair, list: readonly Fault[]): Promise<readonly Compared[]> {
   const rows: Compared[] = [];
   for (const one of list) {
     rows.push(await suffer(pair, one, 'cfha'));
@@ -67,7 +67,7 @@ async function byOurs(pair: Pair, list: readonly Misfortune[]): Promise<readonly
 }
 
 /** Compares all with the reference's rules first, because these need a pair of their own. */
-async function compare(pair: Pair, list: readonly Misfortune[]): Promise<Counts> {
+async function compare(pair: Pair, list: readonly Fault[]): Promise<Counts> {
   const theirs = await byReference(pair, list);
   await setUp(pair);
   await untilStandby(pair, 'db2');
@@ -115,7 +115,7 @@ async function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', k
     await layOut(pair);
     const compared = await compare(
       pair,
-      chosen.flatMap(({ misfortune }) => misfortune ?? []),
+      chosen.flatMap(({ fault }) => fault ?? []),
     );
     return sum([compared, await playTests(pair, chosen)]);
   });

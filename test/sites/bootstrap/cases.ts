@@ -50,7 +50,7 @@ async function buildDespiteKills(pair: Pair): Promise<void> {
 async function takeOverUnderClient(pair: Pair): Promise<void> {
   await setUpTrafficManager(pair);
   const { wrong } = await play(pair, {
-    ...{ name: 'first site’s plug pulled', core: false, lossless: false, person: '' },
+    ...{ name: 'first site’s plug pulled', core: false, lossless: false, manualSteps: '' },
     play: async () => {
       await pair.testbed.power('off', 'db1');
       await untilServing(pair, 'db2');

@@ -132,7 +132,7 @@ async function expectNothingToDo(pair: Pair, options = ''): Promise<void> {
 export const migrations: readonly Case[] = [
   {
     ...{ name: 'out of the reference’s scripts, back, and out again', core: false, gap: 5, lossless: true },
-    ...{ openings: { db1: 1, db2: 0 }, person: 'migrate, --release, migrate' },
+    ...{ openings: { db1: 1, db2: 0 }, manualSteps: 'migrate, --release, migrate' },
     play: async (pair) => {
       await layOutScripts(pair);
       await expectRefusals(pair);
@@ -160,7 +160,7 @@ export const migrations: readonly Case[] = [
       core: false,
       lossless: false,
     },
-    person: 'migrate, rejoin, switchover, --release',
+    manualSteps: 'migrate, rejoin, switchover, --release',
     play: async (pair) => {
       await layOutScripts(pair);
       await prepare(pair);

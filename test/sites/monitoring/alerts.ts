@@ -100,7 +100,7 @@ async function provokeArchiveAlert(pair: Pair, evaluate: Evaluate): Promise<void
 export const endpointCases: readonly Case[] = [
   {
     ...{ name: 'metrics and alerts of both sites in Prometheus', core: false, lossless: true },
-    person: 'switchover twice',
+    manualSteps: 'switchover twice',
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
@@ -120,7 +120,7 @@ export const endpointCases: readonly Case[] = [
   },
   {
     ...{ name: 'the recorder of a site is removed and installed with the endpoint', core: false, lossless: true },
-    person: '',
+    manualSteps: '',
     play: async (pair) => {
       await pair.sh('db2', 'cfha serve --uninstall');
       const left = await pair.sh('db2', 'ls /run/cfha-site-status; systemctl list-unit-files --no-legend "cfha-s*" || true'); // prettier-ignore

@@ -63,7 +63,7 @@ const countPowerCuts = (pair: Pair): number =>
 export const drillCases: readonly Case[] = [
   {
     ...{ name: 'drills from the administrator’s host: isolation, fence, power', core: false, lossless: false },
-    person: 'done by verify',
+    manualSteps: 'done by verify',
     play: async (pair) => {
       const command = await prepareAdmin(pair, ['db1', 'db2']);
       const before = countPowerCuts(pair);
@@ -76,7 +76,7 @@ export const drillCases: readonly Case[] = [
   },
   {
     ...{ name: 'drills with swapped machines: the device switches nothing off', core: false, lossless: false },
-    person: 'done by verify',
+    manualSteps: 'done by verify',
     play: async (pair) => {
       const command = await prepareAdmin(pair, ['db2', 'db1']);
       const before = countPowerCuts(pair);
@@ -88,7 +88,7 @@ export const drillCases: readonly Case[] = [
   },
   {
     ...{ name: 'drills from a site: those that need a client outside are refused', core: false, lossless: false },
-    person: 'done by verify',
+    manualSteps: 'done by verify',
     play: async (pair) => {
       const command = ['db2', 'cfha', 'sites', 'verify', '--only', 'gate,line,power'] as const;
       const { output } = await verify(pair, command, [

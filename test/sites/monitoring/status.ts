@@ -56,7 +56,7 @@ export async function whileStopped(
 export const statusCases: readonly Case[] = [
   {
     ...{ name: 'status of both sites: health, a stopped watch, stopped voters', core: false, lossless: true },
-    person: '',
+    manualSteps: '',
     play: async (pair) => {
       const healthy = await untilReported(pair, 0, []);
       expect(healthy.serving.join() === 'db1' && healthy.todo.length === 0, 'db1 serves, and nothing is to do');
@@ -77,7 +77,7 @@ export const statusCases: readonly Case[] = [
   },
   {
     ...{ name: 'status of both sites: no ssh, no open gate, a failover', core: false, lossless: false },
-    person: 'rejoin, switchover',
+    manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await whileStopped(pair, ['db1', 'ssh'], async () => {
         expect((await untilReported(pair, 1, [])).writable === null, 'a failed login is not an outage');

@@ -1,4 +1,4 @@
-// The same misfortunes for the reference's rules and for ours, side by side.
+// The same faults for the reference's rules and for ours, side by side.
 import { addressOf } from '../../testbed/layout.ts';
 import { sleep } from '../../testbed/processes.ts';
 import { waitUntil } from '../../scenarios/waiting.ts';
@@ -7,7 +7,7 @@ import { service, type Check, type Pair } from '../pair.ts';
 import { cfha, cutLine, freeze, mendLine, thaw } from '../tell.ts';
 
 /** `breaks`: the fault. The effect of the fault is measured, and then the pair is set up again. */
-export type Misfortune = Pick<Case, 'name'> & Readonly<{ check?: Check; breaks: (pair: Pair) => Promise<void> }>;
+export type Fault = Pick<Case, 'name'> & Readonly<{ check?: Check; breaks: (pair: Pair) => Promise<void> }>;
 
 const secondsOfCut = 20;
 
@@ -25,7 +25,7 @@ insert into backlog select n, md5(n::text) from generate_series(1, 400000) n`,
   await waitUntil('the standby has received it', async () => (await sql('db2', received)).trim() === 't', 60);
 }
 
-export const misfortunes: readonly Misfortune[] = [
+export const comparedFaults: readonly Fault[] = [
   {
     name: 'the line between the sites cut for 20 s',
     breaks: async (pair) => {

@@ -43,7 +43,7 @@ async function untilRegionHealthy(pair: Pair, node: string): Promise<void> {
 type Story = Readonly<{ name: string; lossless: boolean; gap?: number }>;
 
 async function tell(pair: Pair, story: Story, work: () => Promise<void>): Promise<void> {
-  const { wrong } = await play(pair, { ...story, core: false, person: '', play: work });
+  const { wrong } = await play(pair, { ...story, core: false, manualSteps: '', play: work });
   expect(wrong.length === 0, `${story.name}: ${wrong.join('; ')}`);
 }
 

@@ -1,4 +1,4 @@
-// The faults of a simulated pair, and the person who brings its sites back meanwhile. After the faults, only the advice of
+// The faults of a simulated pair, and the administrator who restores its sites. After the faults, only the advice of
 // `cfha sites status` is followed.
 import { findFailoverObstacle } from '../../../sites/rules/role-change.ts';
 import type { Facts } from '../../../sites/rules/facts.ts';
@@ -30,7 +30,7 @@ class History extends AdvisedWorld {
       for (const name of siteNames) this.powerOn(this.sites[name]);
       this.go(this.sites.first, this.followAdvice());
     });
-    for (let at = 2000; at < seconds * 1000; at += 1000) this.at(at, () => this.person());
+    for (let at = 2000; at < seconds * 1000; at += 1000) this.at(at, () => this.restoreSites());
   }
 
   private fault(at: number, end: number): void {
@@ -185,17 +185,17 @@ class History extends AdvisedWorld {
     this.at(until, () => (site.server = site.server === 'hung' ? server : site.server));
   }
 
-  private person(): void {
+  private restoreSites(): void {
     for (const name of siteNames) {
       const [site, other] = [this.sites[name], this.sites[findOtherSite(name)]];
       if (site.on && site.server === 'stopped' && !site.busy && chance(this.random, 0.25)) this.bringBack(site, other);
     }
-    this.personAtSwitchover();
-    this.personAtFailover();
+    this.maybeSwitchOver();
+    this.maybeFailOver();
   }
 
   /** If no site serves, an administrator promotes a standby, which may be the first site. */
-  private personAtFailover(): void {
+  private maybeFailOver(): void {
     if (this.isServing()) return;
     for (const name of siteNames) {
       const site = this.sites[name];
@@ -212,7 +212,7 @@ class History extends AdvisedWorld {
   }
 
   /** As `cfha global status` tells them to: the last epoch is the standby's. */
-  private personAtSwitchover(): void {
+  private maybeSwitchOver(): void {
     const outbid = siteNames.some((name) => this.isRenewalBlocked(this.sites[name]));
     if (outbid && !this.isServing() && chance(this.random, 0.25)) this.switchover();
   }
