@@ -35,6 +35,14 @@ export function renameCompleteDirectoryArgv(building: string, data: string, user
   return ownerScriptArgv({ path: data, user }, program, ['name', building, data]);
 }
 
+// The shell function `require_settings_file PATH` exits unless the path is a regular file of at most 16 MB. Call the function before sed,
+// awk or grep reads a file. These programs hold a whole line in memory, so a damaged file could use up the node's memory.
+const requireSettingsFileFunction = `require_settings_file() {
+  [ -f "$1" ] || { echo "$1 is not a regular file" >&2; exit 1; }
+  [ "$(stat -Lc %s -- "$1")" -le 16777216 ] || { echo "$1 is larger than 16 MB, so cfha does not edit it. Repair that file" >&2; exit 1; }
+}
+`;
+
 // Adapts a data directory that comes from another server: removes its recovery files, and keeps its settings. Debian has postgresql.conf in
 // /etc/postgresql, so the program copies that file into the data directory.
 const adaptImportedDataProgram = `umask 077
@@ -43,6 +51,7 @@ rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
 if [ ! -e postgresql.conf ]; then
   theirs=/etc/postgresql/$2/main/postgresql.conf
   if [ -f "$theirs" ]; then
+    require_settings_file "$theirs"
     sed -E '/^ *(data_directory|hba_file|ident_file|external_pid_file|include_dir|stats_temp_directory|cluster_name) *=/d; /^ *include_dir/d' "$theirs" >postgresql.conf
   else : >postgresql.conf; fi
 fi
@@ -51,7 +60,7 @@ fi
 [ -e pg_ident.conf ] || : >pg_ident.conf
 [ ! -f pg_hba.conf ] || [ -e pg_hba.conf.before-cfha ] || cp -p -- pg_hba.conf pg_hba.conf.before-cfha
 for file in postgresql.conf pg_ident.conf; do
-  [ -f "$file" ] || { echo "$1/$file is not a regular file" >&2; exit 1; }
+  require_settings_file "$1/$file"
   # one that an administrator wrote as root
   [ -O "$file" ] || { cp -- "$file" "$file.cfha-new"; mv -fT -- "$file.cfha-new" "$file"; }
   chmod 0600 -- "$file"
@@ -67,7 +76,7 @@ export function adaptImportedDataArgv(data: string, version: number, user = serv
   return runInDirectoryArgv({ data, user }, adaptImportedDataProgram, ['settle', data, String(version)]);
 }
 
-const includeCfhaConfProgram = `[ -f "$1/postgresql.conf" ] || { echo "$1/postgresql.conf is not a regular file" >&2; exit 1; }
+const includeCfhaConfProgram = `require_settings_file "$1/postgresql.conf"
 grep -qF "'cfha.conf'" "$1/postgresql.conf" || printf "\\n%s\\n" "include_if_exists 'cfha.conf'" >>"$1/postgresql.conf"`;
 
 /** Returns the command that makes postgresql.conf include cfha.conf. */
@@ -103,7 +112,7 @@ export function checkUnchangedArgv(
 
 // Arguments: the file, then LINE:NAME for each setting. A line that no longer sets NAME stays unchanged.
 const commentOutSettingsProgram = `file=$1; shift
-[ -f "$file" ] && [ "$(stat -Lc %s -- "$file")" -le 16777216 ] || { echo "$file is not a regular file of at most 16 MB" >&2; exit 1; }
+require_settings_file "$file"
 cp -p --backup=numbered -- "$file" "$file.before-cfha"
 cp -p -- "$file" "$file.cfha-new"
 lines=" $* " awk '{ name = tolower($1); sub(/[^a-z0-9_.$].*/, "", name) }
@@ -125,7 +134,7 @@ type OwnedDirectory = { readonly data: string; readonly user: string };
 
 /**
  * Returns a command that runs as the service user in the data directory, for at most 60 s. Without the time limit, that user could make
- * bootstrap wait forever by replacing a file with a named pipe.
+ * bootstrap wait forever by replacing a file with a named pipe. The program can call `require_settings_file`.
  */
 function runInDirectoryArgv(
   { data, user }: OwnedDirectory,
@@ -134,5 +143,6 @@ function runInDirectoryArgv(
 ): Argv {
   const bounded = 'program=$1; shift; exec timeout 60 sh -euc "$program" "$0" "$@"';
   const [name, ...rest] = words;
-  return ownerScriptArgv({ path: `${data}/postgresql.conf`, user }, bounded, [name, program, ...rest]);
+  const script = `${requireSettingsFileFunction}${program}`;
+  return ownerScriptArgv({ path: `${data}/postgresql.conf`, user }, bounded, [name, script, ...rest]);
 }

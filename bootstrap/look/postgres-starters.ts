@@ -11,11 +11,11 @@ export type PostgresStarter = {
 };
 
 // Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
-// the configuration files of these clusters.
+// the configuration files of these clusters. `head` limits the input of sed, which holds a whole line in memory.
 const listDebianClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
   folder=\${conf%/start.conf}
-  place=$(sed -n "s/^[[:space:]]*data_directory[[:space:]]*=[[:space:]]*'\\(.*\\)'.*/\\1/p" "$folder/postgresql.conf" 2>/dev/null | tail -n 1)
+  place=$(head -c 16777216 -- "$folder/postgresql.conf" 2>/dev/null | sed -n "s/^[[:space:]]*data_directory[[:space:]]*=[[:space:]]*'\\(.*\\)'.*/\\1/p" | tail -n 1)
   echo "cluster \${folder#/etc/postgresql/} $(grep -Eo '^[[:space:]]*(auto|manual|disabled)' "$conf" | tr -d '[:space:]') $place"
 done`;
 

@@ -124,6 +124,14 @@ describe('what is done to a data directory', () => {
     for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
       expect(await run(argv)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
   });
+
+  asRoot('with settings of more than 16 MB it is refused, and the settings are unchanged', async () => {
+    const path = join(data, 'postgresql.conf');
+    await asNobody('echo "include \'x\' # added by pgsql RA" >"$1"; truncate -s 16777217 "$1"', path);
+    for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
+      expect(await run(argv)).toMatchObject({ code: 1, stderr: `${path} is larger than 16 MB, so cfha does not edit it. Repair that file\n` }); // prettier-ignore
+    expect(lstatSync(path).size).toBe(16_777_217);
+  });
 });
 
 describe('an unfinished directory', () => {
