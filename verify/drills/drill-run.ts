@@ -19,6 +19,8 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   /** The hosts' states before the current failure: read at the start of the drill, and again after each step of the kind `healthy`. */
   before: HostStates<State>;
   readonly steps: PerformedStep[];
+  /** The number of acknowledged writes when the current step began. */
+  writesBeforeStep: number;
   /** The time of each failure that a step caused. */
   readonly breaksMs: number[];
   /** True if an administrator has interrupted the drill. cfha then still undoes the failures that the drill has caused. */
@@ -26,14 +28,16 @@ export type DrillRun<Baseline extends DrillBaseline, State> = {
   stopLoad: (() => Promise<void>) | undefined;
 };
 
-/** Returns the current state of every host, and the time since the last acknowledged write. */
+/** Returns the current state of every host, and the progress of the client's writes. */
 export async function observeSystem<S extends DrillBaseline, State>({
   system,
   writer,
   before,
+  writesBeforeStep,
 }: DrillRun<S, State>): Promise<DrillObservation<State>> {
   const states = await system.observe();
-  return { states, before, sinceAcknowledgedMs: timeOfDayMs() - writer.lastAcknowledgedMs() };
+  const sinceAcknowledgedMs = timeOfDayMs() - writer.lastAcknowledgedMs();
+  return { states, before, sinceAcknowledgedMs, writesInStep: writer.acknowledged() - writesBeforeStep };
 }
 
 /** Waits until the next observation is due. Throws `DrillInterrupted` if an administrator has interrupted the drill. */

@@ -19,6 +19,8 @@ export type DrillObservation<State> = {
   readonly before: HostStates<State>;
   /** Milliseconds since the server last acknowledged a write. */
   readonly sinceAcknowledgedMs: number;
+  /** The number of writes that the server has acknowledged since the current step began. */
+  readonly writesInStep: number;
 };
 
 export type DrillStep<State> =
@@ -44,6 +46,7 @@ export type DrillStep<State> =
       readonly expects: RegExp;
       readonly seconds: number;
     }
+  /** Reads the hosts until the condition is true. The condition must last: a short state can pass between two readings. */
   | {
       readonly do: 'wait';
       readonly says: string;

@@ -34,7 +34,7 @@ export async function runDrill<S extends DrillBaseline, State>(
   const first = await system.observe();
   const run: DrillRun<S, State> = {
     ...{ drill, baseline, system, writer, before: first },
-    ...{ steps: [], breaksMs: [], interrupted: false, stopLoad: undefined },
+    ...{ steps: [], writesBeforeStep: 0, breaksMs: [], interrupted: false, stopLoad: undefined },
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
@@ -78,11 +78,13 @@ async function performDrillSteps<S extends DrillBaseline, State>(run: DrillRun<S
 
 /** Performs a step, and adds it to the report with its time and, if it failed, its error. */
 async function performLoggedStep<S extends DrillBaseline, State>(
-  { steps, system }: DrillRun<S, State>,
+  run: DrillRun<S, State>,
   says: string,
   perform: () => Promise<void>,
 ): Promise<void> {
+  const { steps, system, writer } = run;
   const atMs = timeOfDayMs();
+  run.writesBeforeStep = writer.acknowledged();
   system.context.log(says);
   try {
     await perform();

@@ -32,7 +32,6 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     faults: [6],
     steps: (s) => [
       { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
-      { do: 'wait', says: 'clients cannot write', seconds: 30, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
       buildWriteWaitStep(),
     ],
     undo: () => [],

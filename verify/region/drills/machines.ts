@@ -2,13 +2,7 @@
 import { buildPowerOnScript, buildWaitForPowerOffScript } from '../../drills/power-scripts.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
-import {
-  rebootTimeoutSeconds,
-  buildFenceCommand,
-  buildFailoverWaitStep,
-  buildRebootWaitStep,
-  buildWriteWaitStep,
-} from './steps.ts';
+import { buildFenceCommand, buildFailoverWaitStep, buildRebootWaitStep, buildWriteWaitStep } from './steps.ts';
 
 function buildFencingSteps(from: string, target: string): readonly RegionStep[] {
   return [
@@ -136,8 +130,8 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       buildRebootWaitStep(s.primary),
       { do: 'healthy' },
       buildPowerOffStep(s, s.standby, s.primary),
-      { do: 'wait', says: `${s.primary} does not answer`, seconds: 90, until: ({ states }) => states[s.primary] === undefined },
-      { do: 'wait', says: `${s.primary} answers, and clients write`, seconds: rebootTimeoutSeconds, until: ({ states, sinceAcknowledgedMs }) => states[s.primary] !== undefined && sinceAcknowledgedMs < 500 },
+      buildRebootWaitStep(s.primary),
+      buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.standby, script: `${buildFenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },

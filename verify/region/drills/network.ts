@@ -6,7 +6,6 @@ import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { buildKillPostmasterStep } from './failures.ts';
 import { buildSwitchoverUndoScripts, buildSwitchoverStep } from './planned.ts';
 import {
-  rebootTimeoutSeconds,
   listFenceDeviceAddresses,
   buildBlockCorosyncCommand,
   unblockCorosyncCommand,
@@ -55,8 +54,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     losesNode: true,
     steps: (s) => [
       buildPartitionStep(s, ['in', 'out']), buildRebootWaitStep(s.standby), { do: 'healthy' },
-      buildPartitionStep(s, ['in']), { do: 'wait', says: `${s.standby} does not answer`, seconds: 60, until: ({ states }) => states[s.standby] === undefined },
-      { do: 'wait', says: `${s.standby} answers`, seconds: rebootTimeoutSeconds, until: ({ states }) => states[s.standby] !== undefined },
+      buildPartitionStep(s, ['in']), buildRebootWaitStep(s.standby),
       buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.standby, script: unblockCorosyncCommand }],

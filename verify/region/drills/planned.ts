@@ -121,7 +121,7 @@ echo "$wal is not archived after 60 s"`,
       const address = s.cib.view.vip?.address ?? '';
       return [
         { do: 'run', on: s.primary, says: `${address} is deleted on ${s.primary}`, breaks: true, script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"` },
-        { do: 'wait', says: 'clients cannot write', seconds: 10, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
+        { do: 'poll', on: s.primary, says: `the cluster adds ${address} on ${s.primary} again`, seconds: 60, script: `ip -o address show to ${address}`, expects: /\binet6? / },
         buildWriteWaitStep(60),
         buildSwitchoverStep(s.standby),
         buildFailoverWaitStep(s),

@@ -18,13 +18,21 @@ export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120
   };
 }
 
-/** Returns a step that waits until the drill's client gets its writes acknowledged again. */
+/**
+ * Returns a step that waits until the drill's client gets its writes acknowledged again. The step needs two writes, because the client may
+ * have sent the first one before the failure.
+ */
 export function buildWriteWaitStep(seconds = 120): RegionStep {
-  return { do: 'wait', says: 'clients write', seconds, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs < 500 };
+  return {
+    do: 'wait',
+    says: 'clients write',
+    seconds,
+    until: ({ writesInStep, sinceAcknowledgedMs }) => writesInStep >= 2 && sinceAcknowledgedMs < 500,
+  };
 }
 
 /** How long a step waits for a reboot: a physical server takes minutes. */
-export const rebootTimeoutSeconds = 600;
+const rebootTimeoutSeconds = 600;
 
 /**
  * Returns a step that waits until the node has rebooted. If `nodeExpectedDown` is set, the step fails after 30 s if that node still answers
