@@ -59,9 +59,8 @@ async function readSerial(stage: Stage, node: string): Promise<string> {
   return (await stage.must(node, ['sh', '-c', program])).trim();
 } // prettier-ignore
 
-async function encryptedRegion(stage: Stage): Promise<void> {
+async function operateEncryptedRegion(stage: Stage): Promise<void> {
   const run = prepare(stage);
-  const endWatch = watchStartups(stage.testbed.layout);
   await run(0, 'bootstrap');
   expect((await run(0, 'bootstrap')).includes('nothing was executed'), 'a second run executes something');
   const ca = join(stage.region.folder, 'dc1-tls/ca.crt');
@@ -97,7 +96,10 @@ async function encryptedRegion(stage: Stage): Promise<void> {
   // The watch would see a connection in clear text: this one is refused.
   const clear = await stage.on('admin', ['psql', '-XAtqw', '-d', `host=${vipAddress} dbname=vmdb_production user=cloudforms sslmode=disable`, '-c', 'select 1']);
   expect(clear.stderr.includes('no encryption'), `a client in clear text: ${clear.stderr}${clear.stdout}`);
-  const startups = await endWatch();
+} // prettier-ignore
+
+async function encryptedRegion(stage: Stage): Promise<void> {
+  const startups = await watchStartups(stage.testbed.layout, () => operateEncryptedRegion(stage));
   stage.say(`start-up packets: ${String(startups.encrypted.length)} encrypted, ${String(startups.clear.length)} in clear text (${startups.clear.join(', ')}); ${String(startups.lost)} lost`);
   expect([...new Set(startups.clear)].join() === adminAddress && startups.lost === 0, 'start-up packets in clear text');
 } // prettier-ignore

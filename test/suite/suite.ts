@@ -11,6 +11,8 @@ export type Suite<C extends Entry> = Readonly<{
   summary?: () => string;
   /** Options that only this suite has: name and explanation. */
   flags?: Readonly<Record<string, string>>;
+  /** The time within which the process must exit after the last test; one minute by default. */
+  exitLimitMs?: number;
 }>;
 
 /** Reads the command line, plays, prints the counts and sets the exit code. */
@@ -24,7 +26,22 @@ export async function runSuite<C extends Entry>(suite: Suite<C>, argv = process.
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exitCode = 2;
+  } finally {
+    limitTimeToExit(suite.exitLimitMs);
   }
+}
+
+/** Fails a suite that has played its tests, but cannot exit. Without this limit, a forgotten child process would block the whole run. */
+function limitTimeToExit(limitMs = 60_000): void {
+  setTimeout(failForLeftovers, limitMs).unref();
+}
+
+function failForLeftovers(): void {
+  const leftovers = process.getActiveResourcesInfo().join(', ');
+  process.stderr.write(
+    `the suite has ended, but a test left resources open: ${leftovers}. Close them in a finally block\n`,
+  );
+  process.exit(1);
 }
 
 function conclude(counts: Counts | undefined, summary?: () => string): void {

@@ -42,19 +42,21 @@ export type Startups = Readonly<{
   lost: number;
 }>;
 
-/** Starts to watch. The returned function ends it. */
-export function watchStartups(layout: Layout): () => Promise<Startups> {
+/** Returns the start-up packets that passed the switch while `play` ran. The watcher also ends if `play` throws. */
+export async function watchStartups(layout: Layout, play: () => Promise<void>): Promise<Startups> {
   const child = start(
     { file: 'ip', args: ['netns', 'exec', layout.netns('switch'), 'python3', '-c', program] },
     { stdio: ['ignore', 'pipe', 'inherit'] },
   );
   const output = child.stdout ? text(child.stdout) : Promise.resolve('');
-  return async () => {
+  try {
+    await play();
+  } finally {
     child.kill('SIGTERM');
     await exitCode(child);
-    const lines = (await output).split('\n').map((line) => line.split(' '));
-    const valuesOf = (name: string) => lines.flatMap(([first, value = '']) => (first === name ? [value] : []));
-    const [lost = 'nothing'] = valuesOf('lost');
-    return { clear: valuesOf('clear'), encrypted: valuesOf('request'), lost: Number(lost) };
-  };
+  }
+  const lines = (await output).split('\n').map((line) => line.split(' '));
+  const valuesOf = (name: string) => lines.flatMap(([first, value = '']) => (first === name ? [value] : []));
+  const [lost = 'nothing'] = valuesOf('lost');
+  return { clear: valuesOf('clear'), encrypted: valuesOf('request'), lost: Number(lost) };
 }
