@@ -142,7 +142,7 @@ const expectDrillHeld = async (stage: Stage, name: string): Promise<void> => {
   expect(verified.changed?.length === 0, `the region has changed: ${String(verified.changed)}`);
 };
 
-/** Drills that are refused on the usual region. */
+/** Drills that are refused on the usual region, or that meet their rare case there only by chance. */
 export const particularDrills: readonly Case<Stage>[] = [
   {
     name: 'the drill archive holds with a shared WAL archive',
@@ -158,6 +158,19 @@ export const particularDrills: readonly Case<Stage>[] = [
     play: async (stage) => {
       await begin(stage, 'bootstrapped');
       await withSmallDisks(stage, () => expectDrillHeld(stage, 'disk'));
+    },
+  },
+  {
+    name: 'the drill vip holds if Pacemaker restores the address at once',
+    core: false,
+    play: async (stage) => {
+      const { primary } = await healthyPair(stage);
+      try {
+        await pcs(stage, primary, 'resource', 'update', 'pgvip', 'op', 'monitor', 'interval=100ms', 'timeout=60s');
+        await expectDrillHeld(stage, 'vip');
+      } finally {
+        await begin(stage, 'bootstrapped');
+      }
     },
   },
 ];
