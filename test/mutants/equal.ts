@@ -130,6 +130,12 @@ export const equal: readonly Equal[] = [
     change: '0 -> 1',
     why: 'both times lie in the past, so the present time is returned',
   },
+  {
+    file: 'wal/archive-contents/histories.ts',
+    code: 'primary: line === undefined ? undefined : parseTimelineSummary(line),',
+    change: 'line === undefined ? undefined : parseTimelineSummary(line) -> (parseTimelineSummary(line))',
+    why: 'the parser also returns undefined for a missing line; only the type check needs the condition',
+  },
 ];
 
 /** Returns why the mutant changes nothing; undefined if a test should find it. */

@@ -43,6 +43,12 @@ describe('a cluster that was built by hand', () => {
     expect(findUnreachedGoals(listGoals(context), hosts.facts)).toEqual([]);
   });
 
+  it('gets its roles from one goal while it is adopted, and from none while it is released', () => {
+    const listRoleGoals = (from: RegionContext) =>
+      listGoals(from).flatMap(({ id }) => (['database/present', 'adopt/roles'].includes(id) ? [id] : []));
+    expect([context, adopting, releasing].map(listRoleGoals)).toEqual([['database/present'], ['adopt/roles'], []]);
+  });
+
   it('becomes a region without a restart, and keeps the lines of its administrator', async () => {
     const hosts = await builtByHand();
     expect(findUnreachedGoals(listGoals(adopting), hosts.facts).flatMap(({ restarts }) => restarts)).toEqual([]);

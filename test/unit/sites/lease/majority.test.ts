@@ -42,6 +42,9 @@ describe('the next epoch', () => {
   const reports = (...epochs: readonly number[]) => ({ ...allSay(at(4)), witnesses: epochs.map((epoch) => at(epoch)) });
   it('is the one after all that is known', () =>
     expect(calculateNextEpoch({ reports: reports(4, 6, 5), state: { ...none, requested: 7 } })).toBe(8));
+  it.each(['own', 'other'] as const)('follows the %s voter if no witness has its epoch', (voter) =>
+    expect(calculateNextEpoch({ reports: { ...reports(4, 4, 4), [voter]: at(9) }, state: none })).toBe(10),
+  );
   it('does not follow a witness that invents one', () => {
     for (const invented of [1e12, 2004, Number.MAX_SAFE_INTEGER])
       expect(calculateNextEpoch({ reports: reports(4, invented, 5), state: none })).toBe(6);

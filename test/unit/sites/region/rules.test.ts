@@ -61,6 +61,10 @@ describe('a failover within a region', () => {
     expect(steps).toEqual([{ do: 'save state', state: { failures: 0 } }]);
   });
 
+  it('writes no state while the other site waits, and has counted no failure', () => {
+    expect(decideSiteSteps({ ...follower, other: aServer }).steps).toEqual([]);
+  });
+
   it('makes a site ineligible until it follows the new primary', () => {
     const behind = { ...follower, other: { ...aServer, inRecovery: false, timeline: 2 } };
     expect(decideSiteSteps(behind).steps).toEqual([{ do: 'save state', state: { followed: 0 } }]);

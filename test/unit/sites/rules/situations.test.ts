@@ -61,7 +61,7 @@ const examples: Readonly<Record<Situation, readonly [Facts, readonly string[]]>>
   'standby within the region': [{ ...aStandbyNode('first', 'leading'), gate: 'open' }, ['close gate', 'end sessions']],
   'region needs the ticket': [aStandbyNode('first', 'waiting'), ['grant ticket']],
   'region must rejoin': [aStandbyNode('second', 'waiting'), []],
-  'takeover of the region': [{ ...aStandbyNode('second', 'following'), reports: allSay({ ...taken, waitMs: 9 }) }, []],
+  'takeover of the region': [{ ...aStandbyNode('second', 'following'), reports: allSay({ ...taken, waitMs: 1 }) }, []],
   'takeover interrupted': [{ ...aStandbyNode('second', 'following'), reports: allSay(taken) }, ['promote']],
   'takeover suspended': [{ ...down, region: { node: 'db4', role: 'following', isPromoted: false, switchingNode: 'db5' } }, []], // prettier-ignore
   'blocked by the other region': [{ ...aPrimary, isOtherRegion: true, gate: 'closed', reports: allSay(taken) }, []],
@@ -71,6 +71,7 @@ describe('each situation', () => {
   it.each(Object.entries(examples))('%s', (situation, [facts, expected]) => {
     expect(findSituation(facts)).toBe(situation);
     expect(steps(facts)).toEqual(expected);
+    expect(decideSiteSteps(facts).log.filter(([, text]) => !text)).toEqual([]);
   });
   it('has a rule', () => expect(Object.keys(rulesBySituation).toSorted()).toEqual(Object.keys(examples).toSorted()));
 });

@@ -77,6 +77,11 @@ to do   wait for the promotion here, or bring db1 back
       'lag   1 bytes\n',
     ));
 
+  it('ends with the findings of the WAL archives', () =>
+    expect(formatPairStatus({ ...summarizePairStatus(aPrimary, seen), archive: ['a gap', 'no mirror'] })).toMatch(
+      /\nto do +nothing\nWAL archive: a gap\nWAL archive: no mirror\n$/,
+    ));
+
   it('counts the witnesses that answer', () => {
     const report = { epoch: 4, holder: 'first', renewed: true, waitMs: 0 } as const;
     const reports = { ...allSay(undefined), witnesses: [undefined, report, { ...report, epoch: 3 }] };
@@ -153,6 +158,8 @@ describe('to do', () => {
     ['bring db1 back, then run cfha sites rejoin here: the database here was promoted outside cfha; if db1 is lost, run cfha sites failover here', { ...rogue, other: silent }, {}],
     ['cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary', rogue, {}],
     ['cfha sites rejoin on db2: its database was promoted outside cfha, and the witnesses name db1 as the primary', { ...aPrimary, other: promoted }, {}],
+    ['cfha sites switchover on db2: it has acquired the last epoch (turn as the primary) without being promoted, so db1 cannot renew its lease', { ...aStandby, reports: later, state: { ...aStandby.state, epoch: 2 } }, {}],
+    ['bring db2 back; or switch db2 off, then run cfha sites confirm-off db2 here', { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true }, {}],
     ['find out why db2 does not answer, then run cfha sites rejoin there', { ...aPrimary, other: silent }, {}],
     ['cfha sites switchover on db2: it has acquired a later epoch (turn as the primary) without being promoted, so this site cannot renew its lease', blocked, {}],
     ['cfha admits clients, but no witness reaches the port: check the other firewalls', aPrimary, { outside: { reached: 0, tried: 3 } }],
