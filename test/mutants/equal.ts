@@ -136,6 +136,18 @@ export const equal: readonly Equal[] = [
     change: 'line === undefined ? undefined : parseTimelineSummary(line) -> (parseTimelineSummary(line))',
     why: 'the parser also returns undefined for a missing line; only the type check needs the condition',
   },
+  {
+    file: 'wal/disk.ts',
+    code: 'for (let read = -1; read !== 0 && done < buffer.length; done += read)',
+    change: 'done < buffer.length -> done <= buffer.length',
+    why: 'one more read of zero bytes returns 0, and ends the loop',
+  },
+  {
+    file: 'wal/disk.ts',
+    code: 'if (parts[0].length < chunkBytes) return undefined;',
+    change: '0 -> 1',
+    why: 'the two parts are equal here',
+  },
 ];
 
 /** Returns why the mutant changes nothing; undefined if a test should find it. */

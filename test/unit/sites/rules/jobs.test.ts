@@ -48,6 +48,7 @@ describe('check-access', () => {
     [{}, [0, 'Port 5432 already open']],
     [{ gate: 'closed' }, [0, 'Opening port 5432', 'open gate']],
     [{ gate: 'closed', reports: promoted }, [0, 'Opening port 5432', 'renew lease']],
+    [{ gate: 'closed', reports: promoted, state: { ...aPrimary.state, epoch: 0, requested: 2 } }, [0, 'Opening port 5432', 'save state', 'renew lease']], // prettier-ignore
   ])('%j', (facts, expected) => expect(told(decideCheckAccess({ ...primary, ...facts }, 5432))).toEqual(expected));
 });
 

@@ -2,6 +2,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { VoterReports } from '../../../../sites/lease/voter.ts';
 import type { Facts } from '../../../../sites/rules/facts.ts';
+import { listPairPromises } from '../../../../sites/rules/pair-promises.ts';
 import { calculateLagBytes, summarizePairStatus, formatPairStatus } from '../../../../sites/rules/pair-status.ts';
 import { allSay, aPrimary, aStandby, silent } from '../pretend-sites.ts';
 
@@ -63,6 +64,12 @@ not promised   the last commits before a takeover
 to do   wait for the promotion here, or bring db1 back
 `);
   });
+
+  it.each([true, false])('has the promises of a pair without witnesses; with confirmation: %s', (needsConfirmation) =>
+    expect(summarizePairStatus({ ...aStandby, reports: undefined, needsConfirmation }, seen).promises).toEqual(
+      listPairPromises(needsConfirmation),
+    ),
+  );
 
   it('has the role of the other site', () =>
     expect(summarizePairStatus(aStandby, seen).there).toEqual({

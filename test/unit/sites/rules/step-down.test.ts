@@ -45,6 +45,15 @@ describe('a standby that was promoted by hand', () => {
   });
 });
 
+it.each([true, false])(
+  'a primary that stops for a later timeline names confirm-off only if the pair uses it: %s',
+  (needsConfirmation) => {
+    const [text = ''] = said({ ...holder, reports: undefined, needsConfirmation });
+    expect(text).toContain('stopping the local database. Run cfha sites rejoin here.');
+    expect(text.endsWith('run cfha sites confirm-off db2, then cfha sites rejoin on db2.')).toBe(needsConfirmation);
+  },
+);
+
 describe('at boot of the first site', () => {
   const atBoot: Facts = { ...holder, server: 'stopped' };
   const starts = (facts: Facts) => decideCheckStart(facts, '/p').steps.some((step) => step.do === 'start server');
