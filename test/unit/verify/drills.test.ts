@@ -3,16 +3,13 @@ import { describe, expect, it, test } from '@jest/globals';
 import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
 import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
-import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
 import { joinUndoScripts } from '../../../verify/drills/undo.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
-import { facts } from './pretend-nodes.ts';
+import { aBaseline } from './pretend-nodes.ts';
 
 function aSituation(changes: Partial<RegionBaseline> = {}): RegionBaseline {
-  const made = buildRegionBaseline({ ...facts(), database: 'vmdb_production', onNode: undefined });
-  if (made === undefined) throw new Error('the recorded region is healthy');
-  return { ...made, ...changes };
+  return { ...aBaseline(), ...changes };
 }
 
 function drill(name: string): RegionDrill {

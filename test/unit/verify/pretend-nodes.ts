@@ -1,6 +1,8 @@
 // The facts of the two nodes of the recorded region, which is healthy.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RegionBaseline } from '../../../verify/region/drill.ts';
+import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import type { VerifyFacts, NodeFacts, ServerFacts } from '../../../verify/static/facts.ts';
 import type { PlatformFacts } from '../../../verify/static/platform-facts.ts';
 import { parseCibFacts } from '../../../verify/static/cib-facts.ts';
@@ -102,4 +104,11 @@ export function facts(changes: Partial<VerifyFacts> = {}, cib = recorded): Verif
   const restored = { to: '000000010000000000000003', ok: true, says: 'yes' };
   const nodes = [aNode('db1'), aNode('db2', { restored })];
   return { cib: parseCibFacts(cib, 'postgresql'), nodes, silent: {}, drift: [], ...changes };
+}
+
+/** Returns the baseline of a drill on a healthy region; by default on the recorded one. */
+export function aBaseline(found = facts()): RegionBaseline {
+  const baseline = buildRegionBaseline({ ...found, database: 'vmdb_production', onNode: undefined });
+  if (baseline === undefined) throw new Error('the recorded region is healthy');
+  return baseline;
 }

@@ -1,14 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { calculateGapLimits } from '../../../verify/region/gap-limits.ts';
-import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import { judgeStaticChecks } from '../../../verify/static/checks.ts';
-import { facts, recorded } from './pretend-nodes.ts';
+import { aBaseline, facts, recorded } from './pretend-nodes.ts';
 
 describe('a region with fence_sbd', () => {
   const found = facts({}, recorded.replaceAll('fence_vmware_soap', 'fence_sbd'));
-  const baseline = buildRegionBaseline({ ...found, database: 'vmdb_production', onNode: undefined });
-  if (baseline === undefined) throw new Error('the recorded region is healthy');
+  const baseline = aBaseline(found);
   const findDrill = (wanted: string) => regionDrills.find(({ name }) => name === wanted);
 
   it('has no drill that switches a node off, because sbd cannot switch it on', () => {

@@ -3,12 +3,10 @@ import { expect, test } from '@jest/globals';
 import type { RegionObservation, RegionStep } from '../../../verify/region/drill.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { buildWriteWaitStep } from '../../../verify/region/drills/steps.ts';
-import { buildRegionBaseline } from '../../../verify/region/situation.ts';
 import { aView, primary, standby } from '../operate/pretend-view.ts';
-import { facts } from './pretend-nodes.ts';
+import { aBaseline } from './pretend-nodes.ts';
 
-const baseline = buildRegionBaseline({ ...facts(), database: 'vmdb_production', onNode: undefined });
-if (baseline === undefined) throw new Error('the recorded region is healthy');
+const baseline = aBaseline();
 
 const before = { db1: { boot: 'first', view: aView() }, db2: { boot: 'first', view: aView() } };
 
