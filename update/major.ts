@@ -2,6 +2,7 @@
 // standby's old data directory unusable. The primary's data stay intact.
 import { upgradeArgv } from '../bootstrap/files/source/upgrade.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
+import { cloneLabel } from '../lib/postgres/data/base-backup.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
@@ -69,7 +70,15 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
       await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectDiskSpace, from.data));
     try {
       await run(
-        clientArgv(from, 'pg_basebackup', `--pgdata=${trial}/old`, '--checkpoint=fast', '--no-sync', '--no-manifest'),
+        clientArgv(
+          from,
+          'pg_basebackup',
+          `--pgdata=${trial}/old`,
+          '--checkpoint=fast',
+          '--no-sync',
+          '--no-manifest',
+          `--label=${cloneLabel}`,
+        ),
       );
       await upgradeData(region, procedure, [`${trial}/old`, `${trial}/new`]);
       // In single-user mode, PostgreSQL reads the settings and opens a database, without a network or an archiver.

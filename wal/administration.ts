@@ -14,7 +14,13 @@ import { ExpectedError, formatError } from './outcome.ts';
 import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './prune/pruning-text.ts';
 import { parseWalSettings, settingsFile, type WalSettings } from './settings.ts';
 import { buildWalStatus, formatWalStatus } from './status.ts';
-import { initArchive, writeStandbyNote, planPruning, removeArchivedFiles } from './archive-changes.ts';
+import {
+  initArchive,
+  writeStandbyNote,
+  planPruning,
+  recordLabelledSince,
+  removeArchivedFiles,
+} from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
 
 type DirectoryOptions = { readonly directory: string | undefined; readonly data: string | undefined };
@@ -62,7 +68,10 @@ function pruneArchive(
   const pruning = planPruning(directory, server, settings);
   if ('refused' in pruning) throw new ExpectedError(`${pruning.refused}; nothing was removed`);
   const { dryRun, json } = options;
-  if (!dryRun) removeArchivedFiles(directory, pruning.remove, pruning.parts);
+  if (!dryRun) {
+    removeArchivedFiles(directory, pruning.remove, pruning.parts);
+    recordLabelledSince(directory, server);
+  }
   output.out((json ? formatPruningJson : formatPruningText)(pruning, { directory, dryRun }));
   return 0;
 }

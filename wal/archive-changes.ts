@@ -10,7 +10,14 @@ import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMa
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
 import { getErrorCode, ExpectedError } from './outcome.ts';
-import { selectFilesToPrune, type RetentionLimits, type PruningDecision } from './prune/pruning.ts';
+import {
+  formatWalPosition,
+  lowestWalPosition,
+  selectFilesToPrune,
+  type RetentionLimits,
+  type PruningDecision,
+} from './prune/pruning.ts';
+import { readLabelledSince, writeLabelledSince } from './archive-contents/backup-purpose.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 
 /**
@@ -43,12 +50,22 @@ export function planPruning(directory: string, server: ServerWalState, limits: R
   const found = {
     listing: listArchive(directory),
     catalog: readBackupCatalog(directory),
+    labelledSince: readLabelledSince(directory),
     server,
     notes: readStandbyNotes(directory),
     node: nodeName,
     nowMs: readEarlierClockMs(directory),
   };
   return selectFilesToPrune(found, limits);
+}
+
+/**
+ * Records in the archive of an earlier version of cfha that clones have a label from now on. Every base backup so far has started at the
+ * server's last checkpoint or before.
+ */
+export function recordLabelledSince(directory: string, server: ServerWalState): void {
+  if (readLabelledSince(directory) === undefined)
+    writeLabelledSince(directory, formatWalPosition(server.restart, server));
 }
 
 /**
@@ -96,6 +113,7 @@ export function initArchive(directory: string, data: string): { mark: ArchiveMar
     return { mark: found, made: false };
   }
   const mark = { systemId, id: randomBytes(8).toString('hex') };
+  if (listArchive(directory).files.length === 0) writeLabelledSince(directory, lowestWalPosition);
   writeArchiveMark(nodeFileSystem, directory, mark);
   syncDirectory(nodeFileSystem, directory);
   return { mark, made: true };

@@ -23,9 +23,10 @@ export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): P
   const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));
   const { expired } = planExpiry({ backups: all, unreadable: [] }, history, nowMs - days * dayMs);
   const backups = all.filter((backup) => catalog.backups.includes(backup) || !expired.includes(backup.id));
-  // Each base backup for a standby leaves a NAME.backup file in the archive. Pruning retains the WAL after the newest such file, which in a
-  // pair without regular backups would be for ever. So a file that is older than twice `archive.days` is ignored.
-  const isStale = ({ wal, at }: WalFile): boolean => wal.kind === 'backup' && nowMs - at > 2 * days * dayMs;
+  // A clone without a label leaves a NAME.backup file in the archive. Pruning retains the WAL after such a file, which in a pair without
+  // regular backups would be for ever. So an unlabelled file that is older than twice `archive.days` is ignored.
+  const isStale = ({ wal, purpose, at }: WalFile): boolean =>
+    wal.kind === 'backup' && purpose !== 'backup' && nowMs - at > 2 * days * dayMs;
   const pruning = selectFilesToPrune(
     {
       ...{ nowMs, notes: [], node: '', server: { ...found.server, timeline: history.timeline } },

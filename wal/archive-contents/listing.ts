@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { unfinishedSuffix } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
-import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
-import { discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
+import { readBackupPurpose, type BackupPurpose } from './backup-purpose.ts';
 
 export type WalFile = {
   readonly name: string;
@@ -13,6 +12,8 @@ export type WalFile = {
   /** The time when the file was archived, in ms since 1970. */
   readonly at: number;
   readonly wal: WalName;
+  /** Only for a backup history file (NAME.backup). */
+  readonly purpose?: Exclude<BackupPurpose, 'copy'>;
 };
 
 export type ArchiveListing = {
@@ -29,18 +30,15 @@ export function listArchive(directory: string): ArchiveListing {
     const stat = readFileStat(join(directory, name));
     return stat?.isFile() === true ? [{ name, wal, bytes: stat.size, at: stat.mtimeMs }] : [];
   });
-  const files = found.flatMap(({ wal, ...file }) =>
-    wal === undefined || isDiscardedBackup(join(directory, file.name), wal) ? [] : [{ ...file, wal }],
-  );
+  const files = found.flatMap(({ wal, ...file }) => (wal === undefined ? [] : addPurpose(directory, { ...file, wal })));
   return { files: files.sort(compareWalPositions), parts: found.filter(({ wal }) => wal === undefined) };
 }
 
-/**
- * Returns true for the backup history file (NAME.backup) of a base backup that `cfha scan` took only to check the data, and then discarded.
- * The listing omits that file. Otherwise pruning would treat the discarded backup as the newest one, and remove the WAL of a real backup.
- */
-function isDiscardedBackup(path: string, { kind }: WalName): boolean {
-  return kind === 'backup' && readTextIfSmall(path, 4096)?.includes(`\nLABEL: ${discardedBackupLabel}\n`) === true;
+/** Adds the purpose to a backup history file. Omits the file of a copy that is no backup, so that nothing counts it as one. */
+function addPurpose(directory: string, file: WalFile): WalFile | [] {
+  if (file.wal.kind !== 'backup') return file;
+  const purpose = readBackupPurpose(join(directory, file.name));
+  return purpose === 'copy' ? [] : { ...file, purpose };
 }
 
 function isUnfinishedCopy(name: string): boolean {

@@ -5,7 +5,7 @@ import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
 import type { ServerWalState } from '../required-wal.ts';
 import type { StandbyNote } from '../archive-contents/standby-notes.ts';
-import type { BackupCatalog } from '../archive-contents/backups.ts';
+import { listNeededBackups, listUnlabelledWarnings, type BackupFacts } from './needed-backups.ts';
 
 /** A reason to retain all WAL from the position `place` on. `place`: a segment's name without its timeline, 16 hexadecimal digits. */
 export type RetentionReason = {
@@ -14,9 +14,7 @@ export type RetentionReason = {
   readonly place: string;
 };
 
-export type PruningFacts = {
-  readonly listing: ArchiveListing;
-  readonly catalog: BackupCatalog;
+export type PruningFacts = BackupFacts & {
   readonly server: ServerWalState;
   readonly notes: readonly StandbyNote[];
   /**
@@ -46,7 +44,7 @@ const dayMs = 86_400_000;
 /** An unfinished copy in the archive can be removed after this time (one hour), because copying a WAL file never takes that long. */
 const maxUnfinishedMs = 3_600_000;
 /** The position before all WAL. A retention reason with this position prevents the removal of any WAL. */
-const lowestWalPosition = '0'.repeat(16);
+export const lowestWalPosition = '0'.repeat(16);
 
 /** Selects the files before the oldest WAL that any reason retains. Timeline history files are never removed. */
 export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits): PruningDecision {
@@ -64,17 +62,25 @@ export function selectFilesToPrune(found: PruningFacts, limits: RetentionLimits)
     parts: listing.parts.filter(({ at }) => nowMs - at > maxUnfinishedMs).map(({ name }) => name),
     kept: listing.files.filter((file) => !isRemovable(file)),
     holds,
-    warnings:
-      found.catalog.backups.length > 0 || listing.files.some(({ wal }) => wal.kind === 'backup')
-        ? []
-        : ['the archive records no base backup (NAME.backup): WAL alone cannot restore a database'],
+    warnings: listBackupWarnings(found, nowMs - limits.keepDays * dayMs),
   };
+}
+
+function listBackupWarnings(found: PruningFacts, since: number): string[] {
+  const needed = listNeededBackups(found, since);
+  return found.catalog.backups.length > 0 || needed.length > 0
+    ? listUnlabelledWarnings(needed, since)
+    : ['the archive records no base backup (NAME.backup): WAL alone cannot restore a database'];
+}
+
+/** Returns the name of the segment with this LSN, without a timeline. */
+export function formatWalPosition(lsn: Lsn, { segmentBytes }: ServerWalState): string {
+  return buildSegmentName(0, lsn, segmentBytes).slice(8);
 }
 
 function findRetentionReasons(found: PruningFacts, { keepDays, standbyDays }: RetentionLimits): RetentionReason[] {
   const { listing, server, notes, node, nowMs } = found;
-  const place = (from: Lsn | undefined) =>
-    from === undefined ? lowestWalPosition : buildSegmentName(0, from, server.segmentBytes).slice(8);
+  const place = (from: Lsn | undefined) => (from === undefined ? lowestWalPosition : formatWalPosition(from, server));
   const since = nowMs - keepDays * dayMs;
   const others = notes.filter((note) => note.node !== node && nowMs - note.at < standbyDays * dayMs);
   return [
@@ -128,22 +134,9 @@ function listAgeRetentionReasons({ files }: ArchiveListing, since: number, keepD
     : [{ by: 'age', why: `younger than ${keepDays} ${keepDays === 1 ? 'day' : 'days'}`, place: getWalPosition(first) }];
 }
 
-/**
- * Returns the reason to retain WAL for the base backups that have a backup history file (NAME.backup). `since`: the start of the period of
- * `keepDays`. WAL is retained for the backups after `since`, and for the last backup before `since`. Without that last backup, no restore
- * could reach a time between `since` and the next backup. If no backup is older than `since`, WAL is retained from the oldest backup on. A
- * backup from a standby leaves no NAME.backup file, so the last backup before `since` might be listed only in `catalog`, the list of
- * `cfha backup`. NAME.backup files that are older than that backup are then ignored.
- */
-function listBackupRetentionReasons({ listing: { files }, catalog }: PruningFacts, since: number): RetentionReason[] {
-  const replacedMs = catalog.backups.findLast(({ endedMs }) => endedMs < since)?.endedMs ?? -Infinity;
-  const backups = files.filter(({ wal, at }) => wal.kind === 'backup' && at >= replacedMs).sort((a, b) => a.at - b.at);
-  const oldest = backups.findLast(({ at }) => at < since) ?? backups[0];
-  const needed = backups.filter(({ at }) => oldest !== undefined && at >= oldest.at);
-  const first = needed.reduce<WalFile | undefined>(
-    (least, file) => (least === undefined || getWalPosition(file) < getWalPosition(least) ? file : least),
-    undefined,
-  );
+/** Returns the reason to retain WAL for the base backups that have a backup history file (NAME.backup). */
+function listBackupRetentionReasons(found: PruningFacts, since: number): RetentionReason[] {
+  const [first] = listNeededBackups(found, since);
   return first === undefined
     ? []
     : [

@@ -7,7 +7,20 @@ import { extractErrors } from '../client/libpq/stderr.ts';
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
 export function baseBackupArgv(pgctl: string, service: string, into: string): Argv {
   const program = `${dirname(pgctl)}/pg_basebackup`;
-  return [program, '-D', into, '-d', `service=${service}`, '-X', 'stream', '-c', 'fast', '-w', '--progress'];
+  return [
+    program,
+    '-D',
+    into,
+    '-d',
+    `service=${service}`,
+    '-X',
+    'stream',
+    '-c',
+    'fast',
+    '-w',
+    '--progress',
+    `--label=${cloneLabel}`,
+  ];
 }
 
 /**
@@ -73,3 +86,9 @@ export function parseSourceSize({ code, stdout, stderr, failure }: Result): Sour
  * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start from such a backup.
  */
 export const discardedBackupLabel = 'cfha scan';
+
+/**
+ * The label of the base backups that become a server's data, or serve a dry run. Without the label, `cfha wal prune` could not distinguish
+ * them from the backups of an administrator.
+ */
+export const cloneLabel = 'cfha clone';

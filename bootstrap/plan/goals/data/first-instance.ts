@@ -1,5 +1,6 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, unpacked from a tar file, copied from a
 // running server or a dump, upgraded, or taken over in place.
+import { cloneLabel } from '../../../../lib/postgres/data/base-backup.ts';
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
@@ -100,7 +101,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   if (source?.clone !== undefined) {
     const from = formatConnectionString(source.clone);
     const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
-    const argv = asServiceUserArgv('sh', '-euc', passwordFromStdinScript, 'clone', ...copy);
+    const argv = asServiceUserArgv('sh', '-euc', passwordFromStdinScript, 'clone', ...copy, `--label=${cloneLabel}`);
     return [
       {
         ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),

@@ -2,6 +2,7 @@
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
+import { cloneLabel } from '../../../../lib/postgres/data/base-backup.ts';
 import type { RegionContext } from '../../../context.ts';
 import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../../files/data-directory.ts';
 import { formatTlsConninfo } from '../../../files/tls.ts';
@@ -72,7 +73,19 @@ export function listBaseBackupCommands(context: RegionContext, name: string, add
     {
       on: name,
       summary: 'take a base backup over the network',
-      run: asServiceUserArgv(`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'),
+      run: asServiceUserArgv(
+        `${bindir}/pg_basebackup`,
+        '-D',
+        building,
+        '-d',
+        from,
+        '-X',
+        'stream',
+        '-c',
+        'fast',
+        '-w',
+        `--label=${cloneLabel}`,
+      ),
     },
     renameDirectoryCommand(context, name),
   ];

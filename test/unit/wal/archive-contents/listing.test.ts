@@ -13,6 +13,18 @@ it('a file that is gone after the listing is left out, and so is the backup of a
   remove(at);
 });
 
+it.each([
+  ['cfha clone', []],
+  ['cfha 20261219T010000Z', ['catalog']],
+  ['pg_basebackup base backup', ['unknown']],
+  ['weekly', ['backup']],
+])('a base backup with the label %s is listed as %j', (label, purposes) => {
+  const at = place();
+  writeFileSync(join(at.directory, `${first}.00000028.backup`), `BACKUP FROM: primary\nLABEL: ${label}\n`);
+  expect(listArchive(at.directory).files.map(({ purpose }) => purpose)).toEqual(purposes);
+  remove(at);
+});
+
 it('the catalog has complete backups, names unreadable ones, and ignores unfinished ones', () => {
   const at = place();
   const folder = join(at.directory, 'backups');

@@ -50,6 +50,28 @@ function pruned(given: PruningFacts, keepDays = 3) {
 
 const backup = (segment: number, ageDays: number) => file(`${segmentName(segment)}.00000028.backup`, ageDays);
 
+describe('the purpose of a base backup', () => {
+  const taken = (purpose: NonNullable<WalFile['purpose']>, segment: number) => ({ ...backup(segment, (20 - segment) / 2), purpose }); // prettier-ignore
+  const sinceEver = '0'.repeat(16);
+
+  it.each([
+    ['backup', 'backup', undefined, 8],
+    ['unknown', 'backup', undefined, 8],
+    ['backup', 'unknown', sinceEver, 3],
+    ['unknown', 'unknown', undefined, 3],
+    ['unknown', 'unknown', segmentName(8).slice(8), 3],
+    ['unknown', 'unknown', segmentName(7).slice(8), 8],
+    ['backup', 'catalog', sinceEver, 3],
+  ] as const)(
+    '%s, then %s, with labels since %s: WAL stays from segment %d on',
+    (first, second, labelledSince, from) => {
+      const { holds, warnings } = pruned(found([...segments, taken(first, 3), taken(second, 8)], { labelledSince }));
+      expect(holds[0]?.place).toBe(segmentName(from).slice(8));
+      expect(warnings).toEqual(second === 'unknown' && from === 3 ? [expect.stringContaining('has no label')] : []);
+    },
+  );
+});
+
 describe('what keeps WAL', () => {
   it('age: what is younger, and all after it', () => {
     const { gone, by, kept, warnings } = pruned(found(segments));

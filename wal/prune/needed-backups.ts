@@ -1,0 +1,47 @@
+// Decides which base backups with a backup history file (NAME.backup) still need their WAL. The functions do no I/O.
+import type { BackupCatalog } from '../archive-contents/backups.ts';
+import { getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
+
+export type BackupFacts = {
+  readonly listing: ArchiveListing;
+  readonly catalog: BackupCatalog;
+  /** The WAL position after which cfha has labelled all its clones. Up to that position, an unlabelled backup may be a clone. */
+  readonly labelledSince?: string | undefined;
+};
+
+/**
+ * Returns the backups that need their WAL, in the order of the listing. `sinceMs`: the start of the period of `keepDays`. A backup is needed
+ * until a later one that ended before that period replaces it. Otherwise no restore could reach the first times of the period.
+ */
+export function listNeededBackups({ listing, catalog, labelledSince }: BackupFacts, sinceMs: number): WalFile[] {
+  const backups = listing.files.filter(({ wal }) => wal.kind === 'backup');
+  const old = backups.filter(({ at }) => at < sinceMs);
+  const labelledMs = Math.max(
+    catalog.backups.findLast(({ endedMs }) => endedMs < sinceMs)?.endedMs ?? -Infinity,
+    findNewestMs(old.filter(({ purpose = 'backup' }) => purpose === 'backup')),
+  );
+  // An unlabelled backup may be a clone that someone made by hand, so it replaces only other unlabelled backups.
+  const unlabelledMs = findNewestMs(
+    old.filter(
+      (file) => file.purpose === 'unknown' && labelledSince !== undefined && getWalPosition(file) > labelledSince,
+    ),
+  );
+  return backups.filter(({ purpose, at }) => {
+    if (purpose === 'catalog') return at >= sinceMs; // it may not be in the catalog yet
+    return at >= (purpose === 'unknown' ? Math.max(labelledMs, unlabelledMs) : labelledMs);
+  });
+}
+
+function findNewestMs(files: readonly WalFile[]): number {
+  return files.reduce((newest, { at }) => Math.max(newest, at), -Infinity);
+}
+
+/** Returns a warning if WAL is retained only because a later backup may be a clone. `needed`: the result of `listNeededBackups`. */
+export function listUnlabelledWarnings(needed: readonly WalFile[], sinceMs: number): string[] {
+  const [first, ...later] = needed;
+  const doubtful = later.findLast(({ purpose, at }) => purpose === 'unknown' && at < sinceMs);
+  if (first === undefined || doubtful === undefined) return [];
+  return [
+    `${doubtful.name} has no label and may be a standby’s clone, so it does not replace ${first.name}. Take backups with pg_basebackup --label, or remove the .backup files of backups that you no longer keep`,
+  ];
+}
