@@ -1,4 +1,5 @@
 // Reports that a long command still runs, so that an administrator can tell work from a hang.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
 
 const firstPauseSeconds = 5;
 const longestPauseSeconds = 60;
@@ -15,4 +16,14 @@ export function reportWhileRunning<T>(work: Promise<T>, report: (seconds: number
   };
   scheduleReport(0);
   return work.finally(() => clearTimeout(timer));
+}
+
+/** Returns a function that takes a program's output in parts, and calls `show` with each complete line that is not empty. */
+export function splitIntoLines(show: (line: string) => void): (text: string) => void {
+  let unfinished = '';
+  return (text) => {
+    const lines = (unfinished + text).split(/[\r\n]/);
+    unfinished = cleanLine(lines.pop() ?? '');
+    for (const line of lines) if (line.trim() !== '') show(cleanLine(line));
+  };
 }

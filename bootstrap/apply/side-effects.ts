@@ -10,7 +10,7 @@ import type { Command } from '../plan/goal.ts';
 import { findConnectionError, type Hosts } from '../hosts/connections.ts';
 import { formatHostFactsScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
-import { reportWhileRunning } from './progress.ts';
+import { reportWhileRunning, splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { parseHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../messages/messages.ts';
@@ -75,7 +75,9 @@ export function createCommandSideEffects({
   return {
     act: async (command) => {
       const startedMs = performance.now();
-      const result = await reportWhileRunning(runCommand(hosts, command), (seconds) =>
+      const showLine = (line: string) => printer.hint(`      ${command.on}: ${maskSecrets(line, secrets)}`);
+      const onErrorOutput = command.showsProgress === true ? splitIntoLines(showLine) : undefined;
+      const result = await reportWhileRunning(runCommand(hosts, command, onErrorOutput), (seconds) =>
         printer.hint(`      ${command.on}: ${command.summary}: running for ${String(seconds)} s`),
       );
       const seconds = (performance.now() - startedMs) / 1000;
@@ -111,12 +113,17 @@ export function createCommandSideEffects({
   };
 }
 
-async function runCommand(hosts: Hosts, { on, run: argv, input, inputFile, inputFrom }: Command): Promise<Result> {
+async function runCommand(
+  hosts: Hosts,
+  { on, run: argv, input, inputFile, inputFrom }: Command,
+  onErrorOutput?: (text: string) => void,
+): Promise<Result> {
   if (inputFrom === undefined)
     return hosts.run(on, {
       argv,
       ...(input === undefined ? {} : { input }),
       ...(inputFile === undefined ? {} : { inputFile }),
+      ...(onErrorOutput === undefined ? {} : { onErrorOutput }),
     });
   const source = await hosts.run(inputFrom.on, { argv: inputFrom.run });
   return source.code === 0 ? hosts.run(on, { argv, input: source.stdout }) : { ...source, stdout: '' };

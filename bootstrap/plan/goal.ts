@@ -16,6 +16,8 @@ export type Command = {
   readonly inputFile?: string;
   /** A command on another node, whose output becomes the standard input of this command. That output is never printed or logged. */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
+  /** Whether the command reports its progress on standard error. Bootstrap prints each such line when it arrives. */
+  readonly showsProgress?: boolean;
   /** Returns the notes that bootstrap prints after the command has succeeded. */
   readonly readNotes?: (result: Result) => readonly Message[];
 };

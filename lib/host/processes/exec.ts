@@ -19,7 +19,7 @@ export type Command = {
    * The size limit of each output stream in characters; 64 million by default. A program that writes more is killed and counts as failed.
    */
   readonly maxOutputChars?: number;
-  /** Receives each part of the standard error when it arrives. `localExec` and commands over ssh ignore this callback. */
+  /** Receives each part of the standard error when it arrives. */
   readonly onErrorOutput?: (text: string) => void;
 };
 

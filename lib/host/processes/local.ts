@@ -24,7 +24,7 @@ const defaultMaxOutputChars = 64 * 1024 * 1024;
  */
 export const localExec: ExecWithInputFile = async (command) => {
   const [file, ...args] = command.argv;
-  const result = await execa(file, args, {
+  const running = execa(file, args, {
     reject: false,
     detached: true,
     stripFinalNewline: false,
@@ -36,6 +36,8 @@ export const localExec: ExecWithInputFile = async (command) => {
     ...(command.timeoutMs === undefined ? {} : { timeout: command.timeoutMs, killSignal: 'SIGKILL' as const }),
     ...command.as,
   });
+  running.stderr.on('data', (bytes: Buffer) => command.onErrorOutput?.(bytes.toString()));
+  const result = await running;
   const { stdout } = result;
   const stderr = cleanOutputEnd(result.stderr);
   if (result.isMaxBuffer) return { code: undefined, stdout, stderr, failure: 'wrote too much output' };

@@ -1,5 +1,6 @@
-import { afterAll, expect, it, jest } from '@jest/globals';
-import { reportWhileRunning } from '../../../../bootstrap/apply/progress.ts';
+import { afterAll, describe, expect, it, jest } from '@jest/globals';
+import { localExec } from '../../../../lib/host/processes/local.ts';
+import { reportWhileRunning, splitIntoLines } from '../../../../bootstrap/apply/progress.ts';
 
 jest.useFakeTimers();
 afterAll(() => void jest.useRealTimers());
@@ -18,4 +19,21 @@ it.each([
 it('a failure ends the reports', async () => {
   await expect(reportWhileRunning(Promise.reject(new Error('lost')), () => undefined)).rejects.toThrow('lost');
   expect(jest.getTimerCount()).toBe(0);
+});
+
+describe('the progress of a command', () => {
+  it('is shown in whole lines, without control characters', () => {
+    const lines: string[] = [];
+    const receive = splitIntoLines((line) => lines.push(line));
+    for (const part of ['copy', 'ing\n\n1 of 2\r2 \u001bof', ' 2\nunfinished']) receive(part);
+    expect(lines).toEqual(['copying', '1 of 2', '2  of 2']);
+  });
+
+  it('comes from the standard error, which the result still has', async () => {
+    jest.useRealTimers();
+    const lines: string[] = [];
+    const onErrorOutput = splitIntoLines((line) => lines.push(line));
+    const result = await localExec({ argv: ['sh', '-c', 'echo copying >&2; echo done'], onErrorOutput });
+    expect([lines, result]).toEqual([['copying'], { code: 0, stdout: 'done\n', stderr: 'copying\n' }]);
+  });
 });
