@@ -27,6 +27,7 @@ import { facts } from '../unit/verify/pretend-nodes.ts';
 import { inIpv6 } from '../unit/bootstrap/pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
 import { publishScript } from '../../lib/jobs/job.ts';
+import { confinementScript } from '../../lib/postgres/second-server/confinement.ts';
 import { upgradeScripts } from '../../update/major.ts';
 import { procedureFileScripts } from '../../update/procedure.ts';
 import { clientScript } from '../../update/region.ts';
@@ -149,6 +150,7 @@ export async function shellPrograms(): Promise<Programs> {
       installed: installedExecutableScript,
       trial: tryExecutableScript,
       publish: publishScript,
+      confinement: confinementScript,
       ...installScripts,
     },
     verifyScripts(),

@@ -18,6 +18,9 @@ const serverProgramNames = new Set([
   ...['pg_basebackup', 'pg_receivewal', 'pg_verifybackup', 'pg_isready', 'pg_config', 'psql'],
 ]);
 
+/** The name ($0) of the shell program that changes to the service user in a private root (lib/postgres/second-server/confinement.ts). */
+export const confinementName = 'cfha-confine';
+
 const isServerProgram = (word: string): boolean => word.startsWith('/') && serverProgramNames.has(basename(word));
 
 /** Throws if root would run a program of PostgreSQL with its own rights. Use `execAs`, which runs it as the service user. */
@@ -25,6 +28,6 @@ export function refuseServerProgramAsRoot({ argv, as }: Pick<Command, 'argv' | '
   if (process.geteuid?.() !== 0 || (as !== undefined && as.uid !== 0)) return;
   const at = argv.findIndex(isServerProgram);
   // runuser need not be the first word. A wrapper may precede it, such as the program that protects a postmaster from the OOM killer.
-  if (at < 0 || argv.slice(0, at).some((word) => basename(word) === 'runuser')) return;
+  if (at < 0 || argv.slice(0, at).some((word) => ['runuser', confinementName].includes(basename(word)))) return;
   throw new Error(`root does not run ${argv[at] ?? ''}: this program must run as the service user`);
 }
