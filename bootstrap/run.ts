@@ -28,7 +28,7 @@ import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
 import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
-import { lockNodes } from './hosts/nodes-lock.ts';
+import { lockIdleNodes } from './procedure/guard.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
 import {
   collectSourceFindings,
@@ -210,7 +210,7 @@ export async function runPreflightAndGoals<F extends Facts>(
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);
   if (request.mode === 'plan') return printPlan(run, facts, steps.listGoals(context));
-  const lock = await lockNodes(hosts, request.administrator, steps.hostNames);
+  const lock = await lockIdleNodes(hosts, request, steps.hostNames);
   if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
   return reachGoalsUnderLock(run, steps, accepted).finally(lock.release);
 }

@@ -40,7 +40,7 @@ const isRegionStopped = ({ nodes }: View): boolean =>
   nodes.every(({ online, role, pendingOperation }) => online && role === undefined && pendingOperation === undefined);
 
 export function createRegionStopStep(region: ConnectedRegion, on: string): Step {
-  return createStep('stop PostgreSQL on all nodes: clients are disconnected', async () => {
+  return createStep('stop-region', 'stop PostgreSQL on all nodes: clients are disconnected', async () => {
     const view = await readView(region);
     expectOnlineAndUnpaused(view);
     await runOn(
@@ -58,10 +58,10 @@ export function createRegionStopStep(region: ConnectedRegion, on: string): Step 
  */
 export function createStepWhileStopped(
   region: ConnectedRegion,
-  says: string,
+  { id, says }: Omit<Step, 'run'>,
   run: (view: View) => Promise<unknown>,
 ): Step {
-  return createStep(says, async () => {
+  return createStep(id, says, async () => {
     const view = await readView(region);
     if (!isRegionStopped(view) || view.meta['target-role'] !== 'Stopped')
       throw new OperationalError(
@@ -72,7 +72,7 @@ export function createStepWhileStopped(
 }
 
 export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
-  return createStep('start PostgreSQL: clients can connect again', async () => {
+  return createStep('start-region', 'start PostgreSQL: clients can connect again', async () => {
     await runOn(region, on, cloneResourceArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
     await waitUntil(region, 'a node is the primary and clients can connect', () =>
       readView(region).then(
@@ -93,21 +93,27 @@ export function listStartAndCloneSteps(
 ): readonly [record: Step, start: Step, ...clones: Step[]] {
   const others = listNodes(region).filter((node) => node !== first);
   return [
-    createStepWhileStopped(region, `record that only ${first} has the data`, async (view) => {
-      for (const node of others) await runOn(region, node, setStandbyModeArgv(node, 'on'));
-      await Promise.all(
-        listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
-      );
-      // The agent may have been interrupted while it rebuilt a node, and left a base backup of the former data in DATA.cfpgsql-new. The
-      // agent would later move that outdated backup into place, so it is removed.
-      for (const node of listNodes(region))
-        await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
-      await setResourcePaths(region, view, { ...installation, on: first });
-      await runOn(region, first, cloneResourceArgv(view, '--cleanup'));
-    }),
+    createStepWhileStopped(
+      region,
+      { id: 'record-data', says: `record that only ${first} has the data` },
+      async (view) => {
+        for (const node of others) await runOn(region, node, setStandbyModeArgv(node, 'on'));
+        await Promise.all(
+          listNodes(region).map((node) => resetAgentState(region, view, { node, isFirst: node === first })),
+        );
+        // The agent may have been interrupted while it rebuilt a node, and left a base backup of the former data in DATA.cfpgsql-new. The
+        // agent would later move that outdated backup into place, so it is removed.
+        for (const node of listNodes(region))
+          await runAsPostgres(region, node, ['rm', '-rf', '--', `${installation.data}.cfpgsql-new`]);
+        await setResourcePaths(region, view, { ...installation, on: first });
+        await runOn(region, first, cloneResourceArgv(view, '--cleanup'));
+      },
+    ),
     createRegionStartStep(region, first),
     ...others.map((node) =>
-      createStep(`clone ${node} from ${first}: until then, no failover is possible`, () => cloneNode(region, node)),
+      createStep(`clone:${node}`, `clone ${node} from ${first}: until then, no failover is possible`, () =>
+        cloneNode(region, node),
+      ),
     ),
   ];
 }

@@ -9,7 +9,7 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
-import { listRemainingSteps, deleteProcedureFile, runRemainingSteps } from './procedure.ts';
+import { listRemainingSteps, runRemainingSteps } from './procedure.ts';
 import { listNodes, type ConnectedRegion } from './region.ts';
 
 type ProcedureOptions = ProcedureRequest &
@@ -59,7 +59,7 @@ function readValidRegionFile(
 
 /** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
 async function performDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan): Promise<0> {
-  if (procedure.kind !== 'major upgrade' || procedure.done.length > 0)
+  if (procedure.kind !== 'major upgrade' || procedure.finished.length > 0)
     throw new OperationalError(
       '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
     );
@@ -84,8 +84,7 @@ async function performPlan(
   if (options.plan) return 0;
   if (!(await askToContinue(options.yes, terminal, 'After an interruption, the same command continues.'))) return 2;
   try {
-    await runRemainingSteps(region, procedure, steps);
-    if (next === undefined) await deleteProcedureFile(region);
+    await runRemainingSteps(region, plan);
     region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
     return 0;
   } catch (error) {

@@ -64,7 +64,7 @@ export function createDryRunStep(region: ConnectedRegion, procedure: Procedure):
   const { successor, from, to } = procedure;
   const trial = `${from.data}.cfha-trial`;
   const run = runAsPostgres.bind(undefined, region, successor);
-  return createStep(`dry run: upgrade a copy of the data on ${successor}`, async () => {
+  return createStep('dry-run', `dry run: upgrade a copy of the data on ${successor}`, async () => {
     await run(['rm', '-rf', '--', trial]);
     for (const { name } of region.spec.nodes)
       await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectDiskSpace, from.data));
@@ -119,13 +119,13 @@ export function hasAllWal(standby: ControlData, primary: ControlData): boolean {
 function listArchiveSteps(
   region: ConnectedRegion,
   { successor, stamp }: Procedure,
-  [script, says]: readonly [keyof typeof upgradeScripts, string],
+  { script, ...step }: Omit<Step, 'run'> & { script: keyof typeof upgradeScripts },
 ): readonly Step[] {
   const directory = region.spec.postgres.archive?.directory;
   return directory === undefined
     ? []
     : [
-        createStepWhileStopped(region, says, () =>
+        createStepWhileStopped(region, step, () =>
           runAsPostgres(region, successor, scriptArgv(upgradeScripts[script], directory, stamp)),
         ),
       ];
@@ -144,23 +144,24 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
           `${successor} has not replayed all WAL of ${primary}. Use --back, then start again when the standby has no lag`,
         );
     }),
-    createStepWhileStopped(region, `upgrade the data of ${successor}`, (view) => {
+    createStepWhileStopped(region, { id: 'upgrade', says: `upgrade the data of ${successor}` }, (view) => {
       expectNoPromotion(view, procedure);
       return upgradeData(region, procedure, [from.data, locateNextData(procedure)]);
     }),
     createDirectorySwapStep(region, procedure),
-    ...listArchiveSteps(region, procedure, [
-      'setArchiveAside',
-      `move the WAL archive and its backups into its folder before-${stamp}`,
-    ]).flatMap((step) => [
+    ...listArchiveSteps(region, procedure, {
+      id: 'set-archive-aside',
+      script: 'setArchiveAside',
+      says: `move the WAL archive and its backups into its folder before-${stamp}`,
+    }).flatMap((step) => [
       step,
-      createStep('begin a new WAL archive', () =>
+      createStep('begin-archive', 'begin a new WAL archive', () =>
         runOn(region, successor, ['cfha', 'wal', 'init', `--data=${to.data}`]),
       ),
     ]),
     record,
     start,
-    createStep('collect the statistics of the planner', () =>
+    createStep('analyze', 'collect the statistics of the planner', () =>
       runAsPostgres(region, successor, [
         'timeout',
         '1h',
@@ -179,10 +180,15 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
 /** Returns the steps of --back that set the new version's WAL archive aside, and put the former version's archive back. */
 export function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
-    ...listArchiveSteps(region, procedure, [
-      'abandonArchive',
-      `move the new WAL archive into its folder abandoned-${procedure.stamp}`,
-    ]),
-    ...listArchiveSteps(region, procedure, ['returnArchive', 'put the former WAL archive back']),
+    ...listArchiveSteps(region, procedure, {
+      id: 'abandon-archive',
+      script: 'abandonArchive',
+      says: `move the new WAL archive into its folder abandoned-${procedure.stamp}`,
+    }),
+    ...listArchiveSteps(region, procedure, {
+      id: 'return-archive',
+      script: 'returnArchive',
+      says: 'put the former WAL archive back',
+    }),
   ];
 }

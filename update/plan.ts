@@ -12,7 +12,6 @@ import { listArchiveRollbackSteps, listMajorUpgradeSteps } from './major.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
-  acceptStepName,
   runDirectoryScripts,
   expectRollbackPossible,
   mightHaveChangedData,
@@ -55,13 +54,13 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
     );
     return planForward(region, await planNewProcedure(region, request), request);
   }
-  const { kind, undone, target } = recorded;
+  const { kind, rolledBack, target } = recorded;
   refuseIf(
     (kind === 'restore') !== (request.target !== undefined),
     `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
   );
   if (request.back === true) return planRollback(region, recorded);
-  refuseIf(undone !== undefined, 'a rollback is in progress. Continue it with --back');
+  refuseIf(rolledBack !== undefined, 'a rollback is in progress. Continue it with --back');
   if (request.accept === true) return planAccept(region, recorded);
   refuseIf(
     target.join() !== (request.target ?? []).join(),
@@ -86,7 +85,9 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
     primary,
     from,
     promotions: joinTimelineAttributes(view),
-    done: [],
+    settings: [],
+    finished: [],
+    awaitsAccept: false,
     stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
   };
   const procedure: Procedure =
@@ -154,14 +155,25 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
 const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure) =>
   (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
 
+function planRollingUpdate(region: ConnectedRegion, procedure: Procedure, request: ProcedureRequest): ProcedurePlan {
+  const steps = listRollingSteps(region, procedure, request);
+  // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the primary by now.
+  const passed = steps.slice(0, steps.findLastIndex(({ id }) => procedure.finished.includes(id)) + 1);
+  const [missed] = listRemainingSteps(procedure, passed);
+  refuseIf(
+    missed !== undefined,
+    `it is too late to ${missed?.says ?? ''}. Continue with the options that started the update, then start another update`,
+  );
+  return { procedure, steps, losses: [] };
+}
+
 /** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
   region: ConnectedRegion,
   procedure: Procedure,
   request: ProcedureRequest,
 ): Promise<ProcedurePlan> {
-  if (procedure.kind === 'rolling update')
-    return { procedure, steps: listRollingSteps(region, procedure, request), losses: [] };
+  if (procedure.kind === 'rolling update') return planRollingUpdate(region, procedure, request);
   refuseIf(
     (request.command ?? request.reboot ?? request.switchBack) !== undefined,
     '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
@@ -201,7 +213,7 @@ async function describeLogicalReplicationLosses(
 
 /** Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling update. */
 async function planRollback(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
-  const procedure = { ...recorded, undone: recorded.undone ?? [] };
+  const procedure = { ...recorded, rolledBack: recorded.rolledBack ?? [] };
   if (procedure.kind === 'rolling update')
     return {
       procedure,
@@ -211,10 +223,10 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
       ],
     };
   refuseIf(
-    procedure.done.includes(acceptStepName),
+    procedure.finished.includes('accept'),
     'the removal of the former data has started. Continue it with --accept',
   );
-  if (recorded.undone === undefined) await expectRollbackPossible(region, procedure, await readView(region));
+  if (recorded.rolledBack === undefined) await expectRollbackPossible(region, procedure, await readView(region));
   const steps = listRollbackSteps(
     region,
     procedure,
@@ -231,11 +243,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
 
 /** Returns the plan for --accept, which deletes the data from before the upgrade or restore. */
 async function planAccept(region: ConnectedRegion, procedure: Procedure): Promise<ProcedurePlan> {
-  refuseIf(
-    procedure.kind === 'rolling update' ||
-      listRemainingSteps(procedure, listDataReplacementSteps(region, procedure)).length > 0,
-    `the ${procedure.kind} is unfinished. Continue it without --accept`,
-  );
+  refuseIf(!procedure.awaitsAccept, `the ${procedure.kind} is unfinished. Continue it without --accept`);
   expectStreaming(await readView(region));
   return { procedure, steps: listAcceptSteps(region, procedure), losses: [] };
 }

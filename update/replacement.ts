@@ -67,9 +67,6 @@ export async function copyConfigurationFiles(
     await runAsPostgres(region, successor, argv);
 }
 
-/** The name of the last step before the procedure changes the region's data. Until this step has finished, the data are unchanged. */
-const lastCheckStepName = 'prove that no failover has happened meanwhile';
-
 /** Returns the `timeline` attributes of all nodes as one text. Every promotion changes this text. */
 export const joinTimelineAttributes = (view: View): string =>
   view.nodes.map((node) => getAttribute(view, node, 'timeline')).join();
@@ -91,21 +88,24 @@ export function listStoppingSteps(
 ): readonly Step[] {
   return [
     createRegionStopStep(region, procedure.primary),
-    createStepWhileStopped(region, lastCheckStepName, (view) => {
-      expectNoPromotion(view, procedure);
-      return prove(view);
-    }),
+    createStepWhileStopped(
+      region,
+      { id: 'last-check', says: 'prove that no failover has happened meanwhile' },
+      (view) => {
+        expectNoPromotion(view, procedure);
+        return prove(view);
+      },
+    ),
   ];
 }
-
-const renameStepName = 'give the data of each node the suffix .cfha-former, and put the new data in place';
 
 /**
  * Returns the step that renames each node's data directory to DATA.cfha-former. The future primary then gets the new data, and every other
  * node an empty directory.
  */
 export function createDirectorySwapStep(region: ConnectedRegion, procedure: Procedure): Step {
-  return createStepWhileStopped(region, renameStepName, (view) => {
+  const says = 'give the data of each node the suffix .cfha-former, and put the new data in place';
+  return createStepWhileStopped(region, { id: 'swap', says }, (view) => {
     expectNoPromotion(view, procedure);
     return runDirectoryScripts(region, procedure, () => 'replace');
   });
@@ -117,8 +117,8 @@ export function createDirectorySwapStep(region: ConnectedRegion, procedure: Proc
  * timeline, which can prevent a start with the former data.
  */
 export async function expectRollbackPossible(region: ConnectedRegion, procedure: Procedure, view: View): Promise<void> {
-  const { kind, done, primary, from } = procedure;
-  if (!done.includes(renameStepName)) {
+  const { kind, finished, primary, from } = procedure;
+  if (!finished.includes('swap')) {
     if (mightHaveChangedData(procedure) && getAttribute(view, findNode(view, primary), 'dataStatus') !== 'LATEST')
       throw new OperationalError(`${primary} no longer has the latest data. Run cfha switchover --to ${primary} first`);
   } else if (kind === 'restore') {
@@ -137,7 +137,7 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
 }
 
 /** Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the data. */
-export const mightHaveChangedData = ({ done }: Procedure): boolean => done.includes(lastCheckStepName);
+export const mightHaveChangedData = ({ finished }: Procedure): boolean => finished.includes('last-check');
 
 /** Returns the steps of --back. `more`: further steps that run while the region is stopped. */
 export function listRollbackSteps(
@@ -146,7 +146,7 @@ export function listRollbackSteps(
   more: readonly Step[],
 ): readonly Step[] {
   const { primary, successor, from, stamp } = procedure;
-  const removeNext = createStep(`remove ${locateNextData(procedure)}`, () =>
+  const removeNext = createStep('remove-next', `remove ${locateNextData(procedure)}`, () =>
     runAsPostgres(region, successor, ['rm', '-rf', '--', locateNextData(procedure)]),
   );
   if (!mightHaveChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
@@ -154,7 +154,10 @@ export function listRollbackSteps(
     createRegionStopStep(region, primary),
     createStepWhileStopped(
       region,
-      `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,
+      {
+        id: 'return-former',
+        says: `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,
+      },
       () => runDirectoryScripts(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty')),
     ),
     ...more,
@@ -163,15 +166,13 @@ export function listRollbackSteps(
   ];
 }
 
-/** The name of the first step of --accept. The step does nothing, but once it is recorded, --back is refused. */
-export const acceptStepName = 'give up the way back';
-
 /** Returns the steps of --accept, which remove the data from before the upgrade or restore on every node. */
 export function listAcceptSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
-    createStep(acceptStepName, () => Promise.resolve()),
+    // This step does nothing, but once it is recorded, --back is refused.
+    createStep('accept', 'give up the way back', () => Promise.resolve()),
     ...listNodes(region).map((node) =>
-      createStep(`remove ${locateFormerData(procedure)} on ${node}`, () =>
+      createStep(`remove-former:${node}`, `remove ${locateFormerData(procedure)} on ${node}`, () =>
         runAsPostgres(region, node, ['rm', '-rf', '--', locateFormerData(procedure)]),
       ),
     ),

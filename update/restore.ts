@@ -13,7 +13,7 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
   const exists = async (path: string) =>
     (await runAsPostgres(region, successor, scriptArgv('[ ! -e "$1" ] || echo yes', path))) !== '';
   return [
-    createStep(`restore into ${next} on ${successor}`, async () => {
+    createStep('restore', `restore into ${next} on ${successor}`, async () => {
       if (!(await exists(next)))
         region.report(
           (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??

@@ -42,7 +42,7 @@ export function listRollingSteps(
 ): readonly Step[] {
   const { primary, successor } = procedure;
   const switchOver = (from: string, to: string) =>
-    createStep(`switch over to ${to}: clients wait about two seconds`, () =>
+    createStep(`switchover:${to}`, `switch over to ${to}: clients wait about two seconds`, () =>
       runCfha(region, from, ['switchover', `--to=${to}`]),
     );
   const update = (node: string) => listNodeSteps(region, procedure, { ...options, node });
@@ -66,17 +66,23 @@ function listNodeSteps(
   { node, command, reboot }: RollingOptions & { node: string },
 ): readonly Step[] {
   return [
-    createStep(`stop PostgreSQL on ${node}`, async () => {
+    createStep(`standby:${node}`, `stop PostgreSQL on ${node}`, async () => {
       expectStreaming(await readView(region), node);
       await runCfha(region, node, ['standby', node]);
     }),
     // The cluster is stopped on the node too, because the update may replace Pacemaker and Corosync.
-    createStep(`stop the cluster on ${node}`, () => runOn(region, node, ['pcs', 'cluster', 'stop'])),
+    createStep(`stop-cluster:${node}`, `stop the cluster on ${node}`, () =>
+      runOn(region, node, ['pcs', 'cluster', 'stop']),
+    ),
     ...(command === undefined
       ? []
-      : [createStep(`run the command on ${node}`, () => runOn(region, node, ['sh', '-ec', command]))]),
-    ...(reboot === true ? [createStep(`reboot ${node}`, () => rebootNode(region, node))] : []),
-    createStep(`start ${node}, and wait until it streams`, async () => {
+      : [
+          createStep(`command:${node}`, `run the command on ${node}`, () =>
+            runOn(region, node, ['sh', '-ec', command]),
+          ),
+        ]),
+    ...(reboot === true ? [createStep(`reboot:${node}`, `reboot ${node}`, () => rebootNode(region, node))] : []),
+    createStep(`unstandby:${node}`, `start ${node}, and wait until it streams`, async () => {
       await runOn(region, node, ['pcs', 'cluster', 'start', '--wait=300']);
       await runCfha(region, node, ['unstandby', node]);
       region.report(

@@ -8,7 +8,7 @@ import { listNodeDifferenceFindings } from '../preflight/findings/node-differenc
 import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
 import { buildPackagesInstalledGoals, type SurveysByHost } from '../plan/goals/packages.ts';
 import type { Hosts } from '../hosts/connections.ts';
-import { lockNodes } from '../hosts/nodes-lock.ts';
+import { findUnfinishedProcedure, lockIdleNodes } from '../procedure/guard.ts';
 import { reachGoals, type SideEffects } from './goal-loop.ts';
 import { listPasswords, type Passwords } from '../region-file/passwords.ts';
 import type { Message } from '../messages/messages.ts';
@@ -42,6 +42,10 @@ export async function surveyAndInstall(
   const { request, spec, hosts } = given;
   const surveys = await surveyNodes(spec, hosts);
   const first = selectUsableSurveys(surveys);
+  // Halfway through an update, the preflight would report stopped servers and missing data, with remedies that do harm.
+  const unfinished =
+    request.mode === 'check' ? undefined : await findUnfinishedProcedure(hosts, request, Object.keys(first));
+  if (unfinished !== undefined) return refuse(request, unfinished);
   const unreached = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
   if (unreached.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
     return { surveys, installedPackages: false };
@@ -55,6 +59,11 @@ export async function surveyAndInstall(
     return { ended: 0 };
   }
   return installPackages(given, first);
+}
+
+function refuse({ printer, file }: BootstrapRequest, message: Message): SurveyOutcome {
+  printer.messages(`${file.name}: nothing was changed`, [message]);
+  return { ended: 2 };
 }
 
 function listFindingsNotFixedByPackages(
@@ -74,11 +83,8 @@ const selectUsableSurveys = (surveys: Readonly<Record<string, SurveyResult>>): S
 async function installPackages(given: PackageInstallationInput, first: SurveysByHost): Promise<SurveyOutcome> {
   const { request, spec, hosts } = given;
   const names = spec.nodes.map(({ name }) => name);
-  const lock = await lockNodes(hosts, request.administrator, names);
-  if ('code' in lock) {
-    request.printer.messages(`${request.file.name}: nothing was changed`, [lock]);
-    return { ended: 2 };
-  }
+  const lock = await lockIdleNodes(hosts, request, names);
+  if ('code' in lock) return refuse(request, lock);
   const secrets = listPasswords(given.passwords);
   const log = request.logFile === undefined ? discardingLog : await openLogFile(request.logFile, secrets);
   try {

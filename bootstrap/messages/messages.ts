@@ -310,6 +310,14 @@ export const preflightErrors = {
     `another cfha bootstrap is running: ${r.holder}`,
     'Wait until that run has finished. The lock is released even if the run is killed.',
   ],
+  PROCEDURE_UNFINISHED: (r: HostDetails & { what: string; command: string }): MessageText => [
+    `${r.what} is unfinished`,
+    `Finish it with ${r.command}, or end it with --back. If a node is lost for good, see docs/update.md.`,
+  ],
+  PROCEDURE_UNREADABLE: (r: HostDetails & { because: string }): MessageText => [
+    `/var/lib/cfha/procedure.json, the record of an update or a restore, cannot be read: ${r.because}`,
+    'Use the cfha that has started the update or restore. Remove the file only if none is unfinished.',
+  ],
 } as const;
 
 /** Messages that end the preflight unless an administrator accepts their code. */

@@ -3,7 +3,6 @@
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
 import { findUnreachedGoals, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
-import { lockNodes } from '../hosts/nodes-lock.ts';
 import type { Facts } from '../look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../look/installed-executable.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../messages/messages.ts';
@@ -11,6 +10,7 @@ import { listNodeNames } from '../plan/goals/nodes.ts';
 import { listGoals } from '../plan/plan.ts';
 import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
 import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../preflight/findings/cluster.ts';
+import { lockIdleNodes } from '../procedure/guard.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
 
@@ -21,7 +21,7 @@ export async function upgradeRegion(run: BootstrapRunContext, surveyed: readonly
   const errors = surveyed.filter((message) => !isNote(message) && !isPreflightWarningCode(message.code));
   if (errors.length > 0) return reportFailedPreflight(run, classifyFindings(errors, []));
   if (request.mode === 'plan') return checkAndUpgrade(run);
-  const lock = await lockNodes(hosts, request.administrator, listNodeNames(context));
+  const lock = await lockIdleNodes(hosts, request, listNodeNames(context));
   if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
   return checkAndUpgrade(run).finally(lock.release);
 }

@@ -29,7 +29,7 @@ import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-
 import { publishScript } from '../../lib/jobs/job.ts';
 import { confinementScript } from '../../lib/postgres/second-server/confinement.ts';
 import { upgradeScripts } from '../../update/major.ts';
-import { procedureFileScripts } from '../../update/procedure.ts';
+import { procedureFileScripts } from '../../bootstrap/procedure/record.ts';
 import { clientScript } from '../../update/region.ts';
 import { directoryScripts } from '../../update/replacement.ts';
 import { installedExecutableScript, tryExecutableScript } from '../../bootstrap/look/installed-executable.ts';

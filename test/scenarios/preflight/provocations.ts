@@ -196,12 +196,31 @@ const renamed: readonly Provocation[] = [
   { code: 'RESOURCE_ELSEWHERE', by: 'another id in the region file', says: 'the PostgreSQL resource of this cluster has the id postgresql, not pg', file: [['failover: safe', 'failover: safe, resources: { postgresql: pg }']] },
 ];
 
+const installation = { data, bindir: '/usr/lib/postgresql/15/bin' };
+const restore = {
+  kind: 'restore',
+  stamp: 'T',
+  primary: 'db1',
+  successor: 'db1',
+  promotions: ',',
+  target: ['--to=latest'],
+};
+const record = JSON.stringify({ ...restore, from: installation, to: installation, done: [] });
+// prettier-ignore
+const unfinished: readonly Provocation[] = [
+  { code: 'PROCEDURE_UNFINISHED', by: 'a restore that was killed', says: 'db1: the restore of T is unfinished', here: `echo '${record}' >/var/lib/cfha/procedure.json` },
+];
+// prettier-ignore
+const unreadable: readonly Provocation[] = [
+  { code: 'PROCEDURE_UNREADABLE', by: 'a damaged record', says: 'db2: /var/lib/cfha/procedure.json, … cannot be read: it is damaged…', there: 'echo { >/var/lib/cfha/procedure.json' },
+];
+
 type Together = Readonly<{ from: State; all: readonly Provocation[] }>;
 
 /** Provoked together; the nodes have their state before each of them. */
 export const provocations: readonly Together[] = [
   ...[servers, networks, foreign, disks, mounts, sizes, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
-  ...[changed, restarted, lines, byHand, renamed].map((all): Together => ({ from: 'bootstrapped', all })),
+  ...[changed, restarted, lines, byHand, renamed, unfinished, unreadable].map((all): Together => ({ from: 'bootstrapped', all })),
 ]; // prettier-ignore
 
 /** Findings about disks: provoked where disks are made. */

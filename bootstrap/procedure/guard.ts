@@ -1,0 +1,69 @@
+// Keeps bootstrap, adopt and upgrade from acting against an unfinished update or restore. The lock of the nodes cannot do that, because
+// the lock ends with the process that holds it.
+import { findConnectionError, findLastLine, type Hosts } from '../hosts/connections.ts';
+import { lockNodes, type NodesLock } from '../hosts/nodes-lock.ts';
+import type { Message } from '../messages/messages.ts';
+import type { BootstrapRequest } from '../request.ts';
+import { parseProcedure, procedureFile, procedureFileScripts, type Procedure } from './record.ts';
+
+type GuardedRequest = Pick<BootstrapRequest, 'administrator' | 'replaced'>;
+
+/**
+ * Returns true if bootstrap may run. A procedure that only waits for --accept allows it; a major upgrade even needs it. Once the region
+ * runs again, only the clones remain. A node that is lost by then can only be replaced, so --replace is allowed too.
+ */
+function allowsBootstrap({ finished, rolledBack, awaitsAccept }: Procedure, { replaced }: GuardedRequest): boolean {
+  if (awaitsAccept && rolledBack === undefined) return true;
+  return replaced !== undefined && (rolledBack ?? finished).includes('start-region');
+}
+
+function judgeRecord(host: string, text: string, request: GuardedRequest): Message | undefined {
+  const procedure = parseProcedure(text);
+  if (procedure === undefined)
+    return { code: 'PROCEDURE_UNREADABLE', host, because: 'it is damaged, or was written by a later cfha' };
+  if (allowsBootstrap(procedure, request)) return undefined;
+  const { kind, stamp, target, rolledBack } = procedure;
+  const isRollback = rolledBack !== undefined;
+  const command = kind === 'restore' ? 'cfha backup restore-region REGION.yaml' : 'cfha update REGION.yaml';
+  return {
+    code: 'PROCEDURE_UNFINISHED',
+    host,
+    what: `the ${isRollback ? 'rollback of the ' : ''}${kind} of ${stamp}`,
+    command: [command, ...(isRollback ? ['--back'] : target)].join(' '),
+  };
+}
+
+/**
+ * Returns the finding for a procedure that forbids the run; undefined if there is none. Reads all nodes, because the region file may list
+ * them in another order by now. A node that does not answer is left to the preflight, which reports it.
+ */
+export async function findUnfinishedProcedure(
+  hosts: Pick<Hosts, 'run'>,
+  request: GuardedRequest,
+  names: readonly string[],
+): Promise<Message | undefined> {
+  const argv = ['sh', '-euc', procedureFileScripts.read, 'procedure', procedureFile] as const;
+  const findings = await Promise.all(
+    names.map(async (host): Promise<Message | undefined> => {
+      const result = await hosts.run(host, { argv, timeoutMs: 660_000 });
+      if (findConnectionError(result) !== undefined) return undefined;
+      if (result.code !== 0)
+        return { code: 'PROCEDURE_UNREADABLE', host, because: findLastLine(result.stderr) ?? 'the node is busy' };
+      return result.stdout.trim() === '' ? undefined : judgeRecord(host, result.stdout, request);
+    }),
+  );
+  return findings.find((finding) => finding !== undefined);
+}
+
+/** Locks all nodes for a run that changes them. Returns a message instead if another run or an unfinished procedure forbids that. */
+export async function lockIdleNodes(
+  hosts: Pick<Hosts, 'run' | 'hold'>,
+  request: GuardedRequest,
+  names: readonly string[],
+): Promise<NodesLock | Message> {
+  const lock = await lockNodes(hosts, request.administrator, names);
+  if ('code' in lock) return lock;
+  const unfinished = await findUnfinishedProcedure(hosts, request, names);
+  if (unfinished !== undefined) await lock.release();
+  return unfinished ?? lock;
+}

@@ -1,0 +1,205 @@
+// The record of a procedure: what cfha 1.0.0 has written after each step, what this cfha writes, and what bootstrap makes of both.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from '@jest/globals';
+import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
+import { findUnfinishedProcedure, lockIdleNodes } from '../../../bootstrap/procedure/guard.ts';
+import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
+import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
+import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure.ts';
+import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
+import { accept, earlyRollback, major, majorRollback, restore, restoreRollback, rolling } from './recorded-steps.ts';
+import type { RecordedSteps } from './recorded-steps.ts';
+
+const cib = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
+const controlData = `Database system identifier: 7
+Database cluster state: shut down
+Latest checkpoint location: 0/1000028
+Latest checkpoint's TimeLineID: 1
+Minimum recovery ending location: 0/0
+Min recovery ending loc's timeline: 0
+wal_log_hints setting: on
+Bytes per WAL segment: 16777216
+WAL block size: 8192`;
+
+/** A running region whose nodes have these records. */
+function aRegion(files: Record<string, string>) {
+  const answer = (node: string, argv: readonly string[]): string => {
+    if (argv.includes(procedureFileScripts.read)) return files[node] ?? '';
+    if (argv.includes(procedureFileScripts.write)) files[node] = argv.at(-1) ?? '';
+    if (argv.includes(procedureFileScripts.remove)) files[node] = '';
+    if (argv.some((word) => word.endsWith('/pg_controldata'))) return controlData;
+    return argv[0] === 'cibadmin' ? cib : '';
+  };
+  const locks = new Set<string>();
+  const hosts: Hosts = {
+    run: (node, { argv }) => Promise.resolve({ code: 0, stdout: answer(node, argv), stderr: '' }),
+    hold: (node) => {
+      locks.add(node);
+      return Promise.resolve({ release: () => Promise.resolve(void locks.delete(node)) });
+    },
+    close: () => Promise.resolve(),
+  };
+  const spec = aSpec({ postgres: { ...aFile.postgres, archive: { directory: '/srv/wal' } } });
+  return { spec, hosts, report: () => undefined, files, locks };
+}
+
+const installation = (version: number) => ({
+  data: `/pg/${version}/main`,
+  bindir: `/usr/lib/postgresql/${version}/bin`,
+});
+const start = {
+  stamp: '20261201T101500Z',
+  primary: 'db1',
+  promotions: '00000001,',
+  from: installation(15),
+  target: [],
+};
+const starts = {
+  rolling: { ...start, kind: 'rolling update', successor: 'db2', to: installation(15) },
+  major: { ...start, kind: 'major upgrade', successor: 'db2', to: installation(17) },
+  restore: { ...start, kind: 'restore', successor: 'db1', to: installation(15), target: ['--to=latest'] },
+};
+const requests = {
+  rolling: { command: 'true', reboot: true, switchBack: true },
+  major: {},
+  restore: { target: ['--to=latest'] },
+};
+type Kind = keyof typeof starts;
+
+const texts = (steps: RecordedSteps) => steps.map(([, text]) => text);
+const ids = (steps: RecordedSteps) => steps.map(([id]) => id);
+
+/** A region with the record that cfha 1.0.0 has written after these steps. */
+const afterSteps = (kind: Kind, done: RecordedSteps, undone?: RecordedSteps) =>
+  aRegion({ db1: JSON.stringify({ ...starts[kind], done: texts(done), undone: undone && texts(undone) }) });
+
+async function listRemainingIds(region: ReturnType<typeof aRegion>, request: ProcedureRequest) {
+  const { procedure, steps } = await planProcedure(region, request);
+  return listRemainingSteps(procedure, steps).map(({ id }) => id);
+}
+
+/** Runs the plan with steps that do nothing, and is killed before the second one. Returns the ids of the steps that have run. */
+async function runOneStep(region: ReturnType<typeof aRegion>, request: ProcedureRequest): Promise<readonly string[]> {
+  const plan = await planProcedure(region, request);
+  const [ran, killed] = [[] as string[], new Error('killed')];
+  const run = (id: string) => (ran.length > 0 ? Promise.reject(killed) : Promise.resolve(ran.push(id)));
+  const steps = plan.steps.map((step) => ({ ...step, run: () => run(step.id) }));
+  await runRemainingSteps(region, { ...plan, steps }).catch((error: unknown) => expect(error).toBe(killed));
+  return ran;
+}
+
+const judge = async ({ hosts }: ReturnType<typeof aRegion>, replaced?: string) =>
+  findUnfinishedProcedure(hosts, { administrator: 'anna', replaced }, ['db1', 'db2']);
+
+const runs: readonly (readonly [string, Kind, ProcedureRequest, RecordedSteps, before: RecordedSteps])[] = [
+  ['a rolling update', 'rolling', {}, rolling, []],
+  ['a major upgrade', 'major', {}, major, []],
+  ['a restore', 'restore', {}, restore, []],
+  ['--accept of a major upgrade', 'major', { accept: true }, accept, major],
+  ['--accept of a restore', 'restore', { accept: true }, accept, restore],
+  ['--back of a major upgrade', 'major', { back: true }, majorRollback, major],
+  ['--back of a restore', 'restore', { back: true }, restoreRollback, restore],
+  ['--back before the last check', 'major', { back: true }, earlyRollback, major.slice(0, 2)],
+];
+
+describe.each(runs)('%s', (...[, kind, options, steps, before]) => {
+  const request = { ...requests[kind], ...options };
+  const killedAfter = (count: number) =>
+    options.back === true
+      ? afterSteps(kind, before, steps.slice(0, count))
+      : afterSteps(kind, [...before, ...steps.slice(0, count)]);
+
+  it.each([...steps.keys()])('that cfha 1.0.0 has left after %d steps runs each other step once', async (count) => {
+    const region = killedAfter(count);
+    for (const id of ids(steps).slice(count)) {
+      const isAllowed = options.accept === true;
+      expect((await judge(region))?.code).toBe(isAllowed ? undefined : 'PROCEDURE_UNFINISHED');
+      expect(await runOneStep(region, request)).toEqual([id]);
+    }
+    expect(await judge(region)).toBeUndefined();
+    expect(region.files['db1'] !== '').toBe(steps === major || steps === restore);
+  });
+});
+
+describe.each([
+  ['major', major, majorRollback],
+  ['restore', restore, restoreRollback],
+] as const)('the record of cfha 1.0.0: %s', (kind, steps, rollback) => {
+  it.each([...steps.keys(), steps.length])(
+    'after %d steps knows whether --back must return the data',
+    async (count) => {
+      const remaining = await listRemainingIds(afterSteps(kind, steps.slice(0, count)), {
+        ...requests[kind],
+        back: true,
+      });
+      expect(remaining).toEqual(ids(count < 3 ? earlyRollback : rollback));
+    },
+  );
+
+  it.each([...steps.keys()])('after %d steps refuses --accept', async (count) => {
+    const planned = planProcedure(afterSteps(kind, steps.slice(0, count)), { ...requests[kind], accept: true });
+    await expect(planned).rejects.toThrow('is unfinished. Continue it without --accept');
+  });
+
+  it('refuses --back once --accept has started', async () => {
+    const planned = planProcedure(afterSteps(kind, [...steps, ...accept.slice(0, 1)]), {
+      ...requests[kind],
+      back: true,
+    });
+    await expect(planned).rejects.toThrow('the removal of the former data has started');
+  });
+});
+
+describe('a record', () => {
+  it('of this cfha lacks the key without which cfha 1.0.0 refuses the file', async () => {
+    const region = afterSteps('major', major.slice(0, 3));
+    await runOneStep(region, {});
+    expect(JSON.parse(region.files['db1'] ?? '')).not.toHaveProperty('done');
+  });
+
+  it('is found and continued on its node, after the nodes were listed in another order', async () => {
+    const region = aRegion({ db2: afterSteps('major', major.slice(0, 3)).files['db1'] ?? '' });
+    expect(await runOneStep(region, {})).toEqual(['upgrade']);
+    expect(await judge(region)).toMatchObject({ code: 'PROCEDURE_UNFINISHED', host: 'db2' });
+    expect(Object.keys(region.files)).toEqual(['db2']);
+  });
+
+  it.each([
+    ['an unknown text', JSON.stringify({ ...starts.major, done: ['do something else'] })],
+    ['a later format', JSON.stringify({ ...starts.major, format: 3, done: [] })],
+    ['half of its text', '{"kind": "maj'],
+  ])('with %s is refused', async (_, text) => {
+    await expect(planProcedure(aRegion({ db1: text }), { back: true })).rejects.toThrow('on db1 is damaged');
+    expect(await judge(aRegion({ db1: text }))).toMatchObject({ code: 'PROCEDURE_UNREADABLE' });
+  });
+
+  it('refuses an option that would reboot a node which is back in the cluster', async () => {
+    const done = rolling.slice(0, 6).filter(([id]) => id !== 'reboot:db2');
+    await expect(planProcedure(afterSteps('rolling', done), requests.rolling)).rejects.toThrow(
+      'too late to reboot db2',
+    );
+  });
+});
+
+describe('bootstrap', () => {
+  it('names the command that continues', async () => {
+    expect(await judge(afterSteps('restore', []))).toMatchObject({
+      command: 'cfha backup restore-region REGION.yaml --to=latest',
+    });
+    expect(await judge(afterSteps('major', major, []))).toMatchObject({ command: 'cfha update REGION.yaml --back' });
+  });
+
+  it('may replace a node only once the region runs again', async () => {
+    const started = ids(major).indexOf('start-region') + 1;
+    expect(await judge(afterSteps('major', major.slice(0, started)), 'db1')).toBeUndefined();
+    expect(await judge(afterSteps('major', major.slice(0, started - 1)), 'db1')).toBeDefined();
+    expect(await judge(afterSteps('major', major, majorRollback.slice(0, 1)), 'db1')).toBeDefined();
+  });
+
+  it('releases the nodes when it is refused', async () => {
+    const { hosts, locks } = afterSteps('rolling', []);
+    const lock = await lockIdleNodes(hosts, { administrator: 'anna', replaced: undefined }, ['db1', 'db2']);
+    expect([lock, locks.size]).toMatchObject([{ code: 'PROCEDURE_UNFINISHED' }, 0]);
+  });
+});
