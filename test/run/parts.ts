@@ -182,6 +182,9 @@ export const parts: readonly Part[] = [
   suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes', {
     minutes: [15, 60],
   }),
+  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18', {
+    minutes: [20, 120],
+  }),
   suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', {
     minutes: [0, 60],
     shared: true,

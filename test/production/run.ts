@@ -1,0 +1,16 @@
+// The commands that handle data, on a production database with PostgreSQL 13, 15 and 18.
+import { onServers } from '../suite/on-servers.ts';
+import { runSuite } from '../suite/suite.ts';
+import { backupSourceCases } from './backup-source-cases.ts';
+import { fixtureCases } from './fixture-cases.ts';
+import { forEachVersion } from './fixture/stage.ts';
+import { sourceCases } from './source-cases.ts';
+import { upgradeCases } from './upgrade-cases.ts';
+
+const cases = [...fixtureCases, ...sourceCases, ...backupSourceCases, ...upgradeCases];
+
+await runSuite({
+  cases: (options) => forEachVersion(cases, options),
+  // One at a time, because the jobs of all stages share their locks.
+  play: onServers({ prefix: '/var/tmp/cfp-', jobs: 1, open: (rig, n) => ({ rig, n }) }),
+});
