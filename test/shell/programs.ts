@@ -28,6 +28,8 @@ import { inIpv6 } from '../unit/bootstrap/pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
 import { publishScript } from '../../lib/jobs/job.ts';
 import { confinementScript } from '../../lib/postgres/second-server/confinement.ts';
+import { layoutScript } from '../../lib/postgres/data/layout-script.ts';
+import { swapScripts } from '../../lib/postgres/data/swap.ts';
 import { upgradeScripts } from '../../update/major.ts';
 import { procedureFileScripts } from '../../bootstrap/procedure/record.ts';
 import { clientScript } from '../../update/region.ts';
@@ -155,6 +157,9 @@ export async function shellPrograms(): Promise<Programs> {
     },
     verifyScripts(),
     { ...procedureFileScripts, ...directoryScripts, ...upgradeScripts, client: clientScript },
+    Object.fromEntries(
+      Object.entries({ ...swapScripts, layout: layoutScript }).map(([name, text]) => [`data-${name}`, text]),
+    ),
     serviceUserPrograms,
     sourcePrograms,
     authorityPrograms,

@@ -1,11 +1,12 @@
 // Replaces a data directory by a copy of the primary's data (a base backup). All paths are in the parent of the data directory, on the same
 // file system, so that a rename is enough.
-import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
 import { exists, renameFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
 import { asServiceUser, isRootControlledPath } from '../../host/files/as-owner.ts';
+import { findSwapObstacle, readStorage } from './layout.ts';
 
 export type DataPaths = {
   /** The configured path of the data directory, which may be a symbolic link. */
@@ -48,7 +49,10 @@ function resolveTarget(path: string): string {
  * directory also gives undefined: its data are not necessarily lost, because their volume may not be mounted yet.
  */
 export function classifyMissingData(pgdata: string): 'empty' | 'incomplete' | undefined {
-  const names = listNames(pgdata)?.filter((name) => name !== 'lost+found');
+  // A link to the node's WAL volume is no data.
+  const isData = (name: string): boolean =>
+    name !== 'lost+found' && !(name === 'pg_wal' && lstatSync(`${pgdata}/pg_wal`).isSymbolicLink());
+  const names = listNames(pgdata)?.filter(isData);
   if (names === undefined) return undefined;
   if (names.length === 0) return 'empty';
   return exists(`${pgdata}/PG_VERSION`) && exists(`${pgdata}/global/pg_control`) ? undefined : 'incomplete';
@@ -73,12 +77,12 @@ export function inspectDataDirectoryParent(pgdata: string): {
   const { data } = buildDataPaths(pgdata);
   const parent = dirname(data);
   const { bavail, bsize } = statfsSync(parent);
-  return { freeBytes: bavail * bsize, obstacle: findRenameObstacle(data, parent) };
+  return { freeBytes: bavail * bsize, obstacle: findRenameObstacle(data) };
 }
 
-function findRenameObstacle(data: string, parent: string): string | undefined {
-  if (exists(data) && statSync(data).dev !== statSync(parent).dev)
-    return `${data} is a file system of its own, so a rename cannot replace it by a base backup`;
+function findRenameObstacle(data: string): string | undefined {
+  const obstacle = findSwapObstacle(readStorage(data));
+  if (obstacle !== undefined) return obstacle;
   if (exists(`${data}/pg_wal`) && lstatSync(`${data}/pg_wal`).isSymbolicLink())
     return `${data}/pg_wal is a link to ${realpathSync(`${data}/pg_wal`)}, which a base backup would not preserve: an administrator must decide where the WAL is stored`;
   return undefined;

@@ -1,0 +1,79 @@
+import { afterAll, describe, expect, it } from '@jest/globals';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Argv, Result } from '../../../../../lib/host/processes/exec.ts';
+import { layoutArgv, parseLayout } from '../../../../../lib/postgres/data/layout-script.ts';
+import { findSwapObstacle, readStorage } from '../../../../../lib/postgres/data/layout.ts';
+import { swapScripts } from '../../../../../lib/postgres/data/swap.ts';
+import { isRoot } from '../../../service-user.ts';
+import { makeData, write } from './pretend-data.ts';
+
+const top = mkdtempSync(join(tmpdir(), 'cfha-layout-'));
+afterAll(() => rmSync(top, { recursive: true }));
+const makeFolder = (): string => mkdtempSync(join(top, 'a node '));
+const checkArgv = (data: string): Argv => ['sh', '-euc', swapScripts.check, 'check', data];
+
+function run([program, ...words]: Argv): Result {
+  const { status, stdout, stderr } = spawnSync(program, words, { encoding: 'utf8' });
+  return { code: status ?? undefined, stdout, stderr };
+}
+
+it('the layout has the links, and the configuration files outside with their includes', () => {
+  const folder = makeFolder();
+  const [data, ssd, wal] = [`${folder}/data`, `${folder}/ssd`, `${folder}/wal`];
+  makeData(data, 'one', { tablespace: ssd, wal });
+  write(`${data}/postmaster.opts`, `postgres "-D" "${data}" "-c" "config_file=${folder}/etc/postgresql.conf"\n`);
+  write(
+    `${folder}/etc/postgresql.conf`,
+    "# include 'no.conf'\nINCLUDE_DIR = 'conf.d' # more\ninclude_if_exists 'none'\n",
+  );
+  write(`${folder}/etc/conf.d/a.conf`, "include '../it''s.conf'\n");
+  write(`${folder}/etc/it's.conf`, '');
+  const storage = {
+    data,
+    wal: { kind: 'link', path: wal },
+    tablespaces: [{ oid: '16384', location: ssd }],
+    mounts: [],
+  };
+  const configFiles = ['postgresql.conf', 'conf.d/a.conf', "it's.conf"].map((name) => `${folder}/etc/${name}`);
+  expect(parseLayout(run(layoutArgv(data)))).toEqual({ ...storage, configFiles });
+  expect(readStorage(data)).toEqual(storage);
+  expect([findSwapObstacle(readStorage(data)), run(checkArgv(data)).code]).toEqual([undefined, 0]);
+});
+
+describe('a swap is refused in the same words on this host and on another', () => {
+  const relinkWal = (data: string, target: string): void => {
+    rmSync(`${data}/pg_wal`, { recursive: true });
+    symlinkSync(target, `${data}/pg_wal`);
+  };
+  it.each<[string, (data: string) => void]>([
+    ['pg_tblspc/7, inside the data directory', (data) => mkdirSync(`${data}/pg_tblspc/7`)],
+    ['base, inside the data directory. Move its', (data) => symlinkSync('../base', `${data}/pg_tblspc/7`)],
+    ['base, inside the data directory. Move that', (data) => relinkWal(data, 'base')],
+    ['which is missing', (data) => relinkWal(data, '../unmounted')],
+  ])('%s', (words, change) => {
+    const data = `${makeFolder()}/data`;
+    makeData(data, 'one');
+    change(data);
+    expect(findSwapObstacle(readStorage(data))).toContain(words);
+    expect(run(checkArgv(data)).stderr.trim()).toBe(findSwapObstacle(readStorage(data)));
+  });
+
+  (isRoot ? it : it.failing).each(['data', 'data/pg_wal', 'ssd/PG_15_1/5'])('a bind mount at %s', (path) => {
+    const folder = makeFolder();
+    makeData(`${folder}/data`, 'one', { tablespace: `${folder}/ssd` });
+    const mounted = [
+      'unshare',
+      '--mount',
+      'sh',
+      '-ec',
+      'mount --bind "$0" "$0"; exec "$@"',
+      `${folder}/${path}`,
+    ] as const;
+    const obstacle = findSwapObstacle(parseLayout(run([...mounted, ...layoutArgv(`${folder}/data`)])));
+    expect(obstacle).toContain(`${folder}/${path} is a `);
+    expect(run([...mounted, ...checkArgv(`${folder}/data`)]).stderr.trim()).toBe(obstacle);
+  });
+});
