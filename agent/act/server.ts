@@ -7,6 +7,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { sendSignal, type Process } from '../../lib/host/processes/processes.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { promoteServerArgv, startServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { readLastErrors, readTablespaceDirectories } from '../../lib/postgres/server/server-log.ts';
 import { query, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
@@ -129,7 +130,16 @@ export async function promoteServer(context: ActionContext): Promise<StepOutcome
     waitWhileArchiveAnswers(context, 'promote', runInServerEnvironment(context, argv)),
   );
   const remark: StepOutcome = ended > 0 ? { remark: { code: 'SESSIONS_ENDED', count: ended } } : {};
-  return result === undefined ? remark : { ...remark, ...convertExitToOutcome({ do: 'promote server' }, result) };
+  if (result === undefined) return remark;
+  const outcome =
+    result.code === 0 ? await archiveFirstSegment(context) : convertExitToOutcome({ do: 'promote server' }, result);
+  return { ...remark, ...outcome };
+}
+
+/** A failure is only a warning, because archive_timeout or further writes end the segment later. */
+async function archiveFirstSegment(context: ActionContext): Promise<StepOutcome> {
+  const message = await switchFirstSegment(buildSuperuserTarget(context));
+  return message === undefined ? {} : { remark: { code: 'STEP_FAILED', step: 'switch WAL segment', message } };
 }
 
 /** Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by a group. */

@@ -3,6 +3,7 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
+import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { closeGate, resetClientConnections, createGate, openGate } from '../gate/gate.ts';
@@ -102,6 +103,10 @@ async function promoteServer(site: Site): Promise<void> {
   const argv = promoteServerArgv({ pgctl: `${programs}/pg_ctl`, data, seconds: 60 });
   site.log(['INFO', 'server promoting']);
   await runProgram(site, asUserArgv(site.user, argv), 70);
+  const target = buildLocalConnectionTarget(site, readLivePidFile(site));
+  const failure = target && (await switchFirstSegment(target));
+  if (failure !== undefined)
+    site.log(['WARNING', `The first segment of the new timeline is archived only later: ${failure}`]);
 }
 
 const endSessionsSql = `select count(pg_terminate_backend(pid)) from pg_stat_activity

@@ -1,0 +1,48 @@
+// Tests whether a server's archiver works, and gives it the first segment of a new timeline.
+import { describeSessionFailure } from '../client/failure.ts';
+import { openSession, type ConnectionTarget } from '../client/session.ts';
+
+/** SQL for whether the server archives its WAL. A standby does so only with archive_mode = always. */
+export const isArchivingSql = `(current_setting('archive_mode') = 'always' or (current_setting('archive_mode') = 'on' and not pg_is_in_recovery()))`;
+
+/**
+ * SQL for the seconds that the oldest file has waited for a stalled archiver; null if the archiver keeps up. pg_stat_archiver counts no
+ * failure if archive_command is missing, is killed or hangs, so only the `.ready` files show such a stall. The archiver is stalled if
+ * - a file has waited for five minutes,
+ * - files have waited for a minute in which none was archived, or
+ * - 32 files have piled up since the last success. The times of the files have whole seconds, hence the margins.
+ */
+export const archiveStallSql = `(select extract(epoch from now() - oldest)::int
+ from (select count(*) as files, min(modification) as oldest from pg_ls_archive_statusdir() where name like '%.ready') waiting, pg_stat_archiver
+ where ${isArchivingSql} and (oldest < now() - interval '5 min'
+ or (oldest is not null and greatest(oldest, last_archived_time) < now() - interval '1 min')
+ or (files >= 32 and oldest < now() - interval '3 s' and coalesce(last_archived_time < oldest + interval '1 s', true))))`;
+
+/** How long a promotion waits for the switch, in ms. The server completes a slower switch without its client. */
+const switchWaitMs = 200;
+
+/**
+ * Ends the current segment of a server that has just been promoted, so that the segment is archived at once. Until then no restore can
+ * reach the new timeline, or the last commits before it. Returns why the server was not reached or has refused; never throws.
+ */
+export async function switchFirstSegment(target: ConnectionTarget): Promise<string | undefined> {
+  try {
+    const session = await openSession({
+      ...target,
+      connectMs: 2000,
+      timeoutMs: switchWaitMs,
+      settings: { statement_timeout: '0' },
+    });
+    return await session
+      .query(`select pg_switch_wal() where ${isArchivingSql}`)
+      .then(() => undefined, describeRefusal)
+      .finally(session.end);
+  } catch (error) {
+    return describeSessionFailure(error).message;
+  }
+}
+
+function describeRefusal(error: unknown): string | undefined {
+  const { kind, message } = describeSessionFailure(error);
+  return kind === 'hung' ? undefined : message;
+}
