@@ -9,6 +9,8 @@ import type { SiteRecord } from '../lib/pair/site-record.ts';
 import { cacheResult, shareConcurrentCalls, type TimedResult } from './shared-answer.ts';
 import type { HealthFailure, HealthCheckResult } from './answer.ts';
 import {
+  addArchiveStall,
+  archiveStallQuery,
   selectTestWriteSql,
   readHealthState,
   healthStateSql,
@@ -124,6 +126,7 @@ function createStateAndWriteCheck(
   { testWriteValidMs, testWriteSql }: TestWriteOptions,
 ): () => Promise<ServerCheckResult> {
   let lastTestWriteMs = -Infinity;
+  const addStall = createStallCheck(session);
   const failed = (failure: HealthFailure): ServerCheckResult => {
     lastTestWriteMs = -Infinity;
     return { state: undefined, written: false, failure };
@@ -137,7 +140,7 @@ function createStateAndWriteCheck(
   return async () => {
     const answer = await session.ask(healthStateSql);
     if ('failure' in answer) return failed(toHealthFailure(answer.failure));
-    const state = readHealthState(answer.rows[0]);
+    const state = await addStall(readHealthState(answer.rows[0]));
     if (state.inRecovery || !state.mayWrite) {
       lastTestWriteMs = -Infinity;
       return { state, written: false, failure: undefined };
@@ -145,6 +148,18 @@ function createStateAndWriteCheck(
     return getMonotonicMs() - lastTestWriteMs < testWriteValidMs
       ? { state, written: true, failure: undefined }
       : makeTestWrite(state);
+  };
+}
+
+/** How long the result of `archiveStallQuery` is reused, in ms. The query reads a directory that grows while the archiver is stalled. */
+const stallValidMs = 10_000;
+
+/** Returns a function that adds the archiver's stall to a state. A failed query must not take a working primary from its clients. */
+function createStallCheck(session: PersistentSession): (state: HealthState) => Promise<HealthState> {
+  const ask = cacheResult(() => session.ask(archiveStallQuery), stallValidMs, getMonotonicMs);
+  return async (state) => {
+    const answer = state.archive.mayTestStall === true ? await ask() : undefined;
+    return answer !== undefined && 'rows' in answer ? addArchiveStall(state, answer.rows[0]) : state;
   };
 }
 

@@ -160,7 +160,7 @@ export const metrics = {
   },
   cfha_archive_failing: {
     type: 'gauge',
-    help: '1 if the last attempt to archive a WAL file has failed',
+    help: '1 if the last attempt to archive a WAL file has failed, or if files wait for a stalled archiver',
     read: createServerReader(isArchiveFailing),
   },
   cfha_cluster_answers: {

@@ -240,7 +240,7 @@ function measureArchive({ server }: ServiceFacts): Measurement {
   return server.archiveFails
     ? createMeasurement(
         'critical',
-        `the last attempt to archive a WAL file has failed, and ${server.waitingFiles} files are waiting`,
+        `the last attempt to archive a WAL file has failed or hangs, and ${server.waitingFiles} files are waiting`,
         waiting,
       )
     : createMeasurement('ok', `${server.waitingFiles} WAL files wait for the archive`, waiting);

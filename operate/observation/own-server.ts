@@ -1,8 +1,14 @@
-// Queries the local PostgreSQL server for `cfha status`, in one session.
+// Queries the local PostgreSQL server for `cfha status`.
 import type { ActionContext } from '../../agent/context.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { QueryResult, Row } from '../../lib/postgres/client/session.ts';
-import { healthStateSql, readHealthState, type HealthState } from '../../lib/postgres/server/health-state.ts';
+import {
+  addArchiveStall,
+  archiveStallQuery,
+  healthStateSql,
+  readHealthState,
+  type HealthState,
+} from '../../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../../lib/postgres/server/warnings.ts';
 import type { Warning } from '../../meta/status-problems.ts';
 import { queryInContext } from '../local-query.ts';
@@ -41,7 +47,7 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   // read-only.
   const settings = parameters.monitor_user === '' ? { default_transaction_read_only: undefined } : {};
   const answers = await queryInContext(context, statements, settings);
-  const state = parseFirstRow(answers[1], readHealthState);
+  const state = await addStall(context, parseFirstRow(answers[1], readHealthState));
   const drift = parseFirstRow(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
   return {
     ...{ local: parseFirstRow(answers[0], parseLocalReplication), state, drift },
@@ -51,6 +57,12 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
     ].slice(0, maxWarnings),
     isHung: answers.some((answer) => 'failure' in answer && answer.failure.kind === 'hung'),
   };
+}
+
+async function addStall(context: ActionContext, state: HealthState | undefined): Promise<HealthState | undefined> {
+  if (state?.archive.mayTestStall !== true) return state;
+  const [answer] = await queryInContext(context, [archiveStallQuery]);
+  return parseFirstRow(answer, (row) => addArchiveStall(state, row)) ?? state;
 }
 
 /** Parses the first row of a query result. Returns undefined for a failed query, and for a row with unexpected columns. */

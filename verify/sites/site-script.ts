@@ -5,8 +5,10 @@ import { ownStatusVariable } from '../../sites/paths.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
+import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 
-const archiverQuery = `SELECT archived_count || ' ' || (last_failed_time IS NULL OR coalesce(last_archived_time > last_failed_time, false))
+const archiverQuery = `SELECT archived_count || ' ' || ((last_failed_time IS NULL OR coalesce(last_archived_time > last_failed_time, false))
+ AND ${archiveStallSql} IS NULL)
  FROM pg_stat_archiver`;
 
 /** Returns the script that prints a site's facts. Each line is `key value`, and the last line is `end`. */

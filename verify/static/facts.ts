@@ -73,7 +73,12 @@ export type ServerFacts = {
   readonly tablespaces: readonly string[];
   /** The roles and pg_hba.conf lines that are weaker than SCRAM; at most 100 of each. */
   readonly passwords: WeakPasswords;
-  readonly archiver: { readonly last: string; readonly failed: number; readonly failing: boolean };
+  readonly archiver: {
+    readonly last: string;
+    readonly failed: number;
+    readonly failing: boolean;
+    readonly stalledSeconds?: number | null;
+  };
 };
 
 export type NodeFacts = {

@@ -13,6 +13,7 @@ import { agentSettings, checkedSettings } from './setting-names.ts';
 import { listFenceDevices, readBindir, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
+import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
@@ -38,7 +39,7 @@ export const serverFactsQuery = `SELECT json_build_object(
   'slots', (SELECT coalesce(json_agg(json_build_object('name', slot_name, 'active', active, 'walStatus', coalesce(wal_status, ''), 'synced', coalesce((to_jsonb(s)->>'synced')::bool, false))), '[]') FROM pg_replication_slots s WHERE NOT temporary),
   'tablespaces', (SELECT coalesce(json_agg(place), '[]') FROM (SELECT pg_tablespace_location(oid) AS place FROM pg_tablespace) s WHERE place LIKE '/%'),
   'passwords', (${weakPasswordsQuery}),
-  'archiver', (SELECT json_build_object('last', coalesce(last_archived_wal, ''), 'failed', failed_count,
+  'archiver', (SELECT json_build_object('last', coalesce(last_archived_wal, ''), 'failed', failed_count, 'stalledSeconds', ${archiveStallSql},
     'failing', coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false)) FROM pg_stat_archiver));
 `;
 

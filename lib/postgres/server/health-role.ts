@@ -1,5 +1,6 @@
-// Defines the database role of the HTTP health endpoint, `cfha serve`. The role may read statistics and call one function, which makes a
-// test write. An attacker with this role can do nothing else. https://www.postgresql.org/docs/current/predefined-roles.html
+// Defines the database role of the HTTP health endpoint, `cfha serve`. The role may read statistics, list the files that wait for the
+// archiver, and make a test write. An attacker with this role can do nothing else.
+// https://www.postgresql.org/docs/current/predefined-roles.html
 export const healthRole = 'cfha_health';
 export const healthDatabase = 'postgres';
 
@@ -27,6 +28,7 @@ END $do$;
 ALTER ROLE ${healthRole} LOGIN ${noPrivileges} CONNECTION LIMIT 10;
 ALTER ROLE ${functionOwner} NOLOGIN ${noPrivileges};
 GRANT pg_read_all_stats TO ${healthRole};
+GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_archive_statusdir() TO ${healthRole};
 CREATE SCHEMA IF NOT EXISTS ${healthRole};
 ALTER SCHEMA ${healthRole} OWNER TO CURRENT_USER;
 REVOKE ALL ON SCHEMA ${healthRole} FROM PUBLIC;

@@ -1,5 +1,6 @@
 // Queries the state of the PostgreSQL server on this host, as one row.
 import { requireRow, readBoolean, readCount, readList, readOptionalNumber, readText, type Row } from '../client/row.ts';
+import { archiveStallSql, isArchivingSql } from './archiver.ts';
 import { healthRole, testWriteFunction } from './health-role.ts';
 
 export type HealthState = {
@@ -39,6 +40,10 @@ export type ArchiveState = {
   readonly failed: number;
   readonly archivedAt: number | null;
   readonly failedAt: number | null;
+  /** True if the server archives, and the session's role may run `archiveStallQuery`. */
+  readonly mayTestStall?: true | undefined;
+  /** How long the oldest file has waited for a stalled archiver. `addArchiveStall` adds this value. */
+  readonly stalledSeconds?: number | undefined;
 };
 
 export type ServerDetails = {
@@ -120,9 +125,19 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
    pg_wal_lsn_diff(written, confirmed_flush_lsn)) order by slot_name), '[]')::text
    from pg_replication_slots) as slots,
  (select json_build_array(archived_count, failed_count, extract(epoch from last_archived_time), 
-   case when current_setting('archive_mode') <> 'off' then extract(epoch from last_failed_time) end)::text
+   case when current_setting('archive_mode') <> 'off' then extract(epoch from last_failed_time) end,
+   ${isArchivingSql} and has_function_privilege('pg_ls_archive_statusdir()', 'execute'))::text
    from pg_stat_archiver) as archive
  from s left join r on true`;
+
+/** This query is no part of `healthStateSql`, because a role without the privilege could then not read the state at all. */
+export const archiveStallQuery = `select ${archiveStallSql} as stalled`;
+
+/** Adds the row that `archiveStallQuery` has selected to a state. */
+export function addArchiveStall(state: HealthState, row: Row | undefined): HealthState {
+  const stalled = row?.['stalled'];
+  return typeof stalled === 'number' ? { ...state, archive: { ...state.archive, stalledSeconds: stalled } } : state;
+}
 
 /**
  * The statement that tests whether the server can write. The statement commits a WAL record, and changes no table. With
@@ -195,6 +210,12 @@ function readSlotState(entry: unknown): SlotState {
 }
 
 function readArchiveState(entry: unknown): ArchiveState {
-  const { number } = createElementReaders(entry);
-  return { archived: number(0) ?? 0, failed: number(1) ?? 0, archivedAt: number(2), failedAt: number(3) };
+  const { number, flag } = createElementReaders(entry);
+  return {
+    archived: number(0) ?? 0,
+    failed: number(1) ?? 0,
+    archivedAt: number(2),
+    failedAt: number(3),
+    mayTestStall: flag(4) || undefined,
+  };
 }

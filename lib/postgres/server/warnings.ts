@@ -19,9 +19,9 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
   ];
 }
 
-/** Returns true if the last attempt to archive a WAL file has failed. */
+/** Returns true if the last attempt to archive a WAL file has failed, or if the archiver is stalled. */
 export const isArchiveFailing = ({ archive }: HealthState): boolean =>
-  (archive.failedAt ?? 0) > (archive.archivedAt ?? 0);
+  (archive.failedAt ?? 0) > (archive.archivedAt ?? 0) || archive.stalledSeconds !== undefined;
 
 function findSlotWarning(
   { name, lost, active, safeBytes, backlogBytes }: SlotState,

@@ -87,7 +87,8 @@ export const replicationChecks: readonly Check[] = [
       if (primary === undefined) return createUnknownVerdict('the primary does not answer');
       const { settings, archiver } = primary.server;
       if (!isArchiveConfigured(settings)) return createInapplicableVerdict('no archive is configured');
-      return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : [], archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
+      const stalled = typeof archiver.stalledSeconds === 'number' ? [`${primary.node}: a WAL file has waited ${String(archiver.stalledSeconds)} s to be archived`] : [];
+      return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : stalled, archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
     },
     remedy: 'read PostgreSQL’s log to find out why archive_command or archive_library failed',
   },

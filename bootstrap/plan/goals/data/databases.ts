@@ -34,6 +34,9 @@ function findRoleMismatches(
         : [`role ${role.name} differs from the region file: ${differences.join(', ')}`];
     }),
     ...(roles[healthRole] === undefined ? [`role ${healthRole} of cfha serve is missing`] : []),
+    ...(attributes[healthRole]?.includes('no archive status') === true
+      ? [`role ${healthRole} may not list the files that wait for the archiver`]
+      : []),
   ];
 }
 

@@ -168,6 +168,8 @@ describe('the static checks', () => {
 
   it('judge an archive that archive_library writes', () => {
     const settings = { ...aServer().settings, archive_command: '', archive_library: 'basic_archive' };
+    const stalled = { last: '', failed: 0, failing: false, stalledSeconds: 600 };
+    expect(broken(facts({ nodes: both({ settings, archiver: stalled }) }))).toEqual(['ARCHIVE_WORKS']);
     const archiver = { last: '', failed: 3, failing: true };
     expect(broken(facts({ nodes: both({ settings, archiver }) }))).toEqual(['ARCHIVE_WORKS']);
     const server = aServer({ settings: { ...aServer().settings, archive_library: 'basic_archive' } });
