@@ -7,6 +7,8 @@ import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryServerWalState } from './server-query.ts';
 import { readFirstBytes, nodeFileSystem } from './disk.ts';
+import { readBackupCatalog } from './archive-contents/backups.ts';
+import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { isSegmentFile, listArchive, type ArchiveListing } from './archive-contents/listing.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
@@ -92,6 +94,12 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
     const { bavail, bsize } = statfsSync(directory);
     const status = buildWalStatus({
       ...{ directory, listing, segmentBytes: findSegmentBytes(directory, listing), freeBytes: bavail * bsize },
+      catalog: readBackupCatalog(directory),
+      history: readArchivedHistory(
+        nodeFileSystem,
+        directory,
+        'server' in answer ? answer.server.timeline : findNewestTimeline(listing),
+      ),
       nowMs: timeOfDayMs(),
       server: 'server' in answer ? answer.server : { silent: 'silent' in answer ? answer.silent : answer.absent },
     });
@@ -100,11 +108,18 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
   });
 }
 
-/** Returns the size of a WAL segment, from the header of the archive's first segment; PostgreSQL's default if there is no valid header. */
+/** Returns the newest timeline with an archived segment. A restore cannot reach a timeline that has only its history file. */
+function findNewestTimeline({ files }: ArchiveListing): number {
+  return files.reduce((newest, { wal }) => (wal.kind === 'segment' ? Math.max(newest, wal.timeline) : newest), 1);
+}
+
+/** Returns the size of a WAL segment, from the first valid header in the archive; PostgreSQL's default if there is none. */
 export function findSegmentBytes(directory: string, { files }: ArchiveListing): number {
-  const first = files.find(isSegmentFile);
-  const header = first && parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${first.name}`, walHeaderBytes));
-  return header?.segmentBytes ?? 16 * 1024 * 1024;
+  for (const { name } of files.filter(isSegmentFile)) {
+    const header = parseWalHeader(readFirstBytes(nodeFileSystem, `${directory}/${name}`, walHeaderBytes));
+    if (header !== undefined) return header.segmentBytes;
+  }
+  return 16 * 1024 * 1024;
 }
 
 /** Runs `cfha wal init`. Exit code 0: the directory is now the archive of this database cluster; 1: after an error. */

@@ -4,7 +4,8 @@ import { mkdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../lib/host/clock.ts';
-import { ignoreErrors, nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
+import { nodeFileSystem, syncDirectory, unfinishedSuffix, replaceTextFile } from './disk.ts';
+import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
@@ -50,6 +51,7 @@ export function planPruning(directory: string, server: ServerWalState, limits: R
   const found = {
     listing: listArchive(directory),
     catalog: readBackupCatalog(directory),
+    history: readArchivedHistory(nodeFileSystem, directory, server.timeline),
     labelledSince: readLabelledSince(directory),
     server,
     notes: readStandbyNotes(directory),
@@ -78,7 +80,7 @@ function readEarlierClockMs(directory: string): number {
   try {
     return Math.min(statSync(probe).mtimeMs, timeOfDayMs());
   } finally {
-    ignoreErrors(() => nodeFileSystem.unlinkSync(probe));
+    removeIfPresent(probe);
   }
 }
 

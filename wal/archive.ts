@@ -8,7 +8,7 @@ import {
   copyBytes,
   findDifference,
   readFirstBytes,
-  ignoreErrors,
+  cleanUp,
   readFileSize,
   syncFile,
   unfinishedSuffix,
@@ -38,9 +38,10 @@ export function archiveFile(request: ArchiveCommandArguments, disk: FileSystem):
   try {
     const named = parseWalName(request.name);
     if (named === undefined) throw new ExpectedError(`${request.name} is not the name of a WAL file`);
-    if (named.kind === 'history') queueInheritedSegments(request.path, request.directory, disk);
+    const warning =
+      named.kind === 'history' ? queueInheritedSegments(request.path, request.directory, disk) : undefined;
     placeInArchive(request, readAndVerifyHeader(request, named, disk), disk);
-    return { code: 0 };
+    return warning === undefined ? { code: 0 } : { code: 0, says: `${request.name}: ${warning}` };
   } catch (error) {
     // The error of a failed write or fsync has no path, so the message names the archive.
     const where = getErrorCode(error) === undefined ? '' : `the copy to ${request.directory} failed: `;
@@ -84,7 +85,7 @@ function placeInArchive(request: ArchiveCommandArguments, header: WalHeader | un
     if (!linkUnlessTargetExists(disk, part, target) && !isArchivedAlready(request, header, disk))
       throw new ExpectedError(`another process removed the file from ${directory} during the copy`);
   } finally {
-    ignoreErrors(() => disk.unlinkSync(part));
+    cleanUp(() => disk.unlinkSync(part));
   }
   syncFile(disk, target, directory);
 }

@@ -1,5 +1,6 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
+import { getErrorCode } from './outcome.ts';
 
 /** A parsed call of `cfha wal archive %p %f` or `cfha wal restore %f %p`. */
 export type WalFileCommand = {
@@ -31,7 +32,8 @@ function parseArguments(
     const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
     const isValid = action === 'restore' || values.mirror === undefined;
     return { words: isValid ? positionals : [], directory: values.directory, mirror: values.mirror };
-  } catch {
+  } catch (error) {
+    if (getErrorCode(error)?.startsWith('ERR_PARSE_ARGS') !== true) throw error;
     return { words: [], directory: undefined };
   }
 }

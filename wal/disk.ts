@@ -1,6 +1,7 @@
 // Reads and writes files for cfha wal archive and restore. The file system is a parameter, so that tests can make any call fail.
 import fs from 'node:fs';
-import { getErrorCode } from './outcome.ts';
+import { cleanLine } from '../lib/host/foreign-text.ts';
+import { formatError, getErrorCode } from './outcome.ts';
 
 export type FileSystem = Pick<
   typeof fs,
@@ -37,19 +38,22 @@ export function withOpenFile<T>(
   try {
     result = use(handle);
   } catch (error) {
-    ignoreErrors(() => disk.closeSync(handle));
+    cleanUp(() => disk.closeSync(handle));
     throw error;
   }
   disk.closeSync(handle);
   return result;
 }
 
-/** Runs a cleanup after an error, and ignores errors of the cleanup. */
-export function ignoreErrors(action: () => void): void {
+/**
+ * Closes or removes a temporary file. A failure is only printed: it must not replace the error that has caused the cleanup, or undo the
+ * success of a copy.
+ */
+export function cleanUp(action: () => void): void {
   try {
     action();
-  } catch {
-    // the caller reports the first error
+  } catch (error) {
+    if (getErrorCode(error) !== 'ENOENT') console.error(cleanLine(`cfha wal: a cleanup failed: ${formatError(error)}`));
   }
 }
 

@@ -9,6 +9,7 @@ import {
   throwInvalidColumn,
   type Row,
 } from '../lib/postgres/client/row.ts';
+import { archiveStallSql } from '../lib/postgres/server/archiver.ts';
 import { parseLsn, type Lsn } from '../lib/postgres/wal/lsn.ts';
 
 /** A standby or a slot, and the LSN from which it needs WAL. `from` is undefined until a standby reports an LSN. */
@@ -33,13 +34,19 @@ export type ArchiverState = {
   readonly waiting: number;
   /** The file that could not be archived; undefined if a file has been archived since that failure. */
   readonly failing: string | undefined;
+  /** How long the oldest file has waited, if the archiver is stalled. */
+  readonly stalledSeconds?: number | undefined;
+  /** The last file for which archive_command has reported a success. */
+  readonly last?: string | undefined;
+  /** True if archive_mode is off. */
+  readonly isOff?: true | undefined;
 };
 
 // This query works on PostgreSQL 13 and later. The WAL sender of a base backup has no LSNs, so it is counted in `backups` and not listed in
 // `standbys`.
 export const serverWalStateSql = `select pg_is_in_recovery() as in_recovery,
  (select system_identifier::text from pg_control_system()) as system_id,
- case when pg_is_in_recovery() then (select timeline_id from pg_control_checkpoint())
+ case when pg_is_in_recovery() then greatest((select timeline_id from pg_control_checkpoint()), (select received_tli from pg_stat_wal_receiver))
  else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
  (select bytes_per_wal_segment from pg_control_init()) as segment_bytes,
  (select redo_lsn::text from pg_control_checkpoint()) as restart,
@@ -48,12 +55,12 @@ export const serverWalStateSql = `select pg_is_in_recovery() as in_recovery,
  coalesce((select json_agg(json_build_array(slot_name, restart_lsn::text)) from pg_replication_slots where restart_lsn is not null), '[]')::text as slots,
  (select count(*) from pg_stat_progress_basebackup)::int as backups,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as waiting,
+ ${archiveStallSql} as stalled, (select last_archived_wal from pg_stat_archiver) as last, current_setting('archive_mode') as mode,
  (select last_failed_wal from pg_stat_archiver where last_failed_time > coalesce(last_archived_time, '-infinity')) as failing`;
 
 /** Returns the content of the row that `serverWalStateSql` has selected. */
 export function parseServerWalState(answer: Row | undefined): ServerWalState {
   const row = requireRow(answer);
-  const failing = row['failing'];
   return {
     inRecovery: readBoolean(row, 'in_recovery'),
     systemId: readText(row, 'system_id', /^\d{1,20}$/),
@@ -63,7 +70,18 @@ export function parseServerWalState(answer: Row | undefined): ServerWalState {
     standbys: readWalRequirements(row, 'standbys'),
     slots: readWalRequirements(row, 'slots'),
     backups: readCount(row, 'backups'),
-    archiver: { waiting: readCount(row, 'waiting'), failing: typeof failing === 'string' ? failing : undefined },
+    archiver: readArchiverState(row),
+  };
+}
+
+function readArchiverState(row: Row): ArchiverState {
+  const { failing, stalled, last, mode } = row;
+  return {
+    waiting: readCount(row, 'waiting'),
+    failing: typeof failing === 'string' ? failing : undefined,
+    stalledSeconds: typeof stalled === 'number' ? stalled : undefined,
+    last: typeof last === 'string' ? last : undefined,
+    isOff: mode === 'off' || undefined,
   };
 }
 

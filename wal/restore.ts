@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
-import { copyBytes, readFirstBytes, ignoreErrors, unfinishedSuffix, type FileSystem } from './disk.ts';
+import { copyBytes, readFirstBytes, cleanUp, unfinishedSuffix, type FileSystem } from './disk.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
 import { findReasonToWithhold, type RequestingServer } from './archive-contents/histories.ts';
 import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
@@ -63,7 +63,7 @@ function copyAndVerifyFile(request: RestoreRequest, disk: FileSystem): boolean {
     disk.renameSync(part, path);
     return true;
   } catch (error) {
-    ignoreErrors(() => disk.unlinkSync(part));
+    cleanUp(() => disk.unlinkSync(part));
     throw error;
   }
 }

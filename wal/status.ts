@@ -1,19 +1,30 @@
 // Builds the report of `cfha wal status`: range, gaps and growth of the WAL archive. The functions do no I/O.
-import { isSegmentFile, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
-import { calculateSegmentNumber } from '../lib/postgres/wal/wal-names.ts';
 import { formatSize } from '../lib/host/size-text.ts';
+import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
+import { isSegmentFile, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
+import {
+  findGaps,
+  listReadableSegments,
+  listRecordedBackups,
+  reachesEnd,
+  type ReachFacts,
+  type WalGap,
+} from './archive-contents/reach.ts';
+import { formatWalPosition } from './prune/pruning.ts';
 import type { ServerWalState } from './required-wal.ts';
-
-/** `missing`: the number of segments that the archive lacks between the files `after` and `before`. */
-export type WalGap = { readonly after: string; readonly before: string; readonly missing: number };
 
 export type WalStatus = {
   readonly directory: string;
   readonly files: number;
   readonly bytes: number;
+  /** The timeline whose history a restore follows. `oldest`, `newest`, `backups` and `gaps` describe only that history. */
+  readonly timeline: number | undefined;
   readonly oldest: FileNameAndTime | undefined;
   readonly newest: FileNameAndTime | undefined;
+  /** The base backups from which a restore reaches the newest segment. */
   readonly backups: readonly FileNameAndTime[];
+  /** The other base backups: WAL is missing after them, or their timeline was abandoned. */
+  readonly cutOff: readonly FileNameAndTime[];
   readonly gaps: readonly WalGap[];
   /** How much WAL is archived per day, in bytes. Measured over the last day, or over the age of the archive if that is shorter. */
   readonly bytesPerDay: number;
@@ -35,10 +46,8 @@ export type WalStatus = {
 
 type FileNameAndTime = { readonly name: string; readonly at: string };
 
-export type StatusFacts = {
+export type StatusFacts = ReachFacts & {
   readonly directory: string;
-  readonly listing: ArchiveListing;
-  readonly segmentBytes: number;
   readonly freeBytes: number;
   readonly nowMs: number;
   readonly server: ServerWalState | { readonly silent: string };
@@ -48,20 +57,29 @@ const dayMs = 86_400_000;
 
 export function buildWalStatus(seen: StatusFacts): WalStatus {
   const { directory, listing, freeBytes, server } = seen;
-  const segments = listing.files.filter(isSegmentFile);
-  const byTime = segments.toSorted((a, b) => a.at - b.at);
-  const gaps = findGaps(listing, seen.segmentBytes);
-  const bytesPerDay = calculateBytesPerDay(byTime, seen.nowMs);
+  const segments = listReadableSegments(seen);
+  const gaps = findGaps({ files: segments, parts: [] }, seen.segmentBytes);
+  const { backups, cutOff } = splitBackups(seen, segments, gaps);
+  const bytesPerDay = calculateBytesPerDay(
+    listing.files.filter(isSegmentFile).sort((a, b) => a.at - b.at),
+    seen.nowMs,
+  );
   const daysUntilFull = bytesPerDay > 0 ? freeBytes / bytesPerDay : undefined;
   const foreign = findForeignHistories(listing, server);
-  const todo = listRemedies({ gaps, daysUntilFull, foreign, server });
+  const isCutOff = gaps.length === 0 && backups.length === 0 && cutOff.length > 0;
+  const todo = [
+    ...listRemedies({ gaps, daysUntilFull, foreign, server }),
+    ...listArchiveCommandRemedies(seen, segments),
+    ...(isCutOff ? ['take a new base backup: no restore from the recorded ones reaches the newest WAL'] : []),
+  ];
   return {
     directory,
     files: listing.files.length,
     bytes: listing.files.reduce((sum, { bytes }) => sum + bytes, 0),
-    oldest: toFileNameAndTime(segments[0]),
-    newest: toFileNameAndTime(byTime.at(-1)),
-    backups: listing.files.filter(({ wal }) => wal.kind === 'backup').flatMap((file) => toFileNameAndTime(file) ?? []),
+    timeline: seen.history?.timeline,
+    ...describeRange(segments),
+    backups,
+    cutOff,
     gaps,
     bytesPerDay,
     freeBytes,
@@ -72,6 +90,44 @@ export function buildWalStatus(seen: StatusFacts): WalStatus {
     code: todo.length > 0 ? 3 : 0,
     todo,
   };
+}
+
+function describeRange(segments: readonly WalFile[]): Pick<WalStatus, 'oldest' | 'newest'> {
+  const [oldest, newest] = [segments[0], segments.at(-1)];
+  return { oldest: oldest && toFileNameAndTime(oldest), newest: newest && toFileNameAndTime(newest) };
+}
+
+function splitBackups(
+  seen: StatusFacts,
+  segments: readonly WalFile[],
+  gaps: readonly WalGap[],
+): Pick<WalStatus, 'backups' | 'cutOff'> {
+  const from = gaps.at(-1)?.before ?? segments[0]?.name;
+  const recorded = listRecordedBackups(seen);
+  return {
+    backups: recorded.filter((backup) => reachesEnd(backup, from, seen)).map(toFileNameAndTime),
+    cutOff: recorded.filter((backup) => !reachesEnd(backup, from, seen)).map(toFileNameAndTime),
+  };
+}
+
+/** Returns an instruction if the primary's WAL does not arrive in this archive, although the primary reports no failure. */
+function listArchiveCommandRemedies({ server, directory }: StatusFacts, segments: readonly WalFile[]): string[] {
+  if ('silent' in server || server.inRecovery) return [];
+  const { isOff, last = '' } = server.archiver;
+  if (isOff === true) return ['set archive_mode = on, then take a new base backup: this server archives nothing'];
+  return isLostSegment(last, segments, server)
+    ? [
+        `correct archive_command, then take a new base backup: the server counts ${last} as archived, but ${directory} lacks that segment`,
+      ]
+    : [];
+}
+
+/** Returns true if a segment is missing that pruning cannot have removed. Pruning removes the oldest first, and none after the checkpoint. */
+function isLostSegment(name: string, segments: readonly WalFile[], server: ServerWalState): boolean {
+  const wal = parseWalName(name);
+  if (wal?.kind !== 'segment' || wal.timeline !== server.timeline) return false;
+  const newest = segments.at(-1)?.name;
+  return newest === undefined ? wal.place >= formatWalPosition(server.restart, server) : wal.place > newest.slice(8);
 }
 
 /**
@@ -86,8 +142,8 @@ function findForeignHistories({ files }: ArchiveListing, server: StatusFacts['se
     .sort();
 }
 
-function toFileNameAndTime(file: WalFile | undefined): FileNameAndTime | undefined {
-  return file && { name: file.name, at: new Date(file.at).toISOString() };
+function toFileNameAndTime({ name, at }: Pick<WalFile, 'name' | 'at'>): FileNameAndTime {
+  return { name, at: new Date(at).toISOString() };
 }
 
 function calculateBytesPerDay(byTime: readonly WalFile[], nowMs: number): number {
@@ -99,27 +155,10 @@ function calculateBytesPerDay(byTime: readonly WalFile[], nowMs: number): number
   return Math.round((bytes * dayMs) / span);
 }
 
-/** Returns the gaps between the first and the last segment of the archive: segments that are missing on every timeline. */
-export function findGaps({ files }: ArchiveListing, segmentBytes: number): readonly WalGap[] {
-  const segments = files
-    .filter(isSegmentFile)
-    .map((file) => ({ file, number: getFileSegmentNumber(file, segmentBytes) }));
-  return segments.flatMap(({ file, number }, n) => {
-    const before = segments[n - 1];
-    if (before === undefined || number - before.number <= 1n) return [];
-    return [{ after: before.file.name, before: file.name, missing: Number(number - before.number - 1n) }];
-  });
-}
-
-function getFileSegmentNumber({ wal }: WalFile, segmentBytes: number): bigint {
-  return wal.kind === 'history' ? 0n : calculateSegmentNumber(wal.place, segmentBytes);
-}
-
 type ArchiveProblems = Pick<WalStatus, 'gaps' | 'daysUntilFull' | 'foreign'> & Pick<StatusFacts, 'server'>;
 
 /** Returns one instruction for an administrator for each problem of the archive; none if the archive is healthy. */
 export function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchiveProblems): string[] {
-  const archiver = 'silent' in server ? undefined : server.archiver;
   return [
     ...(gaps.length > 0 ? ['take a new base backup: older ones cannot be recovered beyond the first gap'] : []),
     ...(daysUntilFull !== undefined && daysUntilFull < 1
@@ -130,20 +169,24 @@ export function listRemedies({ gaps, daysUntilFull, foreign, server }: ArchivePr
           `move ${foreign.join(', ')} out of the archive, unless another server is the primary: this server is on an older timeline, and programs other than cfha would switch standbys to the newer timeline`,
         ]
       : []),
-    ...(archiver?.failing !== undefined
-      ? [`find the cause in the server’s log: ${archiver.failing} could not be archived`]
-      : []),
+    ...('silent' in server ? [] : listArchiverRemedies(server)),
   ];
 }
 
+function listArchiverRemedies({ archiver: { failing, stalledSeconds } }: ServerWalState): string[] {
+  if (failing !== undefined) return [`find the cause in the server’s log: ${failing} could not be archived`];
+  return stalledSeconds === undefined
+    ? []
+    : [`test archive_command, and read the server’s log: a file has waited ${stalledSeconds} s to be archived`];
+}
+
 export function formatWalStatus(status: WalStatus): string {
-  const { oldest, newest, backups, gaps, server, daysUntilFull } = status;
-  const last = backups.at(-1);
+  const { oldest, newest, gaps, server, daysUntilFull } = status;
   const lines = [
     `${status.directory}: ${status.files} files, ${formatSize(status.bytes)}`,
     `oldest:  ${oldest === undefined ? 'none' : `${oldest.name}, ${oldest.at}`}`,
     `newest:  ${newest === undefined ? 'none' : `${newest.name}, ${newest.at}`}`,
-    `backups: ${last === undefined ? 'none recorded' : `${backups.length}, the last finished ${last.at}`}`,
+    `backups: ${formatBackups(status)}`,
     ...(gaps.length === 0
       ? ['gaps:    none']
       : gaps.map((gap) => `gap:     ${gap.missing} missing between ${gap.after} and ${gap.before}`)),
@@ -153,6 +196,13 @@ export function formatWalStatus(status: WalStatus): string {
     ...status.todo.map((what) => `to do:   ${what}`),
   ];
   return lines.map((line) => `${line}\n`).join('');
+}
+
+function formatBackups({ backups, cutOff }: WalStatus): string {
+  const last = backups.at(-1);
+  const rest = cutOff.length === 0 ? '' : `; ${cutOff.length} cannot be restored up to the newest WAL`;
+  if (last === undefined) return rest === '' ? 'none recorded' : `none usable${rest}`;
+  return `${backups.length}, the last finished ${last.at}${rest}`;
 }
 
 function formatServerState(server: WalStatus['server']): string {

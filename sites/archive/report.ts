@@ -6,8 +6,9 @@ import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { isOwnSegment } from '../../wal/archive-contents/lineage.ts';
 import { getWalPosition, isSegmentFile } from '../../wal/archive-contents/listing.ts';
+import { findGaps, type WalGap } from '../../wal/archive-contents/reach.ts';
 import type { ServerWalState } from '../../wal/required-wal.ts';
-import { buildWalStatus, findGaps, listRemedies, type WalGap } from '../../wal/status.ts';
+import { buildWalStatus, listRemedies } from '../../wal/status.ts';
 import type { SiteName } from '../config/site-name.ts';
 import type { ArchiveContents, UnreadableArchive } from './contents.ts';
 

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { cloneLabel, discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
+import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, replaceTextFile } from '../disk.ts';
 
 /**
@@ -15,9 +16,19 @@ export type BackupPurpose = 'copy' | 'catalog' | 'backup' | 'unknown';
 
 const defaultLabel = 'pg_basebackup base backup';
 
-/** `path`: a backup history file. */
-export function readBackupPurpose(path: string): BackupPurpose {
-  const label = /^LABEL: (.*)$/m.exec(readTextIfSmall(path, 4096) ?? '')?.[1] ?? defaultLabel;
+/** Returns the purpose of a base backup and the LSN of its end. `path`: a backup history file. */
+export function readBackupHistoryFile(path: string): {
+  readonly purpose: BackupPurpose;
+  readonly end: Lsn | undefined;
+} {
+  const text = readTextIfSmall(path, 4096) ?? '';
+  return {
+    purpose: classifyLabel(/^LABEL: (.*)$/m.exec(text)?.[1]),
+    end: parseLsn(/^STOP WAL LOCATION: (\S+)/m.exec(text)?.[1] ?? ''),
+  };
+}
+
+function classifyLabel(label = defaultLabel): BackupPurpose {
   if (label === cloneLabel || label === discardedBackupLabel) return 'copy';
   if (/^cfha \d{8}T\d{6}Z$/.test(label)) return 'catalog';
   return label === defaultLabel ? 'unknown' : 'backup';

@@ -9,15 +9,12 @@ import {
   findTimelineMismatch,
   type HistoryFile,
 } from '../../lib/postgres/wal/timeline-fit.ts';
-import {
-  buildHistoryFileName,
-  parseHistoryFile,
-  type TimelineHistory,
-} from '../../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName, type TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { pgControlBytes, parseControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { readFirstBytes, type FileSystem } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
+import { parseAncestors } from './lineage.ts';
 
 /** The PostgreSQL server that requests a file from the archive. */
 export type RequestingServer = {
@@ -95,12 +92,8 @@ function findHistoryProblem(
 }
 
 function tryParseHistoryFile(timeline: number, text: string): HistoryFile | undefined {
-  try {
-    const ancestors = parseHistoryFile(text);
-    return ancestors.length === 0 ? undefined : { timeline, ancestors };
-  } catch {
-    return undefined;
-  }
+  const ancestors = parseAncestors(text) ?? [];
+  return ancestors.length === 0 ? undefined : { timeline, ancestors };
 }
 
 /** Returns the text of a timeline history from the archive, or from the server's own pg_wal. */

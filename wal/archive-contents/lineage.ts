@@ -1,8 +1,15 @@
 // Distinguishes the WAL of a server's own timeline history from abandoned WAL, which a former primary wrote after a failover had forked the
 // timeline.
 import { join } from 'node:path';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
-import { buildHistoryFileName, buildSegmentName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import {
+  buildHistoryFileName,
+  buildSegmentName,
+  parseFollowedHistory,
+  type EarlierTimeline,
+} from '../../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import type { FileSystem } from '../disk.ts';
 
@@ -24,7 +31,25 @@ function listHistoryTimelines(disk: FileSystem, directory: string): readonly num
 /** Returns the history of a timeline; undefined if the directory has no such file. */
 export function readHistory(disk: FileSystem, directory: string, timeline: number): HistoryFile | undefined {
   const file = join(directory, buildHistoryFileName(timeline));
-  return disk.existsSync(file) ? { timeline, ancestors: parseHistoryFile(disk.readFileSync(file, 'utf8')) } : undefined;
+  return disk.existsSync(file)
+    ? { timeline, ancestors: parseFollowedHistory(disk.readFileSync(file, 'utf8')) }
+    : undefined;
+}
+
+/** Returns the earlier timelines in the text of a history file; undefined if the text is no timeline history. */
+export function parseAncestors(text: string): readonly EarlierTimeline[] | undefined {
+  try {
+    return parseFollowedHistory(text);
+  } catch (error) {
+    if (error instanceof OperationalError) return undefined;
+    throw error;
+  }
+}
+
+/** Returns the history that a restore from the archive follows. Without a valid history file, no earlier timeline leads to this one. */
+export function readArchivedHistory(disk: FileSystem, archive: string, timeline: number): HistoryFile {
+  const file = join(archive, buildHistoryFileName(timeline));
+  return { timeline, ancestors: parseAncestors(disk.existsSync(file) ? disk.readFileSync(file, 'utf8') : '') ?? [] };
 }
 
 /**
@@ -48,4 +73,13 @@ export function isOwnSegment(own: HistoryFile, name: string, segmentBytes: numbe
   return ancestor === undefined
     ? timeline === own.timeline
     : name < buildSegmentName(ancestor.timeline, ancestor.until, segmentBytes);
+}
+
+/** Returns false for a base backup with WAL that a failover or a restore has abandoned. `end`: undefined if it is unknown. */
+export function isOwnBackup(
+  own: HistoryFile,
+  backup: { readonly timeline: number; readonly end?: Lsn | undefined },
+): boolean {
+  const { timeline, end = 0n } = backup;
+  return timeline === own.timeline || own.ancestors.some((one) => one.timeline === timeline && end <= one.until);
 }

@@ -1,10 +1,11 @@
 // Lists the files of a WAL archive.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { unfinishedSuffix } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
-import { readBackupPurpose, type BackupPurpose } from './backup-purpose.ts';
+import { readBackupHistoryFile, type BackupPurpose } from './backup-purpose.ts';
 
 export type WalFile = {
   readonly name: string;
@@ -14,6 +15,8 @@ export type WalFile = {
   readonly wal: WalName;
   /** Only for a backup history file (NAME.backup). */
   readonly purpose?: Exclude<BackupPurpose, 'copy'>;
+  /** The LSN at which that backup has ended. */
+  readonly end?: Lsn | undefined;
 };
 
 export type ArchiveListing = {
@@ -37,8 +40,8 @@ export function listArchive(directory: string): ArchiveListing {
 /** Adds the purpose to a backup history file. Omits the file of a copy that is no backup, so that nothing counts it as one. */
 function addPurpose(directory: string, file: WalFile): WalFile | [] {
   if (file.wal.kind !== 'backup') return file;
-  const purpose = readBackupPurpose(join(directory, file.name));
-  return purpose === 'copy' ? [] : { ...file, purpose };
+  const { purpose, end } = readBackupHistoryFile(join(directory, file.name));
+  return purpose === 'copy' ? [] : { ...file, purpose, end };
 }
 
 function isUnfinishedCopy(name: string): boolean {

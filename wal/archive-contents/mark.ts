@@ -1,6 +1,7 @@
 // Reads and writes the mark of a WAL archive: the file cfha-archive.json, which has the system identifier of the archived WAL. Without the
 // mark, no file is archived or restored, because the mount point of an unmounted archive would look like an empty archive.
 import { join } from 'node:path';
+import { parseJson } from '../../lib/json.ts';
 import { readFirstBytes, replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode, ExpectedError } from '../outcome.ts';
 
@@ -32,21 +33,12 @@ function readMarkText(disk: FileSystem, directory: string): string {
 }
 
 function parseArchiveMark(directory: string, source: string): ArchiveMark {
-  const { systemId, id } = parseJsonObject(source) as Partial<Record<keyof ArchiveMark, unknown>>;
+  const { systemId, id } = (parseJson(source) ?? {}) as Partial<Record<keyof ArchiveMark, unknown>>;
   if (typeof systemId !== 'string' || !/^\d{1,20}$/.test(systemId) || typeof id !== 'string')
     throw new ExpectedError(
       `${join(directory, markFileName)} is damaged: the system identifier or the archive ID is missing or invalid`,
     );
   return { systemId, id };
-}
-
-function parseJsonObject(source: string): object {
-  try {
-    const value: unknown = JSON.parse(source);
-    return typeof value === 'object' && value !== null ? value : {};
-  } catch {
-    return {};
-  }
 }
 
 export function writeArchiveMark(disk: FileSystem, directory: string, mark: ArchiveMark): void {

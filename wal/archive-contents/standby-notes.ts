@@ -3,6 +3,7 @@
 // the note.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, replaceTextFile } from '../disk.ts';
 import { getErrorCode } from '../outcome.ts';
@@ -36,17 +37,8 @@ export function readStandbyNotes(directory: string): readonly StandbyNote[] {
 }
 
 function parseNote(node: string, text: string): readonly StandbyNote[] {
-  const { from, at } = parseJsonObject(text);
+  const { from, at } = (parseJson(text) ?? {}) as { from?: unknown; at?: unknown };
   const lsn = typeof from === 'string' ? parseLsn(from) : undefined;
   const time = typeof at === 'string' ? Date.parse(at) : NaN;
   return lsn === undefined || Number.isNaN(time) ? [] : [{ node, from: lsn, at: time }];
-}
-
-function parseJsonObject(text: string): { from?: unknown; at?: unknown } {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? value : {};
-  } catch {
-    return {};
-  }
 }

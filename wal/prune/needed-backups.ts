@@ -1,5 +1,7 @@
 // Decides which base backups with a backup history file (NAME.backup) still need their WAL. The functions do no I/O.
+import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import type { BackupCatalog } from '../archive-contents/backups.ts';
+import { isOwnBackup } from '../archive-contents/lineage.ts';
 import { getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
 
 export type BackupFacts = {
@@ -7,17 +9,24 @@ export type BackupFacts = {
   readonly catalog: BackupCatalog;
   /** The WAL position after which cfha has labelled all its clones. Up to that position, an unlabelled backup may be a clone. */
   readonly labelledSince?: string | undefined;
+  /** The primary's timeline history. A backup outside that history replaces no other, because it cannot restore the present data. */
+  readonly history?: HistoryFile;
 };
 
 /**
  * Returns the backups that need their WAL, in the order of the listing. `sinceMs`: the start of the period of `keepDays`. A backup is needed
  * until a later one that ended before that period replaces it. Otherwise no restore could reach the first times of the period.
  */
-export function listNeededBackups({ listing, catalog, labelledSince }: BackupFacts, sinceMs: number): WalFile[] {
+export function listNeededBackups(
+  { listing, catalog, labelledSince, history }: BackupFacts,
+  sinceMs: number,
+): WalFile[] {
   const backups = listing.files.filter(({ wal }) => wal.kind === 'backup');
-  const old = backups.filter(({ at }) => at < sinceMs);
+  const isOwn = (backup: Parameters<typeof isOwnBackup>[1]): boolean =>
+    history === undefined || isOwnBackup(history, backup);
+  const old = backups.filter(({ at, wal, end }) => at < sinceMs && isOwn({ timeline: wal.timeline, end }));
   const labelledMs = Math.max(
-    catalog.backups.findLast(({ endedMs }) => endedMs < sinceMs)?.endedMs ?? -Infinity,
+    catalog.backups.findLast((backup) => backup.endedMs < sinceMs && isOwn(backup))?.endedMs ?? -Infinity,
     findNewestMs(old.filter(({ purpose = 'backup' }) => purpose === 'backup')),
   );
   // An unlabelled backup may be a clone that someone made by hand, so it replaces only other unlabelled backups.

@@ -29,13 +29,31 @@ export type HistoryRelation =
  * starts a comment (PostgreSQL: timeline.c, readTimeLineHistory).
  */
 export function parseHistoryFile(text: string): readonly EarlierTimeline[] {
+  return parseHistoryLines(text, isLaterTimeline);
+}
+
+/**
+ * Returns the timelines that a recovery really follows. Unlike `parseHistoryFile`, accepts the file of a recovery that ended before its
+ * target timeline began (see `correctLastParent`). The files of all later timelines inherit that line.
+ */
+export function parseFollowedHistory(text: string): readonly EarlierTimeline[] {
+  return parseHistoryLines(text, (branch, before) => branch.timeline > before.timeline).reduce<EarlierTimeline[]>(
+    (followed, { timeline, until }) => [
+      ...followed.filter((one) => one.until <= until),
+      { timeline: followed.find((one) => one.until > until)?.timeline ?? timeline, until },
+    ],
+    [],
+  );
+}
+
+function parseHistoryLines(text: string, mayFollow: typeof isLaterTimeline): readonly EarlierTimeline[] {
   const lines = text.split('\n').filter((line) => line.trim() !== '' && !line.trim().startsWith('#'));
   return lines.reduce<EarlierTimeline[]>((branches, line) => {
     const [id, at] = line.trim().split(/\s+/);
     const timeline = /^\d{1,10}$/.test(id ?? '') ? Number(id) : 0;
     const until = parseLsn(at ?? '');
     const last = branches.at(-1);
-    if (timeline < 1 || until === undefined || (last !== undefined && !isLaterTimeline({ timeline, until }, last)))
+    if (timeline < 1 || until === undefined || (last !== undefined && !mayFollow({ timeline, until }, last)))
       throw new OperationalError(`invalid line in a timeline history: ${JSON.stringify(line.slice(0, 100))}`);
     branches.push({ timeline, until });
     return branches;

@@ -1,11 +1,14 @@
 import { type PathLike, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals';
 import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts';
 import { archiveFile, type ArchiveCommandArguments } from '../../../wal/archive.ts';
 import { nodeFileSystem } from '../../../wal/disk.ts';
 import type { WalOutcome } from '../../../wal/outcome.ts';
 import { failing, fault, first, place, remove, seen, segment, segmentBytes, type Place } from './archive-of.ts';
+
+// A cleanup that fails is printed.
+jest.spyOn(console, 'error').mockImplementation(() => undefined);
 
 let at: Place;
 beforeEach(() => void (at = place()));
@@ -210,14 +213,28 @@ describe('the history of a promoted standby', () => {
     expect(listQueued(at.directory)).toEqual([name(1, 2), name(3, 3), name(3, 4)]);
   });
 
-  it('is not archived if a segment cannot be queued', () => {
+  it('is archived with a warning if a segment cannot be queued, and the other segments are queued', () => {
     const history2 = '00000002.history';
     mkdirSync(join(at.data, 'archive_status'));
     put(at.data, first, segment('a'));
     put(at.data, `archive_status/${first}.done`, '');
     mkdirSync(join(at.data, `archive_status/${first}.ready`)); // makes the rename fail
+    put(at.data, name(1, 2), segment('a'));
+    put(at.data, `archive_status/${name(1, 2)}.done`, '');
     put(at.data, history2, '1\t0/300100\tpromoted\n');
-    expect(archived(history2).code).toBe(1);
+    expect(archived(history2)).toEqual({ code: 0, says: expect.stringContaining('may lack segments') });
+    expect(readdirSync(at.directory)).toContain(history2);
+    expect(readdirSync(join(at.data, 'archive_status'))).toContain(`${name(1, 2)}.ready`);
+  });
+
+  it('is archived with a warning if it cannot be read, because PostgreSQL would archive nothing else', () => {
+    mkdirSync(join(at.data, 'archive_status'));
+    put(at.data, '00000002.history', 'garbage\n');
+    expect(archived('00000002.history')).toEqual({
+      code: 0,
+      says: expect.stringContaining('no valid timeline history'),
+    });
+    expect(readdirSync(at.directory)).toContain('00000002.history');
   });
 
   it('queues all of them while the archive is away, so that no checkpoint removes them', () => {

@@ -1,9 +1,12 @@
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals';
 import { nodeFileSystem } from '../../../wal/disk.ts';
 import { restoreFile, type RestoreRequest } from '../../../wal/restore.ts';
 import { failing, fault, first, place, remove, segment, type Place } from './archive-of.ts';
+
+// A cleanup that fails is printed.
+jest.spyOn(console, 'error').mockImplementation(() => undefined);
 
 let at: Place;
 beforeEach(() => {

@@ -2,7 +2,8 @@ import { describe, expect, it } from '@jest/globals';
 import { parseWalName } from '../../../lib/postgres/wal/wal-names.ts';
 import type { WalFile } from '../../../wal/archive-contents/listing.ts';
 import type { ServerWalState } from '../../../wal/required-wal.ts';
-import { findGaps, buildWalStatus, formatWalStatus, type StatusFacts } from '../../../wal/status.ts';
+import { findGaps } from '../../../wal/archive-contents/reach.ts';
+import { buildWalStatus, formatWalStatus, type StatusFacts } from '../../../wal/status.ts';
 import { formatSize } from '../../../lib/host/size-text.ts';
 
 const now = Date.parse('2026-11-25T12:00:00Z');
@@ -72,6 +73,24 @@ describe('the status of an archive', () => {
     expect(status.todo).toHaveLength(3);
     expect(formatWalStatus(status)).toContain(`2 missing between ${six[0]?.name} and ${six[3]?.name}`);
     expect(formatWalStatus(status)).toContain(`3 files wait to be archived, ${segment('00000007')} failed`);
+  });
+
+  it('counts neither a partial nor a truncated segment, which no recovery reads', () => {
+    for (const unread of [file(`${segment('00000002')}.partial`, 2), file(segment('00000002'), 2, 70_000)])
+      expect(
+        buildWalStatus(seen([file(segment('00000001'), 3), unread, file(segment('00000003'), 1)])).gaps,
+      ).toHaveLength(1);
+  });
+
+  it('wants a new backup if the WAL after the only one is gone', () => {
+    const status = buildWalStatus(seen([file(`${segment('00000001')}.00000028.backup`, 4, 300), ...six.slice(1)]));
+    expect(status).toMatchObject({ code: 3, backups: [], todo: [expect.stringContaining('take a new base backup')] });
+    expect(formatWalStatus(status)).toContain('backups: none usable; 1 cannot be restored up to the newest WAL');
+  });
+
+  it('wants archive_mode on a primary', () => {
+    const off = { ...server, archiver: { ...server.archiver, isOff: true as const } };
+    expect(buildWalStatus(seen(six, { server: off })).todo).toEqual([expect.stringContaining('archive_mode = on')]);
   });
 
   it('goes without a server', () => {

@@ -64,12 +64,18 @@ describe('the purpose of a base backup', () => {
     ['backup', 'catalog', sinceEver, 3],
   ] as const)(
     '%s, then %s, with labels since %s: WAL stays from segment %d on',
-    (first, second, labelledSince, from) => {
+    (...[first, second, labelledSince, from]) => {
       const { holds, warnings } = pruned(found([...segments, taken(first, 3), taken(second, 8)], { labelledSince }));
       expect(holds[0]?.place).toBe(segmentName(from).slice(8));
       expect(warnings).toEqual(second === 'unknown' && from === 3 ? [expect.stringContaining('has no label')] : []);
     },
   );
+});
+
+it('a backup with abandoned WAL replaces no earlier one', () => {
+  const history = { timeline: 2, ancestors: [{ timeline: 1, until: lsn(8, 0x100) }] };
+  const place = (end: bigint) => pruned(found([...segments, backup(3, 8), { ...backup(8, 6), end }], { history })).holds[0]?.place; // prettier-ignore
+  expect([place(lsn(8, 0x100)), place(lsn(8, 0x101))]).toEqual([segmentName(8).slice(8), segmentName(3).slice(8)]);
 });
 
 describe('what keeps WAL', () => {

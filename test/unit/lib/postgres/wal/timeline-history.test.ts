@@ -4,6 +4,7 @@ import {
   compareTimelineHistories,
   correctLastParent,
   buildHistoryFileName,
+  parseFollowedHistory,
   parseHistoryFile,
   buildSegmentName,
   findSharedSpan,
@@ -41,6 +42,7 @@ describe('a history file', () => {
     ['between two promotions', '1\t0/14\ty\n\n3\t0/1E\ty\n\n4\t0/18\tat x\n', '1\t0/14\ty\n\n3\t0/18\tat x\n'],
   ])('gets the right parent after a recovery that ended %s', (_, written, corrected) => {
     expect(correctLastParent(written)).toBe(corrected);
+    expect(parseFollowedHistory(`${written}9\t0/FF\tx\n`)).toEqual(parseHistoryFile(`${corrected}9\t0/FF\tx\n`));
   }); // prettier-ignore
 
   it('is named by its timeline', () => expect(buildHistoryFileName(31)).toBe('0000001F.history'));
