@@ -1,8 +1,12 @@
 import tseslint from 'typescript-eslint';
+import { noDroppedError } from './scripts/lint/no-dropped-error.ts';
 
 const programs = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'
   .split(' ')
   .map((folder) => `${folder}/**`);
+
+/** The code that copies, moves, removes or vouches for data. */
+const dataPaths = ['wal'].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
 
@@ -209,6 +213,11 @@ export default tseslint.config(
         },
       ],
     },
+  },
+  {
+    files: dataPaths,
+    plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError } } },
+    rules: { 'cfha/no-dropped-error': 'error' },
   },
   // Declarations, one after the other.
   { files: ['meta/parameters.ts', 'bootstrap/messages/messages.ts'], rules: { 'max-lines': 'off' } },
