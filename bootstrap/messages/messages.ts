@@ -516,6 +516,14 @@ export const preflightNotes = {
     `cfha determines these settings itself, and does not copy them from the source server: ${r.settings}`,
     'The parentheses after each setting show what determines it. If that is a key of the region file, set that key. If it is a default of cfha, a value in postgres.settings replaces it.',
   ],
+  SOURCE_LEFT_BEHIND: (r: { what: string; names: string; remedy: string }): MessageText => [
+    `the region does not get ${r.what}: ${r.names}`,
+    r.remedy,
+  ],
+  SOURCE_TO_CHECK: (r: { what: string; names: string; remedy: string }): MessageText => [
+    `the copy of the source has ${r.what}: ${r.names}`,
+    r.remedy,
+  ],
   SOURCE_COLLATION: (r: {
     database: string;
     indexes: string;

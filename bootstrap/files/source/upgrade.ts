@@ -2,7 +2,7 @@
 // directory stays complete: its files are copied, with reflinks where the file system supports them.
 import { listPackagings } from '../../../lib/postgres/packagings.ts';
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import type { PrivateServer } from './dump.ts';
+import type { PrivateServer } from './clients.ts';
 
 export type UpgradeSource = {
   readonly data: string;

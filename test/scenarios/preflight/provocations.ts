@@ -264,6 +264,7 @@ export const ofUpgrade = [
 export const ofSources = [
   ...['SOURCE_EXTENSION_MISSING', 'SOURCE_LOCALE_MISSING', 'SOURCE_LIBRARY_MISSING', 'SOURCE_UNREAD'],
   ...['SOURCE_SETTINGS', 'SOURCE_SETTINGS_REFUSED', 'SOURCE_SETTINGS_OWNED', 'SOURCE_COLLATION'],
+  ...['SOURCE_LEFT_BEHIND', 'SOURCE_TO_CHECK'],
 ] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

@@ -289,9 +289,10 @@ export class PretendHosts implements SideEffects {
     unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     clone: ({ host, sent }) => (host.unfinished || sent !== 'source-secret\n' ? 'no' : void (host.unfinished = true)),
     upgrade: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
-    ...{ restore: needsNewServer, vacuumdb: needsNewServer, 'rebuild-hash': needsNewServer },
+    ...{ restore: needsNewServer, analyze: needsNewServer, 'rebuild-hash': needsNewServer },
     describe: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no server'),
     ...{ 'dump-roles': needsSource, 'dump-databases': needsSource, 'dump-compare': needsSource },
+    ...{ 'dump-preload': needsSource, 'discard-tablespaces': succeeds, 'attach-tablespaces': needsNewServer },
     settle: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such directory'),
     include: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such file'),
     start: ({ host, args: [, data] }) => {

@@ -10,6 +10,7 @@ import { parseSourceFacts } from '../../../look/source-facts.ts';
 import { describeDatabasesArgv } from '../../../look/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
 import { listUnreadableSourceNotes } from '../../../preflight/findings/source/source.ts';
+import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
   psqlAsServiceUserArgv,
@@ -21,7 +22,9 @@ import {
 } from './standby-data.ts';
 import { formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
-import { analyzeArgv, listDumpPrograms, restoreFileArgv } from '../../../files/source/dump.ts';
+import { analyzeArgv } from '../../../files/source/clients.ts';
+import { restoreFileArgv } from '../../../files/source/dump-file.ts';
+import { buildCopyCommands } from './source-copies.ts';
 import { unpackTarArgv } from '../../../files/source/tar.ts';
 import { rebuildHashIndexesArgv, upgradeArgv } from '../../../files/source/upgrade.ts';
 
@@ -52,15 +55,20 @@ function buildCollationCommand(context: RegionContext, summary: string, run: Com
 function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
+  const { discard, fill, attach, finish } = buildCopyCommands(context);
   return [
+    ...discard,
     prepareDirectoryCommand(context, first.name),
     ...listFillDataDirectoryCommands(context),
+    ...fill,
     ...[...serverFiles, accessFile].map((file) =>
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, building) }),
     ),
     buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(building)),
     ...listDatabaseCommands(context, building),
+    ...attach,
     renameDirectoryCommand(context, first.name),
+    ...finish,
   ];
 }
 
@@ -139,6 +147,8 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     'logging_collector=off',
     'archive_mode=off',
     `port=${spec.postgres.port}`,
+    // No commit waits for a standby of the source, and no subscription or job of an extension changes the copy.
+    ...(spec.postgres.source === undefined ? [] : ['synchronous_standby_names=', 'max_worker_processes=0']),
   ];
   const { before, after } = listSourceCommands(context, folder);
   const psql = [
@@ -178,24 +188,15 @@ type SourceCommands = { readonly before: readonly Command[]; readonly after: rea
  * before and after the region's roles are created.
  */
 function listSourceCommands(context: RegionContext, data: string): SourceCommands {
-  const { spec, layout, passwords } = context;
+  const { spec, layout } = context;
   const { source, port, database } = spec.postgres;
   const server = { bindir: layout.bindir, data, port };
-  const analyze = buildFirstNodeCommand(
-    context,
-    'collect statistics for the planner',
-    asServiceUserArgv(...analyzeArgv(server)),
-  );
+  const analyze = {
+    ...buildFirstNodeCommand(context, 'collect statistics for the planner', asServiceUserArgv(...analyzeArgv(server))),
+    readNotes: listMoveNotes,
+  };
   if (source === undefined) return { before: [], after: [] };
-  if (source.dump !== undefined) {
-    const from = source.dump.address;
-    const programs = listDumpPrograms({ server, source: formatConnectionString(source.dump) });
-    const copies = programs.map(({ summary, argv }) => ({
-      ...buildFirstNodeCommand(context, `${summary} of ${from}`, asServiceUserArgv(...argv)),
-      input: `${passwords.source}\n`,
-    }));
-    return { before: [...copies, analyze], after: [] };
-  }
+  if (source.dump !== undefined) return { before: [...buildCopyCommands(context).load, analyze], after: [] };
   if (source.dump_file !== undefined) {
     const restored = { file: source.dump_file, database: database.name, owner: database.owner };
     return {

@@ -12,7 +12,8 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'bootstrap/plan/goals/data/databases.ts': 'asOwner() has them',
   'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
-  'bootstrap/files/source/dump.ts': 'here(), there() and role() have them',
+  'bootstrap/files/source/clients.ts': 'become_client() has them',
+  'bootstrap/files/source/dump-file.ts': 'role() has them',
   'bootstrap/files/source/upgrade.ts': 'template() has them, for a private server',
   'bootstrap/look/source-script.ts':
     'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
