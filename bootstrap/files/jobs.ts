@@ -44,7 +44,7 @@ export const jobFilePaths = [
 ];
 
 // KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
-const formatService = (command: string, directives: string): string => `[Unit]
+const formatService = (command: string, directives: string, confines = false): string => `[Unit]
 Description=cfha ${command}
 After=pacemaker.service remote-fs.target
 
@@ -52,10 +52,10 @@ After=pacemaker.service remote-fs.target
 ExecStart=${executablePath} ${command}
 KillMode=mixed
 SuccessExitStatus=130
-${buildJobSandbox()}${directives}`;
+${buildJobSandbox(confines)}${directives}`;
 
 export const jobServiceTexts = {
-  backup: formatService('backup run', 'Type=oneshot\nNice=10\n'),
+  backup: formatService('backup run', 'Type=oneshot\nNice=10\n', true),
   maintenance: formatService(
     'maintenance --watch',
     'Restart=always\nRestartSec=10\n\n[Install]\nWantedBy=multi-user.target\n',

@@ -110,14 +110,29 @@ export function buildWatcherSandbox(runtimeDirectory: string): string {
   ]);
 }
 
-/** Returns the directives for a periodic job, such as a backup. The job reads the cluster as root and then becomes PostgreSQL's user. */
-export function buildJobSandbox(): string {
+/**
+ * What root needs to confine a second server (lib/postgres/second-server/confinement.ts). The directives extend earlier ones. The empty
+ * value withdraws `RestrictNamespaces=yes`.
+ */
+const confinementDirectives = [
+  'CapabilityBoundingSet=CAP_SYS_ADMIN CAP_SYS_CHROOT CAP_SYS_PTRACE',
+  'RestrictNamespaces=',
+  'RestrictNamespaces=mnt net',
+  'SystemCallFilter=@mount',
+];
+
+/**
+ * Returns the directives for a periodic job, such as a backup. The job reads the cluster as root and then becomes PostgreSQL's user.
+ * `confines`: true if the job starts a second server.
+ */
+export function buildJobSandbox(confines: boolean): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE',
     // ProtectSystem is not `strict`, because the unit file cannot name the directories to which pgBackRest and Barman write. Each tool has
     // these directories in its own configuration.
     'ProtectSystem=full',
     ...commonDirectives,
+    ...(confines ? confinementDirectives : []),
   ]);
 }
 

@@ -13,6 +13,7 @@ import type { Output } from '../host/terminal.ts';
 import { readLocalName } from '../pacemaker/attributes.ts';
 import { findNode, parseRegionView, type NodeView, type View } from '../pacemaker/cib/region-view.ts';
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
+import { startConfinedLauncher, type ConfinedLauncher } from './confined-program.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
 
 /** The context that a running job receives: settings, cluster state, and functions for output. */
@@ -30,6 +31,8 @@ export type Job = {
   readonly print: (text: string, object: object) => void;
   /** Stores the job's result in a node attribute, for `cfha status`. `problem`: why the job failed; undefined after a success. */
   readonly publish: (job: JobName, problem: string | undefined) => void;
+  /** Starts a second server; undefined unless the command has asked for that with `JobInvocation.confines`. */
+  readonly startConfined?: ConfinedLauncher['start'] | undefined;
 };
 
 /** `name`: the command, such as `backup take`. `lock`: commands with the same lock do not run together on a node. */
@@ -38,12 +41,14 @@ export type JobInvocation = {
   readonly json: boolean;
   readonly name: string;
   readonly lock?: string | undefined;
+  /** True if the command may start a second server. */
+  readonly confines?: boolean;
   /** Returns the settings if the command has no --settings file. Without this function, the job reads /etc/cfha/jobs.json. */
   readonly readDefaultSettings?: () => JobSettings;
 };
 
 /**
- * A shell script that stores a job's results in node attributes. The script is the only part of a job that keeps running as root. Each
+ * A shell script that stores a job's results in node attributes. The script keeps running as root. Each
  * input line has an attribute name and a value. The script writes only node attributes whose names start with `cfha-`.
  */
 export const publishScript = `while read -r name value; do
@@ -78,14 +83,16 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
   await takeJobLock(call);
   const cluster = await readCluster(settings);
   const publisher = cluster && startLineInputProgram(['sh', '-c', publishScript, 'publish', cluster.node.name]);
+  const launcher = call.confines === true ? startConfinedLauncher(user.name) : undefined;
   becomeUser(user);
   const job: Job = {
-    ...{ settings, cluster, signal, home: user.home },
+    ...{ settings, cluster, signal, home: user.home, startConfined: launcher?.start },
     progress: (line) => err(`${line}\n`),
     print: (text, object) => out(`${call.json ? JSON.stringify(object) : text}\n`),
     publish: (name, problem) => publisher?.write(formatAttributeLine(name, problem, cluster?.node)),
   };
   const end = async (): Promise<void> => {
+    await launcher?.end();
     const failure = await publisher?.end();
     if (failure !== undefined) err(`cfha ${call.name}: the result could not be stored for cfha status: ${failure}\n`);
   };

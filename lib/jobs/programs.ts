@@ -8,8 +8,10 @@ import { parseCopyProgress } from '../postgres/data/base-backup.ts';
 import type { Job } from './job.ts';
 import { cleanOutputEnd } from '../host/foreign-text.ts';
 
-/** The time limit of one program. The limit is long enough for a backup of several terabytes. */
+/** The time limit of one SQL statement, such as the rebuilding of an index. */
 export const maxProgramHours = 48;
+/** A program may take any time, but is stopped when it has neither read nor written for this long. */
+export const maxStallHours = 6;
 const progressIntervalMs = 10_000;
 
 /** Returns the path of a program of PostgreSQL. */
@@ -31,8 +33,10 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
     printedMs = monotonicMs();
     progress(`  ${formatSize(bytes.done)} of ${formatSize(bytes.total)}`);
   };
-  const result = await runTiedToProcess({ argv, env: { HOME: home }, onErrorOutput }, signal, maxProgramHours);
+  const result = await runTiedToProcess({ argv, env: { HOME: home }, onErrorOutput }, signal, maxStallHours);
   signal.throwIfAborted();
+  if (result.failure === 'timed out')
+    throw new OperationalError(`${argv[0]} has neither read nor written for ${maxStallHours} hours`);
   const failure = result.failure ?? failuresByExitCode[result.code ?? 0];
   if (failure !== undefined) throw new OperationalError(`${argv[0]}: ${failure}`);
   return { ...result, stderr: cleanOutputEnd(messages) };
@@ -40,7 +44,6 @@ export async function tryProgram({ signal, home, progress }: Job, argv: Argv): P
 
 /** The error message for each exit code of timeout(1), through which `runTiedToProcess` starts every program. */
 const failuresByExitCode: Readonly<Record<number, string>> = {
-  124: `not finished after ${maxProgramHours} hours`,
   126: 'the user postgres cannot run this program',
   127: 'this program is missing. Install its package',
 };
@@ -63,6 +66,11 @@ export function formatLastOutputLines({ stdout, stderr }: Result): string {
 
 /** Gives a process of the service user, and its later children, the lowest priority for processor and disk. */
 export async function lowerPriority(job: Job, pid: number): Promise<void> {
-  await tryProgram(job, ['renice', '19', '-p', String(pid)]);
-  await tryProgram(job, ['ionice', '-c', '3', '-p', String(pid)]);
+  for (const [program, ...options] of [
+    ['renice', '19'],
+    ['ionice', '-c', '3'],
+  ] as const) {
+    const result = await tryProgram(job, [program, ...options, '-p', String(pid)]);
+    if (result.code !== 0) job.progress(`continuing without ${program}: ${formatLastOutputLines(result)}`);
+  }
 }

@@ -26,6 +26,7 @@ import { siteInventoryScript, createSiteScript } from '../../verify/sites/site-s
 import { facts } from '../unit/verify/pretend-nodes.ts';
 import { inIpv6 } from '../unit/bootstrap/pretend-addresses.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-hosts.ts';
+import { confinedProgramScripts } from '../../lib/jobs/confined-program.ts';
 import { publishScript } from '../../lib/jobs/job.ts';
 import { confinementScript } from '../../lib/postgres/second-server/confinement.ts';
 import { layoutScript } from '../../lib/postgres/data/layout-script.ts';
@@ -153,6 +154,7 @@ export async function shellPrograms(): Promise<Programs> {
       trial: tryExecutableScript,
       publish: publishScript,
       confinement: confinementScript,
+      ...confinedProgramScripts,
       ...installScripts,
     },
     verifyScripts(),

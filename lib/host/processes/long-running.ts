@@ -1,4 +1,5 @@
 // Runs a program in the background for as long as cfha needs it. The program ends when its standard input is closed.
+import { createInterface } from 'node:readline';
 import { execa } from 'execa';
 import { programPath, type Argv } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
@@ -48,6 +49,24 @@ export function startLineInputProgram(argv: Argv): LineInputProgram {
   };
 }
 
+/** `end` closes the program's input, and waits for `ended`. */
+type LineDialogue = Pick<LineInputProgram, 'write'> & {
+  readonly ended: Promise<unknown>;
+  readonly end: () => Promise<unknown>;
+};
+
+/** Like `startLineInputProgram`, but `onLine` receives each line of the program's standard output, which is not collected. */
+export function startLineDialogue([file, ...args]: Argv, onLine: (line: string) => void): LineDialogue {
+  const child = execa(file, args, { ...pipeOptions, buffer: false, stderr: 'ignore' });
+  createInterface({ input: child.stdout }).on('line', onLine);
+  const ended = child.then(({ exitCode }) => exitCode);
+  const end = (): Promise<unknown> => {
+    child.stdin.end();
+    return ended;
+  };
+  return { write: (line) => void child.stdin.write(`${line}\n`), ended, end };
+}
+
 /** Returns the lines of a program's output, until it ends or the signal is aborted. Throws if the program fails. */
 export function followLines([file, ...args]: Argv, cancelSignal: AbortSignal): AsyncIterable<string> {
   return execa(file, args, { extendEnv: false, env, cwd: '/', stdin: 'ignore', buffer: false, cancelSignal });
@@ -55,6 +74,8 @@ export function followLines([file, ...args]: Argv, cancelSignal: AbortSignal): A
 
 const env = { PATH: programPath, LC_ALL: 'C' };
 
+const pipeOptions = { reject: false, detached: true, extendEnv: false, env, cwd: '/', stdin: 'pipe' } as const;
+
 function startWithPipe([file, ...args]: Argv) {
-  return execa(file, args, { reject: false, detached: true, extendEnv: false, env, cwd: '/', stdin: 'pipe' });
+  return execa(file, args, pipeOptions);
 }

@@ -80,6 +80,12 @@ export function readCommandLine({ pid }: Pick<Process, 'pid'>): string {
   return (readOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '').replaceAll('\0', ' ').trimEnd();
 }
 
+/** Returns how many bytes a process has read and written; 0 if it has ended, or belongs to another user. proc_pid_io(5). */
+export function readTransferredBytes(pid: number): number {
+  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/io`, 'utf8')) ?? '';
+  return [...text.matchAll(/^[rw]char: (\d+)$/gm)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+}
+
 function listPids(): readonly number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))

@@ -3,6 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
+import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 
 /** The size limit of the output in characters. Every expected output is much smaller, and unlimited output could fill the memory. */
@@ -17,28 +18,28 @@ export function createSpawnExec(env: () => Readonly<Record<string, string>> = ()
 }
 
 /**
- * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, when
- * this process dies, or when `hours` have passed. timeout(1) passes the signal to the whole process group. That matters for pg_basebackup:
- * if only its main process got the signal, its child would stream WAL for ever. setsid(1) detaches the program from the administrator's
- * terminal, so that the program cannot inject input there.
+ * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, or when
+ * this process dies. The same happens when they have neither read nor written for `stallHours`; the result is then `timed out`. timeout(1),
+ * which has no time limit here, passes the signal to the whole process group. That matters for pg_basebackup: if only its main process got
+ * the signal, its child would stream WAL for ever. setsid(1) detaches the program from the administrator's terminal, so that the program
+ * cannot inject input there.
  */
-export function runTiedToProcess(command: Command, signal: AbortSignal, hours: number): Promise<Result> {
+export async function runTiedToProcess(command: Command, signal: AbortSignal, stallHours: number): Promise<Result> {
   refuseServerProgramAsRoot(command);
   signal.throwIfAborted();
-  const tie = [
-    'setsid',
-    'setpriv',
-    '--pdeathsig=INT',
-    'timeout',
-    '--signal=INT',
-    '--kill-after=1h',
-    `${hours}h`,
-  ] as const;
-  return runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (child) => {
+  const tie = ['setsid', 'setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', '0'] as const;
+  const stalled = new AbortController();
+  const result = await runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (child) => {
+    if (child.pid === undefined) return;
     const interrupt = () => void child.kill('SIGINT');
-    signal.addEventListener('abort', interrupt);
-    child.on('exit', () => signal.removeEventListener('abort', interrupt));
+    const endWatch = watchProgress(child.pid, stallHours * 3_600_000, () => stalled.abort());
+    for (const one of [signal, stalled.signal]) one.addEventListener('abort', interrupt);
+    child.on('exit', () => {
+      endWatch();
+      signal.removeEventListener('abort', interrupt);
+    });
   });
+  return stalled.signal.aborted ? { ...result, code: undefined, failure: 'timed out' } : result;
 }
 
 function runCommand(
