@@ -1,19 +1,20 @@
 // Implements `cfha backup take`, `list`, `check`, `prove` and `run`. Each command returns its exit code, and throws if it cannot do its
 // work.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
 import { isStreaming, findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
-import { formatLsn } from '../lib/postgres/wal/lsn.ts';
-import { findNewestJobResult, maxJobAgeSeconds, type JobName } from '../meta/job-results.ts';
-import type { Backup } from '../wal/archive-contents/backups.ts';
+import { findNewestJobResult, type JobName } from '../meta/job-results.ts';
+import { buildBackupJson, formatBackup, formatEndTime } from './backup-text.ts';
+import { checkStore } from './check.ts';
 import { writeMarker } from './markers.ts';
 import { planTrialRestore, runTrialRestore } from './proof.ts';
-import { dayMs, selectParentBackup } from './rules/retention.ts';
+import { surveyReach } from './reach.ts';
+import { dayMs, isDatedAhead, selectParentBackup } from './rules/retention.ts';
 import { findDueWork } from './rules/schedule.ts';
-import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
+import { isInTimelineHistory } from './rules/target.ts';
 import { getBackupSettings, openBackupStore } from './store.ts';
 
 /**
@@ -38,7 +39,13 @@ export async function takeBackup(job: Job, isFull = false): Promise<0> {
     // Backups start at the same hour each day, but the age of a full backup counts from its end. After exactly full_days, the last full
     // backup would thus be slightly too young to be replaced. Subtracting half a day prevents that.
     await tool.take(
-      isFull ? undefined : selectParentBackup(backups, lineage, timeOfDayMs() - (fullDays - 0.5) * dayMs),
+      isFull
+        ? undefined
+        : selectParentBackup(
+            backups.filter((one) => !isDatedAhead(one, timeOfDayMs())),
+            lineage,
+            timeOfDayMs() - (fullDays - 0.5) * dayMs,
+          ),
       lineage,
     );
     const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
@@ -66,79 +73,45 @@ async function expectPrimaryOrStreamingStandby({ settings, cluster }: Job): Prom
     );
 }
 
-function buildBackupJson(backup: Backup, lineage: Lineage) {
-  const { id, parent = null, endedMs, timeline, end, bytes } = backup;
-  return {
-    id,
-    parent,
-    ended: new Date(endedMs).toISOString(),
-    timeline,
-    end_lsn: formatLsn(end),
-    bytes,
-    abandoned: !isInTimelineHistory(backup, lineage),
-  };
-}
-
-/** Returns the end time of a backup, rounded up to a second, so that a restore to the printed time can use this backup. */
-const formatEndTime = ({ endedMs }: Backup): string => formatTime(Math.ceil(endedMs / 1000) * 1000);
-
-function formatBackup(backup: Backup, lineage: Lineage): string {
-  const { id, parent, timeline, bytes } = backup;
-  const columns = [
-    id,
-    parent === undefined ? 'full       ' : 'incremental',
-    `ended ${formatEndTime(backup)}`,
-    formatSize(bytes),
-    `timeline ${timeline}`,
-  ];
-  return `${columns.join('  ')}${isInTimelineHistory(backup, lineage) ? '' : ' (abandoned)'}`;
-}
-
 export async function listBackups(job: Job): Promise<0> {
-  const { backups, lineage } = await openBackupStore(job);
-  const first = backups.find((backup) => isInTimelineHistory(backup, lineage));
+  const { store, gaps, lostEnd } = await surveyReach(job);
+  const { backups, lineage } = store;
+  const first = backups.find((backup) => isInTimelineHistory(backup, lineage) && !gaps.has(backup));
+  const lines = backups.map(
+    (backup) =>
+      `${formatBackup(backup, lineage)}${gaps.has(backup) ? ` (only up to the missing ${gaps.get(backup) ?? ''})` : ''}`,
+  );
   const summary =
     first === undefined
-      ? 'No backup can be restored to the current timeline. Take one: cfha backup take'
+      ? `No backup can be restored to ${gaps.size > 0 ? 'the end of ' : ''}the current timeline. Take one: cfha backup take`
       : `A restore on timeline ${lineage.timeline} can reach times from ${formatEndTime(first)} on. To test the files: cfha backup check`;
-  job.print([...backups.map((backup) => formatBackup(backup, lineage)), summary].join('\n'), {
-    timeline: lineage.timeline,
-    backups: backups.map((backup) => buildBackupJson(backup, lineage)),
-  });
+  job.print(
+    [
+      ...lines,
+      lostEnd === undefined ? summary : `No restore can reach the latest commits: ${lostEnd}. See cfha backup check`,
+    ].join('\n'),
+    {
+      timeline: lineage.timeline,
+      backups: backups.map((backup) => ({
+        ...buildBackupJson(backup, lineage),
+        missing_wal: gaps.get(backup) ?? null,
+      })),
+      problem: lostEnd ?? null,
+    },
+  );
   return 0;
 }
 
-type Finding = { readonly code: string; readonly says: string };
-const formatFinding = ({ code, says }: Finding): string => `[${code}] ${says}`;
-
-/** Returns exit code 3 if a backup or its WAL is damaged, or if the newest backup is too old. */
-export async function checkBackups(job: Job): Promise<0 | 3> {
+/**
+ * Returns exit code 3 if a backup or its WAL is damaged or missing, or if the newest backup is too old. `mayRotate`: of a large store, read
+ * only the day's part.
+ */
+export async function checkBackups(job: Job, mayRotate = false): Promise<0 | 3> {
   getBackupSettings(job);
-  const { usable, damage } = await runAndPublishFailure(job, 'check', async () => {
-    const { tool, backups, lineage } = await openBackupStore(job);
-    const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
-    job.progress('reading the backups and their WAL');
-    return {
-      usable,
-      damage: [...(await tool.checkBackups()), ...((usable[0] && (await tool.checkWal(usable[0], lineage))) ?? [])],
-    };
-  });
-  const findings = [...damage, ...checkBackupAge(usable.at(-1))];
+  const { damage, findings, text } = await runAndPublishFailure(job, 'check', () => checkStore(job, mayRotate));
   job.publish('check', damage[0]?.says);
-  job.print(
-    findings.length === 0
-      ? 'The backups are intact.'
-      : `${findings.map(formatFinding).join('\n')}\nTo do: cfha backup take --full, so that restores to later times do not need these files`,
-    { findings },
-  );
+  job.print(text, { findings });
   return findings.length === 0 ? 0 : 3;
-}
-
-function checkBackupAge(newest: Backup | undefined): readonly Finding[] {
-  if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'no backup can be restored to the current timeline' }];
-  return timeOfDayMs() - newest.endedMs > maxJobAgeSeconds.backup * 1000
-    ? [{ code: 'BACKUP_OLD', says: `the newest backup is from ${formatEndTime(newest)}` }]
-    : [];
 }
 
 /**
@@ -169,22 +142,34 @@ export async function runDueWork(job: Job): Promise<0> {
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
   const { view, node } = job.cluster;
   const standbys = view.nodes.filter((one) => isStreaming(view, one)).map(({ name }) => name);
-  const results = {
-    backup: findNewestJobResult(view.nodes, 'backup'),
-    proof: findNewestJobResult(view.nodes, 'proof'),
-  };
+  const findResult = (name: JobName) => findNewestJobResult(view.nodes, name, timeOfDayMs());
+  const results = { backup: findResult('backup'), proof: findResult('proof') };
   const due = findDueWork(
     { node: node.name, primary: findPrimaryNode(view)?.name, standbys, ...results, nowMs: timeOfDayMs() },
     getBackupSettings(job),
   );
+  // A check that reads only a part could withdraw the report of a damage in another part.
+  const mayRotate = findResult('check')?.problem === undefined;
   const steps = [
     [due.marker, () => writeMarker(job)],
-    [due.backup, () => takeBackup(job).then(() => checkBackups(job))],
+    [due.backup, () => takeBackup(job).then(() => checkBackups(job, mayRotate))],
     [due.proof, () => proveBackup(job, true)],
   ] as const;
   const errors: string[] = [];
-  for (const [isDue, step] of steps)
-    if (isDue) await step().catch((error: unknown) => errors.push(describeError(error)));
+  const report = (error: unknown): unknown => errors.push(describeError(error));
+  const finished = new AbortController();
+  const markers = writeHourlyMarkers(job, AbortSignal.any([job.signal, finished.signal]), report);
+  for (const [isDue, step] of steps) if (isDue) await step().catch(report);
+  finished.abort();
+  await markers;
   if (errors.length > 0) throw new OperationalError(errors.join('; '));
   return 0;
+}
+
+/** The timer cannot start the service again while a long backup runs. So that run writes the markers, until `signal` is aborted. */
+async function writeHourlyMarkers(job: Job, signal: AbortSignal, report: (error: unknown) => unknown): Promise<void> {
+  while (!signal.aborted)
+    await sleep(3_600_000, undefined, { signal })
+      .then(() => writeMarker({ ...job, signal }))
+      .catch((error: unknown) => signal.aborted || report(error));
 }

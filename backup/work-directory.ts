@@ -1,14 +1,24 @@
 // Creates and removes the work directories of backups and restores. The process already runs as the service user when it calls these
 // functions.
-import { statfsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { mkdir, mkdtemp, open, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 
-const removeTree = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 20 });
+/** Removes a file, a link or a directory with its content. Follows no link. */
+export const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true, maxRetries: 20 });
+
+/** Creates a directory with its parents unless it exists, and returns its path. */
+export function makePrivateDirectory(path: string): string {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  return path;
+}
+
+/** Opens a named pipe for reading and writing, so that the call does not wait for another process. */
+export const openPipe = (path: string): Promise<FileHandle> => open(path, 'r+');
 
 /**
  * Calls `work` with an empty directory, which is removed afterwards. An existing directory is removed first: the caller holds a lock, so
@@ -40,15 +50,40 @@ export function writePrivateFile(file: string, text: string): void {
 /** The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system. */
 const reserveBytes = 2 * 1024 ** 3;
 
-/**
- * Throws unless the directory has free space for 120 % of `bytes` plus `reserveBytes`. A full disk would stop the running server or its WAL
- * archiving.
- */
-export function expectFreeSpace(directory: string, bytes: number): void {
+/** A copy that is about to be written. Negative `bytes` take a part off another entry. */
+export type SpaceNeed = { readonly directory: string; readonly bytes: number };
+
+function readFreeBytes(directory: string): number {
   const { bavail, bsize } = statfsSync(directory);
-  const needed = 1.2 * bytes + reserveBytes;
-  if (bavail * bsize < needed)
+  return bavail * bsize;
+}
+
+/**
+ * Throws unless each file system has free space for 120 % of its copies plus `reserveBytes`. A full disk would stop the running server or
+ * its WAL archiving.
+ */
+export function expectFreeSpace(needs: readonly SpaceNeed[]): void {
+  for (const shared of Map.groupBy(needs, ({ directory }) => statSync(directory).dev).values()) {
+    const directory = shared[0]?.directory ?? '';
+    const needed = 1.2 * shared.reduce((sum, { bytes }) => sum + bytes, 0) + findReserveBytes(directory);
+    if (readFreeBytes(directory) < needed)
+      throw new OperationalError(
+        `${directory} has ${formatSize(readFreeBytes(directory))} free, but the copy needs ${formatSize(needed)}, including a reserve. Free up space there`,
+      );
+  }
+}
+
+/** Throws if a copy that grows has used half of the reserve of its file system. */
+export function expectReserve(directories: readonly string[]): void {
+  const full = directories.find((directory) => readFreeBytes(directory) < findReserveBytes(directory) / 2);
+  if (full !== undefined)
     throw new OperationalError(
-      `${directory} has ${formatSize(bavail * bsize)} free, but the copy needs ${formatSize(needed)}, including a reserve. Free up space there`,
+      `the restore has stopped, because ${full} has only ${formatSize(readFreeBytes(full))} free. Free up space there`,
     );
+}
+
+/** A small volume, such as that of a tablespace, must keep a quarter of its size instead of `reserveBytes`. */
+function findReserveBytes(directory: string): number {
+  const { blocks, bsize } = statfsSync(directory);
+  return Math.min(reserveBytes, (blocks * bsize) / 4);
 }

@@ -44,14 +44,21 @@ export function readJobResult(
 
 type NodeAttributes = { readonly name: string; readonly attributes: Parameters<typeof readJobResult>[0] };
 
-/** Returns the newest result of a job on any node, with the time of the last success on any node. */
+/**
+ * Returns the newest result of a job on any node, with the time of the last success on any node. A time more than a day after `nowMs` comes
+ * from a wrong clock, and counts as 0. Otherwise that result would stay the newest, and the job would never be due.
+ */
 export function findNewestJobResult(
   nodes: readonly NodeAttributes[],
   job: JobName,
+  nowMs = Infinity,
 ): (JobResult & { readonly node: string }) | undefined {
+  const doubt = (seconds: number): number => (seconds > nowMs / 1000 + day ? 0 : seconds);
   const results = nodes.flatMap(({ name: node, attributes }) => {
     const result = readJobResult(attributes, job);
-    return result === undefined ? [] : { ...result, node };
+    return result === undefined
+      ? []
+      : { ...result, node, endedAt: doubt(result.endedAt), succeededAt: doubt(result.succeededAt) };
   });
   const newest = results.toSorted((a, b) => a.endedAt - b.endedAt).at(-1);
   return newest && { ...newest, succeededAt: Math.max(...results.map(({ succeededAt }) => succeededAt)) };

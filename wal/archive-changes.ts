@@ -74,7 +74,7 @@ export function recordLabelledSince(directory: string, server: ServerWalState): 
  * Returns the present time in ms since 1970, by the clock of the archive's file server or of this host, whichever is earlier. So one clock
  * that runs ahead cannot make pruning remove a file too soon.
  */
-function readEarlierClockMs(directory: string): number {
+export function readEarlierClockMs(directory: string): number {
   const probe = join(directory, `.clock.${nodeName}${unfinishedSuffix}`);
   replaceTextFile(nodeFileSystem, probe, '');
   try {

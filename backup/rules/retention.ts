@@ -31,6 +31,38 @@ export function planExpiry(
   return { expired: older.filter((id) => !isNeeded(id)), mustBeIntact: [first, last] };
 }
 
+/** How far the clocks of two nodes may differ before a time counts as wrong. */
+const clockToleranceMs = 3_600_000;
+
+/** Returns true if a backup was taken while a clock ran ahead. The age of such a backup is unknown. */
+export const isDatedAhead = ({ endedMs }: Backup, nowMs: number): boolean => endedMs > nowMs + clockToleranceMs;
+
+/** One run removes the backups of at most this period. So a clock that runs ahead costs a day of backups, and not all of them. */
+const maxExpiredSpanMs = 1.5 * dayMs;
+
+/** Like `planExpiry`, for a clock that may be wrong now, or may have been wrong at any backup. `backups`: as from `orderBackups`. */
+export function planCautiousExpiry(
+  catalog: { readonly backups: readonly Backup[]; readonly unreadable: readonly string[] },
+  lineage: Lineage,
+  { nowMs, keepDays }: { readonly nowMs: number; readonly keepDays: number },
+): ExpiryPlan {
+  const backups = correctEndTimes(catalog.backups, nowMs);
+  const usable = backups.filter((one) => isInTimelineHistory(one, lineage));
+  // A full backup stays until its last incremental one expires, so the oldest backup is not always the next to expire.
+  const oldestMs = usable.find(({ id }) => !usable.some(({ parent }) => parent === id))?.endedMs ?? 0;
+  const limitMs = usable.find(({ endedMs }) => endedMs > oldestMs + maxExpiredSpanMs)?.endedMs ?? Infinity;
+  return planExpiry({ ...catalog, backups }, lineage, Math.min(nowMs - keepDays * dayMs, limitMs));
+}
+
+/** Returns the backups with times that rise, and that are not in the future. A doubtful time becomes the latest that is possible. */
+function correctEndTimes(backups: readonly Backup[], nowMs: number): readonly Backup[] {
+  let latestMs = 0;
+  return backups.map((backup, n) => {
+    latestMs = Math.max(latestMs, backups.slice(n).find((one) => !isDatedAhead(one, nowMs))?.endedMs ?? nowMs);
+    return { ...backup, endedMs: latestMs };
+  });
+}
+
 /** Returns the full backup on which an incremental backup can be based; undefined if no full backup has ended since `sinceMs`. */
 export function selectParentBackup(backups: readonly Backup[], lineage: Lineage, sinceMs: number): Backup | undefined {
   return backups.findLast(

@@ -2,6 +2,7 @@
 // role.
 import type { BackupSettings } from '../../lib/jobs/settings.ts';
 import type { JobResult } from '../../meta/job-results.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { dayMs } from './retention.ts';
 
 export type ScheduleFacts = {
@@ -44,4 +45,16 @@ function isTrialRestoreDue(last: JobResult | undefined, nowMs: number): boolean 
 function findLastStartOfHour(hour: number, nowMs: number): number {
   const time = new Date(nowMs);
   return time.setHours(hour, 0, 0, 0) <= nowMs ? time.getTime() : time.setDate(time.getDate() - 1);
+}
+
+/** Up to this size of all backups, the daily check reads them all. At 200 MB/s, that takes 45 minutes. */
+const maxDailyBytes = 500 * 1024 ** 3;
+
+/**
+ * Returns the one backup that the daily check of a large store reads; undefined if the check reads all. Each backup was verified when it was
+ * taken, and is verified again before an older one expires. So the check reads the backup in the middle of the period.
+ */
+export function selectDailyPart(backups: readonly Backup[]): Backup | undefined {
+  const isLarge = backups.reduce((sum, { bytes }) => sum + bytes, 0) > maxDailyBytes;
+  return isLarge && backups.length > 2 ? backups[Math.floor((backups.length - 1) / 2)] : undefined;
 }

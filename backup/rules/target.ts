@@ -5,7 +5,8 @@ import type { Backup } from '../../wal/archive-contents/backups.ts';
 
 export type RestoreTarget =
   | { readonly kind: 'latest' }
-  | { readonly kind: 'time'; readonly atMs: number }
+  /** `micros`: the microseconds after `atMs`, which is a whole number. */
+  | { readonly kind: 'time'; readonly atMs: number; readonly micros?: number }
   | { readonly kind: 'lsn'; readonly at: Lsn }
   /** A restore point that pg_create_restore_point() has created. */
   | { readonly kind: 'name'; readonly name: string };
@@ -33,14 +34,17 @@ function parseTime(text: string): RestoreTarget | undefined {
   const [, day = '', time = '', zone = ''] = timePattern.exec(text) ?? [];
   const atMs = Date.parse(`${day}T${time}${zone.replace('UTC', 'Z').replace(/^[+-]\d\d$/, '$&:00')}`);
   // The day is checked separately, because JavaScript accepts 30 February and reads it as a day in March.
-  return Number.isNaN(atMs) || !new Date(day).toISOString().startsWith(day) ? undefined : { kind: 'time', atMs };
+  if (Number.isNaN(atMs) || !new Date(day).toISOString().startsWith(day)) return undefined;
+  const micros = Number(time.slice('00:00:00.000'.length).padEnd(3, '0'));
+  return { kind: 'time', atMs, ...(micros === 0 ? {} : { micros }) };
 }
 
 /** Returns a time in UTC, in a form that PostgreSQL and `parseTarget` read. */
-export const formatTime = (ms: number): string =>
+export const formatTime = (ms: number, micros = 0): string =>
   new Date(ms)
     .toISOString()
     .replace('T', ' ')
+    .replace('Z', micros === 0 ? 'Z' : `${String(micros).padStart(3, '0')}Z`)
     .replace(/(\.000)?Z/, '+00');
 
 /** Returns the setting of PostgreSQL that ends the recovery at the target. */
@@ -49,7 +53,7 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
     case 'latest':
       return {};
     case 'time':
-      return { recovery_target_time: formatTime(target.atMs) };
+      return { recovery_target_time: formatTime(target.atMs, target.micros) };
     case 'lsn':
       // The recovery stops before the WAL record at this LSN, because that record may be the commit that the administrator wants to undo.
       return { recovery_target_lsn: formatLsn(target.at), recovery_target_inclusive: 'off' };
@@ -69,6 +73,16 @@ export function isInTimelineHistory(backup: Backup, { timeline, ancestors }: Lin
   return (
     backup.timeline === timeline || ancestors.some((one) => one.timeline === backup.timeline && backup.end <= one.until)
   );
+}
+
+/**
+ * Returns the backups with those of a history in the order of their WAL. The order of their times is wrong for a backup that was taken while
+ * a clock was wrong.
+ */
+export function orderBackups(backups: readonly Backup[], lineage: Lineage): readonly Backup[] {
+  const usable = backups.filter((one) => isInTimelineHistory(one, lineage));
+  const ordered = usable.toSorted((a, b) => Number(a.end - b.end));
+  return backups.map((one) => ordered[usable.indexOf(one)] ?? one);
 }
 
 /**

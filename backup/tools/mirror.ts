@@ -3,13 +3,15 @@
 import { join } from 'node:path';
 import { replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
 import type { Job } from '../../lib/jobs/job.ts';
+import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { readBackupCatalog, type Backup } from '../../wal/archive-contents/backups.ts';
+import { isOwnTimeline, readHistory } from '../../wal/archive-contents/lineage.ts';
 import { listArchive } from '../../wal/archive-contents/listing.ts';
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
+import type { Lineage } from '../rules/target.ts';
 import { withTemporaryDirectory } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import { openPgBasebackup } from './pg-basebackup.ts';
@@ -39,9 +41,32 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
         linkWalFiles(readable, folder);
         return checkArchivedWal(job, { directory: folder, backup, lineage, label: readable.join(' with ') });
       }),
-    fetch: (backup, into) => open(findArchive(backup)).fetch(backup, into),
-    fetchWalArgv: (name, path) => [getInvokedPath(), 'wal', 'restore', name, path, `--directory=${directory}`, `--mirror=${last}`], // prettier-ignore
+    listTablespaces: (backup) => open(findArchive(backup)).listTablespaces(backup),
+    readSettings: (backup) => open(findArchive(backup)).readSettings?.(backup) ?? {},
+    fetch: (backup, into, place) => open(findArchive(backup)).fetch(backup, into, place),
+    fetchWal: (name, path, lineage) =>
+      fetchFromAny(readable.filter((one) => isOfHistory(one, name, lineage)).map(open), name, path),
+    listWal: async () => [...new Set((await Promise.all(readable.map((one) => open(one).listWal()))).flat())].sort(),
   };
+}
+
+/** Returns false if an archive has another timeline under the number in a file's name. Each site numbers its timelines by itself. */
+function isOfHistory(archive: string, name: string, lineage: Lineage | undefined): boolean {
+  const archived = readHistory(nodeFileSystem, archive, parseWalName(name)?.timeline ?? 0);
+  return lineage === undefined || archived === undefined || isOwnTimeline(lineage, archived);
+}
+
+/** A damaged file in one archive is an error only if the other archive cannot deliver that file. */
+async function fetchFromAny(archives: readonly BackupTool[], name: string, path: string): Promise<boolean> {
+  const failures: unknown[] = [];
+  for (const archive of archives)
+    try {
+      if (await archive.fetchWal(name, path)) return true;
+    } catch (error) {
+      failures.push(error);
+    }
+  if (failures.length > 0) throw failures[0];
+  return false;
 }
 
 /**

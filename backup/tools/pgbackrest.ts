@@ -1,91 +1,66 @@
-// Takes and restores backups with pgBackRest. pgBackRest's own configuration sets the repository and the retention.
+// Takes and restores backups with pgBackRest 2.33 or later. pgBackRest's own configuration sets the repositories and the retention.
 // https://pgbackrest.org/command.html
-import * as z from 'zod';
-import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
-import { runProgram, tryProgram } from '../../lib/jobs/programs.ts';
-import { parseJson } from '../../lib/json.ts';
-import { lsnSchema, type Backup } from '../../wal/archive-contents/backups.ts';
-import { findMissingSegments } from './archive-wal.ts';
+import type { Backup } from '../../wal/archive-contents/backups.ts';
+import { checkToolWal, copyArchivedFile } from './external/wal-check.ts';
+import { openArchive } from './pgbackrest/archive.ts';
+import {
+  openPgbackrestProgram,
+  readCatalog,
+  readManifest,
+  type Catalog,
+  type Pgbackrest,
+} from './pgbackrest/catalog.ts';
+import { checkRepositories, findPageErrors } from './pgbackrest/check.ts';
+import { restoreBackup } from './pgbackrest/restore.ts';
 import type { BackupTool } from './tool.ts';
 
-const infoSchema = z.tuple([
-  z.object({
-    db: z.array(z.object({ id: z.number() })).min(1),
-    archive: z.array(z.object({ id: z.string().regex(/^[\d.]+-\d+$/) })),
-    backup: z.array(
-      z.object({
-        label: z.string().regex(/^\d[\w-]+$/),
-        prior: z.string().nullable(),
-        database: z.object({ id: z.number() }),
-        archive: z.object({ stop: z.string().regex(/^[\dA-F]{24}$/) }),
-        lsn: z.object({ stop: lsnSchema }),
-        timestamp: z.object({ stop: z.number() }),
-        info: z.object({ size: z.number() }),
-      }),
-    ),
-  }),
-]);
-
 export function openPgbackrest(job: Job, stanza: string): BackupTool {
-  const argv = (...words: readonly string[]): Argv => ['pgbackrest', `--stanza=${stanza}`, ...words];
-  const listFiles = async () => {
-    const { archive } = parseInfo(await runProgram(job, argv('info', '--output=json')), stanza);
-    const folder = `archive/${stanza}/${archive.at(-1)?.id ?? ''}`;
-    return (await runProgram(job, ['pgbackrest', 'repo-ls', '--recurse', folder])).split('\n');
+  const program = openPgbackrestProgram(job, stanza);
+  let lastCatalog: Catalog | undefined;
+  const refreshCatalog = async () => (lastCatalog = await readCatalog(program));
+  const getCatalog = async () => lastCatalog ?? refreshCatalog();
+  const getArchive = async () => openArchive(job, program, (await getCatalog()).repositories);
+  const locate = async ({ id }: Backup) => {
+    const stored = (await getCatalog()).backups.find((one) => one.id === id);
+    if (stored === undefined) throw new OperationalError(`pgBackRest no longer lists the backup ${id}`);
+    return stored;
   };
-  const fetchWalArgv: BackupTool['fetchWalArgv'] = (name, path, directory) =>
-    argv('archive-get', '--no-archive-async', `--pg1-path=${directory}`, name, path);
   return {
-    list: async () => parseBackupList(await runProgram(job, argv('info', '--output=json')), stanza),
-    take: (parent) =>
-      runProgram(job, argv('backup', '--start-fast', `--type=${parent === undefined ? 'full' : 'diff'}`)),
-    checkBackups: async () => {
-      // `pgbackrest verify` exits with 0 even if it has found damage.
-      const { code, stdout, stderr } = await tryProgram(
-        job,
-        argv('verify', '--output=text', '--log-level-console=warn'),
-      );
-      const says = `pgbackrest verify: ${`${stdout} ${stderr}`.replaceAll(/\s+/g, ' ').trim()}`;
-      return code === 0 && !stdout.includes('status: error') ? [] : [{ code: 'BACKUP_DAMAGED', says }];
-    },
-    // `pgbackrest verify` does not report a gap in the WAL.
-    checkWal: (backup, lineage) => findMissingSegments(job, { backup, lineage }, { listFiles, fetchWalArgv }),
-    // The restore gets its own spool directory, because `pgbackrest restore` would empty that of the running server. `fetchWalArgv` passes
-    // --no-archive-async, so `archive-get` does not use the running server's spool directory either.
-    fetch: ({ id }, into) =>
-      runProgram(
-        job,
-        argv(
-          'restore',
-          `--set=${id}`,
-          `--pg1-path=${into}`,
-          `--spool-path=${into}-spool`,
-          '--no-delta',
-          '--no-link-all',
-          `--tablespace-map-all=${into}/tablespaces`,
-        ),
-      ),
-    fetchWalArgv,
+    // A repository that is a copy of another has the same backups.
+    list: async () =>
+      (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
+    take: async (parent) => takeBackup(program, await getCatalog(), parent),
+    checkBackups: async () => checkRepositories(job, program, await getCatalog()),
+    checkWal: async (backup, lineage) =>
+      checkToolWal(job, await getArchive(), { backup, lineage, backups: (await getCatalog()).backups }),
+    listTablespaces: async (backup) => (await readManifest(program, await locate(backup))).tablespaces,
+    fetch: async (backup, directory, placeTablespace) =>
+      restoreBackup(program, await locate(backup), { directory, placeTablespace }),
+    listWal: async () => (await getArchive()).list(),
+    fetchWal: async (name, path) => copyArchivedFile(await getArchive(), name, path),
   };
 }
 
-function parseInfo(json: string, stanza: string): z.infer<typeof infoSchema>[0] {
-  const [info] = infoSchema.safeParse(parseJson(json)).data ?? [];
-  if (info === undefined)
-    throw new OperationalError(
-      `pgBackRest reports no stanza ${stanza}. On the primary, as postgres: pgbackrest --stanza=${stanza} stanza-create`,
-    );
-  return info;
+/**
+ * Takes a backup into the first repository that can be used. Older backups expire only if the new one has no damaged page, because they may
+ * have the last good copy of that page.
+ */
+async function takeBackup(program: Pgbackrest, before: Catalog, parent: Backup | undefined): Promise<void> {
+  const key = before.repositories[0]?.key ?? 1;
+  const stored = before.backups.filter(({ repository }) => repository === key);
+  // pgBackRest bases a differential backup on the last full backup of the same repository, whichever `parent` is.
+  const isDifferential = parent !== undefined && stored.findLast((one) => one.parent === undefined)?.id === parent.id;
+  const type = isDifferential ? 'diff' : 'full';
+  await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${type}`, '--no-expire-auto');
+  const taken = (await readCatalog(program)).backups.findLast(({ repository }) => repository === key);
+  const [problem] = taken === undefined ? ['pgBackRest lists no new backup'] : await findPageErrors(program, taken);
+  if (problem !== undefined) throw new OperationalError(`${problem}. No older backup has been removed`);
+  await expireBackups(program, key);
 }
 
-function parseBackupList(json: string, stanza: string): readonly Backup[] {
-  const info = parseInfo(json, stanza);
-  return info.backup
-    .filter(({ database }) => database.id === info.db.at(-1)?.id)
-    .map(({ label, prior, archive, lsn, timestamp, info: { size } }) => ({
-      ...{ id: label, parent: prior ?? undefined, bytes: size, end: lsn.stop },
-      timeline: parseInt(archive.stop.slice(0, 8), 16),
-      endedMs: (timestamp.stop + 1) * 1000, // plus 1 s, because pgBackRest rounds the time down
-    }));
+async function expireBackups(program: Pgbackrest, key: number): Promise<void> {
+  const isExpiryOff = /^current: (n|false)$/m.test(await program.run('help', 'backup', 'expire-auto'));
+  if (!isExpiryOff) await program.run('expire', `--repo=${key}`);
 }

@@ -1,10 +1,15 @@
 // Defines the interface between `cfha backup` and a tool that stores backups. The code for the schedule, the recovery and the trial restore
 // is the same for all tools.
-import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import type { Lineage } from '../rules/target.ts';
 
 export type Damage = { readonly code: 'BACKUP_DAMAGED'; readonly says: string };
+
+/** A tablespace of a backup. `location`: its directory on the server from which the backup was taken. */
+export type BackupTablespace = { readonly oid: string; readonly location: string; readonly bytes?: number | undefined };
+
+/** Returns the empty directory that must receive a tablespace. */
+export type TablespacePlacer = (tablespace: BackupTablespace) => string;
 
 /** The operations of pg_basebackup, pgBackRest or Barman. Each function throws if its work fails. */
 export type BackupTool = {
@@ -12,17 +17,23 @@ export type BackupTool = {
   readonly list: () => Promise<readonly Backup[]>;
   /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental backup can be based. */
   readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
-  /** Verifies the files of all backups, and returns the damage that it finds. */
-  readonly checkBackups: () => Promise<readonly Damage[]>;
-  /**
-   * Checks the WAL that was archived after a backup. Every tool finds missing segments; in cfha's own archive, damaged ones are found too.
-   */
+  /** Verifies the files of all backups, and returns the damage that it finds. `only`: the tool need not read other backups than these. */
+  readonly checkBackups: (only?: readonly Backup[]) => Promise<readonly Damage[]>;
+  /** Reads the WAL that was archived after a backup, and returns missing and damaged segments. */
   readonly checkWal: (backup: Backup, lineage: Lineage) => Promise<readonly Damage[]>;
-  /** Creates a data directory from a backup. */
-  readonly fetch: (backup: Backup, directory: string) => Promise<unknown>;
+  readonly listTablespaces: (backup: Backup) => Promise<readonly BackupTablespace[]>;
+  /** Returns the server's settings at the time of a backup, if the tool has recorded them apart from the configuration files. */
+  readonly readSettings?: (backup: Backup) => Readonly<Record<string, string>>;
   /**
-   * Returns the command that copies a file from the archive. Exit code 1: the archive lacks the file. `directory`: the data directory that
-   * is being restored.
+   * Creates a data directory from a backup. Afterwards each link in pg_tblspc leads to the directory that `place` has returned. The data
+   * directory has no tablespace_map, and its pg_wal is no link.
    */
-  readonly fetchWalArgv: (name: string, path: string, directory: string) => Argv;
+  readonly fetch: (backup: Backup, directory: string, place: TablespacePlacer) => Promise<unknown>;
+  /**
+   * Copies a file from the archive. Returns false only if the archive lacks the file. `lineage` decides between two archives that have
+   * different timelines under one number.
+   */
+  readonly fetchWal: (name: string, path: string, lineage?: Lineage) => Promise<boolean>;
+  /** Returns the sorted names of the archived segments and timeline history files. */
+  readonly listWal: () => Promise<readonly string[]>;
 };

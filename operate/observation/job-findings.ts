@@ -50,7 +50,7 @@ const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date)
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
-    const result = findNewestJobResult(nodes, job);
+    const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined)
       return isBackupTimerOlderThan(nodes, maxAge, now)
         ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
@@ -58,9 +58,8 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
     const { node, problem, succeededAt } = result;
     const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
-    return now.getTime() / 1000 - succeededAt > maxAge
-      ? { code, node, says: `the last ${noun} is too old (${formatLocalTime(succeededAt * 1000)})`, todo }
-      : [];
+    const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;
+    return now.getTime() / 1000 - succeededAt > maxAge ? { code, node, says: `the last ${noun} ${age}`, todo } : [];
   });
 }
 
@@ -70,7 +69,7 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
  */
 export function listBackupResults({ nodes }: View, now: Date) {
   return backupJobs.flatMap(({ job, maxAge }) => {
-    const result = findNewestJobResult(nodes, job);
+    const result = findNewestJobResult(nodes, job, now.getTime());
     if (result === undefined && !isBackupTimerOlderThan(nodes, maxAge, now)) return [];
     return { job, succeeded_at: result?.succeededAt ?? 0, failed: result?.problem !== undefined };
   });

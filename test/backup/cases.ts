@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, utimesSync, writeFil
 import { basename, join } from 'node:path';
 import { readBackupCatalog } from '../../wal/archive-contents/backups.ts';
 import { ensureInstallation } from '../postgres/installations.ts';
-import { must, promote, sql, stop, type Instance } from '../rejoin/instance.ts';
+import { must, promote, sql, stop } from '../rejoin/instance.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { pick, seeded } from '../simulation/random.ts';
 import { say, type Case } from '../suite/case.ts';
@@ -20,10 +20,10 @@ import {
   startStandby,
   untilReplayed,
   untilTrue,
+  take,
   type World,
 } from './servers.ts';
 
-const take = (world: World, server: Instance) => expectJob(world, server, { run: 'backup take' });
 const listFolders = ({ archive }: World) =>
   readBackupCatalog(archive).backups.map(({ id }) => join(archive, 'backups', id));
 

@@ -15,7 +15,7 @@ const rowsSql = "select string_agg(n::text, ' ' order by n) from rows";
 /** Commits a row, and returns a time between this commit and the next one. */
 export async function addRow(primary: Instance): Promise<Point> {
   await sql(primary, 'insert into rows select count(*) + 1 from rows');
-  await sleep(2); // --to has milliseconds
+  await sleep(2); // the time below has only milliseconds
   return { to: new Date().toISOString(), rows: await readValue(primary, rowsSql) };
 }
 
@@ -26,22 +26,25 @@ function expectValidHistories({ data }: Instance): void {
     parseHistoryFile(readFileSync(join(wal, name), 'utf8'));
 }
 
-export async function expectRestore(world: World, on: Instance, { to, rows }: Point): Promise<void> {
+type RestoreQuery = { readonly to: string; readonly database?: string; readonly queries: readonly string[] };
+
+/** Restores into a new directory, starts the copy, and returns what psql prints for the queries. */
+export async function queryRestore(
+  world: World,
+  on: Instance,
+  { to, database = 'postgres', queries }: RestoreQuery,
+): Promise<string> {
   const copy = addServer(world);
   await expectJob(world, on, { run: `backup restore --to ${to} --into ${copy.data}` });
   expectValidHistories(copy);
   await startServer(copy);
-  const found = await must(world.rig, [
-    'psql',
-    '-XAt',
-    '-h',
-    copy.folder,
-    '-p5439',
-    '-c',
-    rowsSql,
-    '-c',
-    'show archive_mode',
-  ]);
+  const commands = queries.map((query) => `--command=${query}`);
+  const found = await must(world.rig, ['psql', '-XAt', '-h', copy.folder, '-p5439', database, ...commands]);
   await stop(copy, 'immediate');
+  return found;
+}
+
+export async function expectRestore(world: World, on: Instance, { to, rows }: Point): Promise<void> {
+  const found = await queryRestore(world, on, { to, queries: [rowsSql, 'show archive_mode'] });
   expect(found === `${rows}\noff\n`, `the restore to ${to} has ${found}, not ${rows}`);
 }

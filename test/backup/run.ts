@@ -3,11 +3,15 @@ import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
 import { cases } from './cases.ts';
 import { pairCases } from './pair.ts';
+import { reachCases } from './reach-cases.ts';
+import { settingsCases } from './recovery/settings-cases.ts';
+import { tablespaceCases } from './recovery/tablespace-cases.ts';
+import { targetCases } from './recovery/target-cases.ts';
 import { makeWorld, stopWorld } from './servers.ts';
 import { toolCases } from './tools.ts';
 
 await runSuite({
-  cases: [...cases, ...toolCases, ...pairCases],
+  cases: [...cases, ...tablespaceCases, ...targetCases, ...settingsCases, ...reachCases, ...toolCases, ...pairCases],
   play: onServers({
     prefix: '/var/tmp/cfb-',
     packages: { rsync: '/usr/bin/rsync' },

@@ -92,13 +92,26 @@ export async function untilReplayed(primary: Instance, standby: Instance): Promi
   await untilTrue(primary, "select bool_or(state = 'streaming' and replay_lsn is not null) from pg_stat_replication");
 }
 
+const untilArchived = (primary: Instance) =>
+  untilTrue(primary, "select count(*) = 0 from pg_ls_archive_statusdir() where name ~ 'ready'");
+
+/** Completes a segment, and waits until archive_command has accepted it. */
+export async function archiveAll(primary: Instance): Promise<void> {
+  await sql(primary, "select pg_logical_emit_message(true, 'test', '')");
+  const name = await readValue(primary, 'pg_walfile_name(pg_switch_wal())');
+  await untilTrue(primary, `select last_archived_wal >= '${name}' from pg_stat_archiver`);
+}
+
 /** The primary ends without a checkpoint, when the archive and the standby have what it has completed. */
 export async function failOver(primary: Instance, standby: Instance): Promise<void> {
   await untilReplayed(primary, standby);
-  await untilTrue(primary, "select count(*) = 0 from pg_ls_archive_statusdir() where name ~ 'ready'");
+  await untilArchived(primary);
   await stop(primary, 'immediate');
   expect(await promote(standby), 'the standby is not promoted');
 }
+
+export const take = (world: World, server: Instance): Promise<string> =>
+  expectJob(world, server, { run: 'backup take' });
 
 export type RunningJob = {
   readonly child: ChildProcess;

@@ -15,7 +15,7 @@ const commandsWithoutOwnOptions = [
     run: 'listBackups',
     lock: undefined,
     codes: {},
-    description: 'Show the backups, and the earliest time that a restore can reach',
+    description: 'Show the backups, and the times that a restore can reach',
   },
   {
     name: 'check',
@@ -55,7 +55,11 @@ export function addBackupCommands(program: Argv, context: CommandContext): Argv 
             .example(`$0 backup ${name}`, 'on any node, as root')
             .epilogue(formatExitCodes({ ...jobExitCodes, ...codes })),
         async (options) =>
-          runBackupCommand(context, { ...options, name: `backup ${name}`, lock }, (await importBackupCommands())[run]),
+          runBackupCommand(
+            context,
+            { ...options, name: `backup ${name}`, lock, confines: name === 'prove' || name === 'run' },
+            (await importBackupCommands())[run],
+          ),
       );
     return backup.example('$0 backup list', 'on any node, as root').demandCommand(1, 'a command is missing');
   });

@@ -1,6 +1,7 @@
 // cfha backup restore and restore-region
 import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
+import { parseAddedSettings } from '../../../backup/rules/added-settings.ts';
 import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
 import type { CommandContext } from '../../context.ts';
 import { addUpdateAndRestoreOptions, formatExitCodes } from '../../help.ts';
@@ -31,10 +32,18 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           conflicts: 'into',
           describe: 'Run a server with the data until Ctrl-C, then remove the data',
         })
-        .options({ ...backupAndTimelineOptions, ...jobOptions })
+        .option('stage-tablespaces', {
+          type: 'boolean',
+          implies: 'into',
+          describe:
+            'Restore each tablespace on its own volume, into LOCATION/cfha-next; default: into the new data directory',
+        })
+        .option('plan', { type: 'boolean', describe: 'Only show the backup, its size and its tablespaces' })
+        .options({ ...backupAndTimelineOptions, ...addedSettingsOption, ...jobOptions })
         .check(
-          ({ into, temporary }) =>
+          ({ into, temporary, plan }) =>
             into !== undefined ||
+            plan === true ||
             temporary === true ||
             'the destination is missing: add --into DIRECTORY or --temporary',
         )
@@ -43,12 +52,17 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           'to dump a table that was dropped after that time',
         )
         .example('$0 backup restore --to latest --into /var/lib/pgsql/restored', 'replay all WAL in the archive')
+        .example('$0 backup restore --to latest --temporary --set shared_buffers=8GB', 'replay faster')
         .epilogue(formatExitCodes(jobExitCodes)),
-    async ({ to: target, into, from, timeline, ...options }) => {
-      const { restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
-      const request = { target, from, timeline };
-      await runBackupCommand(context, { ...options, name: 'backup restore', lock: 'restore' }, (job) =>
-        into === undefined ? restoreTemporarily(job, request) : restoreIntoDirectory(job, request, into),
+    async ({ to: target, into, from, timeline, set: settings = {}, stageTablespaces, plan, ...options }) => {
+      const { printRestorePlan, restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
+      const request = { target, from, timeline, settings };
+      const call = { ...options, name: 'backup restore' };
+      if (plan === true) return runBackupCommand(context, call, (job) => printRestorePlan(job, request));
+      return runBackupCommand(context, { ...call, lock: 'restore', confines: true }, (job) =>
+        into === undefined
+          ? restoreTemporarily(job, request)
+          : restoreIntoDirectory(job, request, { into, purpose: stageTablespaces === true ? 'stage' : 'keep' }),
       );
     },
   );
@@ -91,11 +105,21 @@ const parseTargetOption = (text: string): RestoreTarget =>
   parseTarget(text) ?? throwInvalidOption('to', text, targetFormsText);
 const parseTimelineOption = (text: string): number =>
   /^[1-9]\d{0,8}$/.test(text) ? Number(text) : throwInvalidOption('timeline', text, 'a positive whole number');
-/** Accepts only an absolute path without special characters. The path becomes a part of restore_command, where % starts a placeholder. */
+/** Accepts only an absolute path without special characters, because the printed commands contain that path. */
 const parseDirectoryOption = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)
     : throwInvalidOption('into', text, 'an absolute path of letters, digits and . _ - /');
+
+const addedSettingsOption = {
+  set: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    coerce: parseAddedSettings,
+    describe: 'NAME=VALUE: a setting of PostgreSQL for the server that replays the WAL; may be repeated',
+  },
+} as const;
 
 const backupAndTimelineOptions = {
   from: {

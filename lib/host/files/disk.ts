@@ -53,7 +53,7 @@ function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle:
 }
 
 /** Replaces a file atomically. After a crash the file has either the old text or the new one. */
-export function replaceFile(file: string, content: string, as: FileOwner & { readonly mode: number }): void {
+export function replaceFile(file: string, content: string | Buffer, as: FileOwner & { readonly mode: number }): void {
   replaceAtomically(file, as, (handle) => {
     writeFileSync(handle, content);
     return as.mode;

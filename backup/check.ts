@@ -1,0 +1,51 @@
+// Implements the reading of `cfha backup check`: the files of the backups, their WAL, the archive's end and the age of the newest backup.
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import type { Job } from '../lib/jobs/job.ts';
+import { maxJobAgeSeconds } from '../meta/job-results.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import { formatEndTime } from './backup-text.ts';
+import { surveyReach, type Reach } from './reach.ts';
+import { isDatedAhead } from './rules/retention.ts';
+import { selectDailyPart } from './rules/schedule.ts';
+import { isInTimelineHistory } from './rules/target.ts';
+import type { Damage } from './tools/tool.ts';
+
+type Finding = { readonly code: string; readonly says: string };
+
+/** `findings`: the damage, and BACKUP_OLD. `text`: the report for an administrator. */
+type StoreCheck = { readonly damage: readonly Damage[]; readonly findings: readonly Finding[]; readonly text: string };
+
+/** `mayRotate`: of a large store, read only the day's backup and the WAL after it. The names of all segments are still checked. */
+export async function checkStore(job: Job, mayRotate: boolean): Promise<StoreCheck> {
+  const reach = await surveyReach(job);
+  const { backups, lineage } = reach.store;
+  const usable = backups.filter((backup) => isInTimelineHistory(backup, lineage));
+  const part = mayRotate && reach.gaps.size === 0 ? selectDailyPart(usable) : undefined;
+  job.progress('reading the backups and their WAL');
+  const damage = await findDamage(reach, { part, first: part ?? usable[0] });
+  const findings = [...damage, ...checkBackupAge(usable)];
+  const intact = part
+    ? `The backup ${part.id} and all later WAL are intact. To read all backups: cfha backup check`
+    : 'The backups are intact.';
+  const todo = `To do: ${reach.lostEnd === undefined ? '' : 'repair the archiving (see cfha wal status); then '}cfha backup take --full, so that restores to later times do not need these files`;
+  const lines = [...findings.map(({ code, says }) => `[${code}] ${says}`), todo];
+  return { damage, findings, text: findings.length === 0 ? intact : lines.join('\n') };
+}
+
+async function findDamage(
+  { store: { tool, lineage }, lostEnd }: Reach,
+  { part, first }: { readonly part: Backup | undefined; readonly first: Backup | undefined },
+): Promise<readonly Damage[]> {
+  const found = [...(await tool.checkBackups(part && [part])), ...(first ? await tool.checkWal(first, lineage) : [])];
+  const isNew = lostEnd !== undefined && !found.some(({ says }) => says === lostEnd);
+  return isNew ? [...found, { code: 'BACKUP_DAMAGED', says: lostEnd }] : found;
+}
+
+function checkBackupAge(usable: readonly Backup[]): readonly Finding[] {
+  if (usable.length === 0) return [{ code: 'BACKUP_OLD', says: 'no backup can be restored to the current timeline' }];
+  const newest = usable.findLast((backup) => !isDatedAhead(backup, timeOfDayMs()));
+  if (newest === undefined) return [{ code: 'BACKUP_OLD', says: 'all backups have a time in the future' }];
+  return timeOfDayMs() - newest.endedMs > maxJobAgeSeconds.backup * 1000
+    ? [{ code: 'BACKUP_OLD', says: `the newest backup is from ${formatEndTime(newest)}` }]
+    : [];
+}

@@ -1,0 +1,60 @@
+// Finds out how far a restore can get. Compares the names of the archived segments with what the server takes for archived.
+import { timeOfDayMs } from '../lib/host/clock.ts';
+import { describeError, type Job } from '../lib/jobs/job.ts';
+import { queryServer, queryServerStatus } from '../lib/jobs/server.ts';
+import { readText, requireRow } from '../lib/postgres/client/row.ts';
+import type { Backup } from '../wal/archive-contents/backups.ts';
+import { findNewestMarker } from './markers.ts';
+import { describeLostEnd, type ArchiveClaims } from './rules/archive-end.ts';
+import { listMissingSegments } from './rules/coverage.ts';
+import { isInTimelineHistory } from './rules/target.ts';
+import { openBackupStore, type BackupStore } from './store.ts';
+import { surveyWal } from './wal-survey.ts';
+
+export type Reach = {
+  readonly store: BackupStore;
+  /** The first missing segment after each backup that has one before the archive's end. */
+  readonly gaps: ReadonlyMap<Backup, string>;
+  /** Why no restore can reach the latest commits that should be archived; undefined if nothing shows that. */
+  readonly lostEnd: string | undefined;
+};
+
+export async function surveyReach(job: Job): Promise<Reach> {
+  // The claims come first, so that a segment which is archived meanwhile cannot seem to be missing.
+  const claims = await queryClaims(job);
+  const store = await openBackupStore(job);
+  const { tool, lineage } = store;
+  const usable = store.backups.filter((backup) => isInTimelineHistory(backup, lineage));
+  const newest = usable.at(-1);
+  if (newest === undefined) return { store, gaps: new Map(), lostEnd: undefined };
+  try {
+    const wal = await surveyWal(tool);
+    const gaps = usable.flatMap((backup) =>
+      (wal ? listMissingSegments(wal, backup, lineage) : []).slice(0, 1).map((name) => [backup, name] as const),
+    );
+    return {
+      store,
+      gaps: new Map(gaps),
+      lostEnd: describeLostEnd(wal, { newest, lineage, claims, nowMs: timeOfDayMs() }),
+    };
+  } catch (error) {
+    job.signal.throwIfAborted();
+    return { store, gaps: new Map(), lostEnd: describeError(error) };
+  }
+}
+
+const lastArchivedSql = `select case when pg_is_in_recovery() then '' else coalesce(last_archived_wal, '') end as name from pg_stat_archiver`;
+
+/** Returns undefined if this node's server does not answer. */
+async function queryClaims({ settings: { data }, progress }: Job): Promise<ArchiveClaims | undefined> {
+  try {
+    if ((await queryServerStatus(data)) === undefined) return undefined;
+    const lastArchived = readText(requireRow((await queryServer(data, lastArchivedSql))[0]), 'name');
+    return { lastArchived, marker: await findNewestMarker(data) };
+  } catch (error) {
+    progress(
+      `the archive’s end is not compared with this node’s server, which does not answer: ${describeError(error)}`,
+    );
+    return undefined;
+  }
+}

@@ -1,0 +1,67 @@
+// Queries Barman, and lists its backups. The commands have their names of Barman 2, such as list-backup, which later versions also accept.
+import { join } from 'node:path';
+import type * as z from 'zod';
+import { isMissing } from '../../../lib/host/files/disk.ts';
+import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
+import { backupListSchema, backupSchema, parseOutput, type Directories, type StoredBackup } from './formats.ts';
+import { addManifestSizes } from './manifest.ts';
+
+export type BarmanProgram = ToolProgram & { readonly server: string };
+export type Barman = BarmanProgram & { readonly directories: Directories };
+
+/** `backups`: the oldest first. `problems`: a sentence for each complete backup that cannot be described. */
+export type Catalog = { readonly backups: readonly StoredBackup[]; readonly problems: readonly string[] };
+
+/** Returns Barman's answer. Throws `ToolError` if there is none. The exit code decides nothing, because `check` answers and then fails. */
+export async function query<T>(
+  { attempt, warn, server }: BarmanProgram,
+  schema: z.ZodType<T>,
+  [command, ...words]: readonly [string, ...string[]],
+): Promise<T> {
+  const result = await attempt('--format=json', command, server, ...words);
+  if (result.code !== 0 && result.stdout === '') throw new ToolError(`barman failed: ${describeFailure(result)}`);
+  const { answer, errors, warnings } = parseOutput(result.stdout, server, schema);
+  for (const warning of warnings) warn(`barman: ${warning}`);
+  if (errors.length > 0) throw new ToolError(`barman ${command} failed: ${errors.join('; ').replaceAll('\n', ' ')}`);
+  if (answer === undefined) throw new ToolError(`barman ${command} ${server} printed an unknown format`);
+  return answer;
+}
+
+/** `known`: backups that need not be described again. */
+export async function readCatalog(barman: Barman, known: readonly StoredBackup[]): Promise<Catalog> {
+  const [backups, problems]: [StoredBackup[], string[]] = [[], []];
+  for (const { backup_id: id, status } of await query(barman, backupListSchema, ['list-backup'])) {
+    if (status !== 'DONE') {
+      barman.warn(`cfha does not use the backup ${id}, because its status in Barman is ${status}`);
+      continue;
+    }
+    const backup = known.find((one) => one.id === id) ?? (await catchToolError(describeBackup(barman, id)));
+    if (backup instanceof ToolError) problems.push(`the backup ${id} is damaged: ${backup.message}`);
+    else backups.push(backup);
+  }
+  for (const problem of problems) barman.warn(problem);
+  return { backups: selectCurrentCluster(backups), problems };
+}
+
+/** An ID is a local time, so only `endedMs` orders the backups. Barman prints the system identifier only in late versions. */
+export function selectCurrentCluster(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+  const sorted = backups.toSorted((a, b) => a.endedMs - b.endedMs);
+  const newest = sorted.at(-1);
+  return sorted.filter(
+    ({ majorVersion, systemId }) => majorVersion === newest?.majorVersion && systemId === newest.systemId,
+  );
+}
+
+async function describeBackup(barman: Barman, id: string): Promise<StoredBackup> {
+  const backup = await query(barman, backupSchema, ['show-backup', id]);
+  if (!isCompressed(barman, backup)) return backup;
+  // Before version 3.11, Barman records only the compressed size.
+  return { ...backup, bytes: Math.max(backup.bytes, await addManifestSizes(locateData(barman, backup))) };
+}
+
+export const locateData = ({ directories }: Barman, { id }: StoredBackup): string =>
+  join(directories.basebackups_directory, id, 'data');
+
+/** With `backup_compression`, the backup's directory has tar files instead of the files of a data directory. */
+export const isCompressed = (barman: Barman, backup: StoredBackup): boolean =>
+  ['', '.gz', '.lz4', '.zst'].some((suffix) => !isMissing(join(locateData(barman, backup), `base.tar${suffix}`)));

@@ -1,0 +1,55 @@
+// Lists the backups in all repositories of a pgBackRest stanza.
+import type { Job } from '../../../lib/jobs/job.ts';
+import { catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
+import type { ToolBackup } from '../external/wal-check.ts';
+import { parseStanza, type ListedBackup, type Stanza } from './info.ts';
+import { parseManifest, type Manifest } from './manifest.ts';
+
+export type Pgbackrest = ToolProgram & { readonly stanza: string };
+
+/** `repository`: the number of the repository that has the backup. */
+export type StoredBackup = ToolBackup & { readonly repository: number };
+
+/** `backups`: the oldest first. `problems` also names each backup that cannot be described. */
+export type Catalog = Stanza & { readonly backups: readonly StoredBackup[] };
+
+/** The log levels are set, because the configuration could otherwise mix log lines into the output, or suppress warnings. */
+export function openPgbackrestProgram(job: Job, stanza: string, outputLevel: 'off' | 'info' = 'off'): Pgbackrest {
+  const logging = [`--log-level-console=${outputLevel}`, '--log-level-stderr=warn', '--no-log-timestamp'];
+  return { ...openToolProgram(job, ['pgbackrest', `--stanza=${stanza}`, ...logging]), stanza };
+}
+
+export async function readCatalog(program: Pgbackrest): Promise<Catalog> {
+  const stanza = parseStanza(await program.run('info', '--output=json'), program.stanza);
+  const [backups, problems]: [StoredBackup[], string[]] = [[], [...stanza.problems]];
+  for (const listed of stanza.repositories.flatMap((one) => one.backups)) {
+    const backup = await catchToolError(describeBackup(program, listed));
+    if (backup instanceof ToolError) problems.push(`the backup ${listed.label} is damaged: ${backup.message}`);
+    else if (backup !== undefined) backups.push(backup);
+  }
+  for (const problem of problems) program.warn(problem);
+  return { ...stanza, problems, backups: backups.sort((a, b) => a.endedMs - b.endedMs) };
+}
+
+async function describeBackup(program: Pgbackrest, listed: ListedBackup): Promise<StoredBackup | undefined> {
+  const { label, prior, archive, timestamp, info, database } = listed;
+  if (archive.stop === null) {
+    program.warn(`cfha does not use the backup ${label}, because it is of a stopped server`);
+    return undefined;
+  }
+  const place = { id: label, repository: database['repo-key'] };
+  const { start, stop } = listed.lsn ?? (await readManifest(program, place)).lsn;
+  return {
+    ...{ ...place, parent: prior ?? undefined, bytes: info.size, start, end: stop },
+    timeline: parseInt(archive.stop.slice(0, 8), 16),
+    endedMs: (timestamp.stop + 1) * 1000, // plus 1 s, because pgBackRest rounds the time down
+  };
+}
+
+export async function readManifest(
+  { readBytes, stanza }: Pgbackrest,
+  { id, repository }: Pick<StoredBackup, 'id' | 'repository'>,
+): Promise<Manifest> {
+  const bytes = await readBytes('repo-get', `--repo=${repository}`, `backup/${stanza}/${id}/backup.manifest`);
+  return parseManifest(bytes.toString());
+}

@@ -1,0 +1,65 @@
+// Checks each repository of a pgBackRest stanza by itself, because each must serve a restore when the others are lost.
+import { join } from 'node:path';
+import { isMissing } from '../../../lib/host/files/disk.ts';
+import type { Job } from '../../../lib/jobs/job.ts';
+import { locateProgram, tryProgram } from '../../../lib/jobs/programs.ts';
+import { controlDataArgv, parseControlData } from '../../../lib/postgres/data/controldata.ts';
+import { catchToolError, describeFailure, ToolError } from '../external/program.ts';
+import { buildDamage, findGap } from '../external/wal-check.ts';
+import type { Damage } from '../tool.ts';
+import { openArchive } from './archive.ts';
+import { openPgbackrestProgram, readManifest, type Catalog, type Pgbackrest, type StoredBackup } from './catalog.ts';
+import { formatUpgradeRemedy, type Repository } from './info.ts';
+
+export async function checkRepositories(job: Job, program: Pgbackrest, catalog: Catalog): Promise<readonly Damage[]> {
+  const problems = [...catalog.problems, ...(await compareWithLocalCluster(job, program, catalog))];
+  for (const backup of catalog.backups) problems.push(...(await findPageErrors(program, backup)));
+  for (const { key } of catalog.repositories) problems.push(...(await verifyRepository(job, program.stanza, key)));
+  const damage = problems.map(buildDamage);
+  if (catalog.repositories.length === 1) return damage;
+  const names = await openArchive(job, program, catalog.repositories).list();
+  for (const repository of catalog.repositories) {
+    const { list } = openArchive(job, program, [repository]);
+    damage.push(
+      ...(await findGap(selectNeededSegments(names, repository), list, `pgBackRest’s repo${repository.key}`)),
+    );
+  }
+  return damage;
+}
+
+/** After a major upgrade without `stanza-upgrade`, the stanza still lists the backups of the former cluster as the current ones. */
+async function compareWithLocalCluster(job: Job, { stanza }: Pgbackrest, catalog: Catalog): Promise<readonly string[]> {
+  const { data } = job.settings;
+  if (isMissing(join(data, 'global/pg_control'))) return [];
+  const { systemId } = parseControlData(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
+  return systemId === catalog.systemId
+    ? []
+    : [`the stanza ${stanza} is for another database cluster than ${data}. ${formatUpgradeRemedy(stanza)}`];
+}
+
+/** Returns a sentence if the backup has copied pages with a wrong checksum. pgBackRest only warns about them, and `verify` accepts them. */
+export async function findPageErrors(program: Pgbackrest, backup: StoredBackup): Promise<readonly string[]> {
+  const manifest = await catchToolError(readManifest(program, backup));
+  const name = `the backup ${backup.id} in repo${backup.repository}`;
+  if (manifest instanceof ToolError) return [`${name} is damaged: ${manifest.message}`];
+  const [first, ...more] = manifest.damagedFiles;
+  if (first === undefined) return [];
+  const files = more.length === 0 ? first : `${first} and ${more.length} more files`;
+  return [`${name} has pages with a wrong checksum in ${files}, so the server’s data were damaged. Run cfha scan`];
+}
+
+/** After damage, `pgbackrest verify` fails in 2.33. In later versions it exits with 0, and logs "status: error". */
+async function verifyRepository(job: Job, stanza: string, key: number): Promise<readonly string[]> {
+  const result = await openPgbackrestProgram(job, stanza, 'info').attempt('verify', `--repo=${key}`);
+  if (result.code === 0 && !result.stdout.includes('status: error')) return [];
+  const log = result.stdout.split('\n').filter((line) => !/verify command (begin|end)/.test(line));
+  const details = result.code === 0 ? log.join(' ').replaceAll(/P\d+ +INFO: /g, '') : describeFailure(result);
+  return [`pgbackrest verify of repo${key}: ${details.replaceAll(/\s+/g, ' ').trim().slice(0, 600)}`];
+}
+
+/** Returns the segments among `names` from the start of a repository's newest backup on. Retention may have removed earlier ones. */
+function selectNeededSegments(names: readonly string[], { backups }: Repository): readonly string[] {
+  const start = backups.flatMap(({ archive }) => archive.start ?? []).at(-1);
+  if (start === undefined) return [];
+  return names.filter((name) => !name.endsWith('.history') && name >= start && name.slice(8) >= start.slice(8));
+}

@@ -1,0 +1,45 @@
+// Parses backup.manifest, the only place in which every version of pgBackRest records a backup's LSNs, tablespaces and damaged pages. The
+// file has sections of lines NAME=JSON. Source: pgBackRest src/info/manifest.c.
+import * as z from 'zod';
+import { parseJson } from '../../../lib/json.ts';
+import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
+import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
+import { ToolError } from '../external/program.ts';
+import type { BackupTablespace } from '../tool.ts';
+
+export type Manifest = {
+  readonly lsn: { readonly start: Lsn; readonly stop: Lsn };
+  readonly tablespaces: readonly BackupTablespace[];
+  /** The files in which pgBackRest has found a page with a wrong checksum. */
+  readonly damagedFiles: readonly string[];
+};
+
+const backupSchema = z.object({ 'backup-lsn-start': lsnSchema, 'backup-lsn-stop': lsnSchema });
+const targetsSchema = z.record(z.string(), z.object({ path: z.string(), 'tablespace-id': z.string().optional() }));
+const filesSchema = z.record(z.string(), z.object({ size: z.number(), 'checksum-page': z.boolean().optional() }));
+
+/** Throws `ToolError` if the text is not the manifest of a backup of a running server. */
+export function parseManifest(text: string): Manifest {
+  const sections = text.split(/^(?=\[[\w:]+\]$)/m);
+  const parseSection = <T>(name: string, schema: z.ZodType<T>): T => {
+    const section = sections.find((one) => one.startsWith(`[${name}]`)) ?? '';
+    const entries = section.matchAll(/^(.+?)=([{"].*)$/gm).map(([, key = '', json]) => [key, parseJson(json)] as const);
+    const { data } = schema.safeParse(Object.fromEntries(entries));
+    if (data === undefined || section === '') throw new ToolError(`backup.manifest has no valid section [${name}]`);
+    return data;
+  };
+  const backup = parseSection('backup', backupSchema);
+  const files = Object.entries(parseSection('target:file', filesSchema));
+  const addSizes = (target: string): number =>
+    files.reduce((sum, [name, { size }]) => sum + (name.startsWith(`${target}/`) ? size : 0), 0);
+  return {
+    lsn: { start: backup['backup-lsn-start'], stop: backup['backup-lsn-stop'] },
+    tablespaces: Object.entries(parseSection('backup:target', targetsSchema)).flatMap(
+      ([target, { path, 'tablespace-id': oid }]) =>
+        oid === undefined ? [] : { oid, location: path, bytes: addSizes(target) },
+    ),
+    damagedFiles: files.flatMap(([name, file]) =>
+      file['checksum-page'] === false ? name.replace('pg_data/', '') : [],
+    ),
+  };
+}
