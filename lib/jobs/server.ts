@@ -10,7 +10,7 @@ import { readServerStatus, serverStatusSql, type ServerStatus } from '../postgre
 
 /** `data`: the data directory of the server. */
 export type JobSessionOptions = { readonly data: string } & Partial<
-  Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings'>
+  Pick<ConnectionTarget, 'database' | 'application' | 'timeoutMs' | 'settings' | 'maxBytes' | 'replication'>
 >;
 
 const readServerPidFile = (data: string) => parsePidFile(readFileText(`${data}/postmaster.pid`) ?? '');
@@ -31,6 +31,14 @@ export function listConnectionOptions(data: string): readonly string[] {
   return [`--host=${host}`, `--port=${port}`, '--no-password'];
 }
 
+/**
+ * Resets the timeouts that only newer servers know, and that therefore cannot be among the settings at the session's start. A database in
+ * SQL_ASCII can have names that are no UTF-8. Without a conversion, such a name does not fail the whole query.
+ */
+const prepareSessionSql = `select set_config(name, '0', false) from unnest(array['transaction_timeout', 'idle_session_timeout']) name
+ where current_setting(name, true) is not null
+ union all select set_config('client_encoding', 'SQL_ASCII', false) where current_setting('server_encoding') = 'SQL_ASCII'`;
+
 /** Calls `work` with a session as the role postgres, and ends the session afterwards. The default database is postgres. */
 export async function withSession<T>(
   { data, ...request }: JobSessionOptions,
@@ -40,7 +48,12 @@ export async function withSession<T>(
     ...{ ...findSocket(data), user: 'postgres', as: getOwnIdentity(), owner: true, connectMs: 10_000 },
     ...{ database: 'postgres', application: 'cfha job', timeoutMs: 60_000, ...request },
   });
-  return work(session).finally(session.end);
+  try {
+    if (request.replication === undefined) await session.query(prepareSessionSql);
+    return await work(session);
+  } finally {
+    session.end();
+  }
 }
 
 /** Runs one statement in the database postgres. */

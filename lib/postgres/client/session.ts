@@ -45,6 +45,8 @@ export type ConnectionTarget = {
   readonly owner?: boolean;
   /** The size limit of one answer in bytes. */
   readonly maxBytes?: number | undefined;
+  /** Set for a session that takes replication commands instead of SQL. The data of such a command are discarded. */
+  readonly replication?: { readonly onWarning: (message: string) => void };
 };
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -155,7 +157,9 @@ async function connectClient(
     types: { getTypeParser: selectColumnReader },
     stream: () => socket,
     ssl: selectTls(target),
+    ...(target.replication && { replication: 'true' }),
   });
+  client.on('notice', ({ message = '' }) => target.replication?.onWarning(message));
   client.connection.once('sslconnect', () => socket.guardDecrypted(client.connection.stream));
   const session = buildSession(client, socket);
   client.on('error', () => broken(session));
