@@ -1,5 +1,6 @@
 // cfha scan: finds damaged data on a standby, before a failover makes that standby's data the only copy.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
@@ -18,8 +19,7 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
   if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
   const { damage, skipped, isIncomplete } = await runScans(job);
-  if (damage.length > 0) job.publish('scan', damage.join('; '));
-  else if (isIncomplete !== true) job.publish('scan', undefined);
+  if (damage.length === 0 && isIncomplete !== true) job.publish('scan', undefined);
   const [code, verdict] =
     damage.length === 0
       ? ([0, 'The scan has found no damage.'] as const)
@@ -34,35 +34,41 @@ export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3>
 }
 
 /**
- * Runs all scans. Throws if a scan fails before any damage is found. Returning "no damage" instead would overwrite an earlier scan's
- * report of damage in `cfha status`.
+ * Runs all scans, and publishes damage as soon as it is found, because the remaining scans can take hours. A scan that fails does not stop
+ * the others. Throws if one has failed and none has found damage: "no damage" would overwrite an earlier report in `cfha status`.
  */
 async function runScans(job: Job): Promise<ScanResult> {
   const { data, scan = scanSchema.parse({}) } = job.settings;
+  const results: ScanResult[] = [];
+  const listDamage = (): string[] => [...new Set(results.flatMap(({ damage }) => damage))];
+  const run = async (object: string, step: () => Promise<ScanResult>): Promise<void> => {
+    if (job.signal.aborted) return;
+    job.progress(`reading ${object}`);
+    const result = await step().catch((error: unknown): ScanResult => ({
+      damage: [],
+      skipped: [],
+      failures: [describeError(error)],
+    }));
+    results.push({ ...result, failures: (result.failures ?? []).map((failure) => `${object}: ${failure}`) });
+    if (result.damage.length > 0) job.publish('scan', listDamage().join('; '));
+  };
   // The WAL scan covers the WAL since the last checkpoint or restartpoint. That scan runs first, because the scan of the pages causes a new
   // checkpoint, which would leave almost no WAL to read.
-  const steps = [
-    ['the WAL', () => scanWal(job)] as const,
-    ['all pages', () => scanPages(job, scan.rate_mb)] as const,
-    ['the headers of all pages', () => scanPageHeaders(job, scan.rate_mb)] as const,
-    ...(await listDatabases(data)).map(
-      (database) => [`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database)] as const,
-    ),
-  ];
-  const all = { damage: [] as string[], skipped: [] as string[], isIncomplete: false };
-  for (const [object, run] of steps) {
-    job.progress(`reading ${object}`);
-    const {
-      damage,
-      skipped,
-      isIncomplete = false,
-    } = await run().catch((error: unknown): ScanResult => {
-      if (all.damage.length === 0) throw error;
-      return { damage: [], skipped: [`${object}: ${describeError(error)}`] };
-    });
-    all.isIncomplete ||= isIncomplete;
-    all.damage.push(...damage.filter((one) => !all.damage.includes(one)));
-    all.skipped.push(...skipped);
-  }
-  return all;
+  await run('the WAL', () => scanWal(job));
+  await run('all pages', () => scanPages(job, scan.rate_mb));
+  await run('the headers of all pages', () => scanPageHeaders(job, scan.rate_mb));
+  const databases = await listDatabases(data).catch((error: unknown) => {
+    results.push({ damage: [], skipped: [], failures: [`the indexes: ${describeError(error)}`] });
+    return [];
+  });
+  for (const database of databases)
+    await run(`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database));
+  const [damage, failures] = [listDamage(), results.flatMap((result) => result.failures ?? [])];
+  if (damage.length === 0) job.signal.throwIfAborted();
+  if (damage.length === 0 && failures.length > 0) throw new OperationalError(`could not read ${failures.join('; ')}`);
+  return {
+    damage,
+    skipped: [...results.flatMap(({ skipped }) => skipped), ...failures],
+    isIncomplete: results.some(({ isIncomplete }) => isIncomplete),
+  };
 }

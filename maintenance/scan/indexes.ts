@@ -1,52 +1,88 @@
 // Tests the key order of each B-tree index with amcheck. Checksums do not detect an index that was sorted with another version of a
 // collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
-import { lowerPriority, maxProgramHours } from '../../lib/jobs/programs.ts';
+import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
-import { readSqlState } from '../../lib/postgres/client/failure.ts';
-import { readCount, readText } from '../../lib/postgres/client/row.ts';
+import { describeSessionFailure, readSqlState } from '../../lib/postgres/client/failure.ts';
+import { readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
+import type { Row, Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { lockTimeout } from '../index-records.ts';
+import { queryInBatches } from '../look/batches.ts';
 import type { ScanResult } from './pages.ts';
 
-const findAmcheckSql = `select nspname, pg_backend_pid() as pid from pg_extension, pg_namespace n where n.oid = extnamespace and extname = 'amcheck'`;
+const findAmcheckSql = `select nspname from pg_extension, pg_namespace n where n.oid = extnamespace and extname = 'amcheck'`;
 const indexesSql = `select c.oid, c.oid::regclass::text as name from pg_index, pg_class c, pg_am a
- where c.oid = indexrelid and a.oid = relam and amname = 'btree' and relkind = 'i' and relpersistence = 'p' and indisvalid order by relpages`;
+ where c.oid = indexrelid and a.oid = relam and amname = 'btree' and relkind = 'i' and relpersistence = 'p' and indisvalid order by relpages desc`;
 
 /** The SQLSTATE codes that indicate damage: data_corrupted, index_corrupted, io_error and undefined_file. */
 const damageSqlStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01'];
 
-export function scanIndexes(job: Job, database: string): Promise<ScanResult> {
+/** `waiting`: the indexes that are not tested yet, the next one last. `sql` tests one index. */
+type IndexScan = {
+  readonly database: string;
+  readonly sql: string;
+  readonly waiting: Row[];
+  readonly found: { readonly damage: string[]; readonly skipped: string[] };
+};
+
+export async function scanIndexes(job: Job, database: string): Promise<ScanResult> {
   const { data } = job.settings;
-  return withSession({ data, database, timeoutMs: maxProgramHours * 3_600_000 }, async ({ query }) => {
-    const [extension] = await query(findAmcheckSql);
-    if (extension === undefined)
-      return {
-        damage: [],
-        skipped:
-          database === 'postgres'
-            ? []
-            : [`the order of the indexes of ${database}: add amcheck to this database’s extensions in the region file`],
-      };
-    const pid = readCount(extension, 'pid');
-    await lowerPriority(job, pid);
-    // The cast to regclass, the exact argument type of bt_index_check, ensures that amcheck's function is called, and not an overload that
-    // another role has created. For an index that was dropped meanwhile, the query returns no row.
-    const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
-    const found = { damage: [] as string[], skipped: [] as string[] };
-    const cancel = () => void queryServer(data, 'select pg_cancel_backend($1)', [pid]).catch(() => undefined);
-    for (const index of await query(indexesSql)) {
-      job.signal.throwIfAborted();
-      job.signal.addEventListener('abort', cancel);
-      await query(sql, [index['oid']]).catch((error: unknown) => {
-        const state = readSqlState(error);
-        if (state === undefined) throw error;
-        // A recovery conflict can cancel the query. The index then counts as skipped, and the next scan tests it.
-        found[damageSqlStates.includes(state) ? 'damage' : 'skipped'].push(
-          `${database}.${readText(index, 'name')}: ${describeError(error)}`,
-        );
-      });
+  const scan = await withSession({ data, database }, (session) => prepareScan(session, database)).catch(
+    (error: unknown) => {
+      if (describeSessionFailure(error).kind !== 'refused') throw error;
+      return [`the order of the indexes of ${database}: ${describeError(error)}`];
+    },
+  );
+  if (Array.isArray(scan)) return { damage: [], skipped: scan };
+  // The test of an index has no time limit, but must not wait for ever behind a lock, such as that of a prepared transaction.
+  const request = { data, database, timeoutMs: 0, settings: { lock_timeout: lockTimeout } };
+  try {
+    while (scan.waiting.length > 0) await withSession(request, (session) => checkIndexes(job, session, scan));
+    return { ...scan.found, isIncomplete: scan.found.skipped.length > 0 };
+  } catch (error) {
+    return { ...scan.found, failures: [describeError(error)] };
+  }
+}
+
+/** Lists the indexes of a database. Without amcheck, returns the messages for `skipped` instead. */
+async function prepareScan(session: Session, database: string): Promise<IndexScan | string[]> {
+  const [extension] = await session.query(findAmcheckSql);
+  if (extension === undefined)
+    return database === 'postgres'
+      ? []
+      : [`the order of the indexes of ${database}: add amcheck to this database’s extensions in the region file`];
+  // The cast to regclass, the exact argument type of bt_index_check, ensures that amcheck's function is called, and not an overload that
+  // another role has created. For an index that was dropped meanwhile, the query returns no row.
+  const sql = `select ${quoteIdentifier(readText(extension, 'nspname'))}.bt_index_check(oid::regclass) from pg_class where oid = $1`;
+  const waiting = [...(await queryInBatches(session, indexesSql))];
+  return { database, sql, waiting, found: { damage: [], skipped: [] } };
+}
+
+/** A backend keeps every relation that it has opened in its memory, so a session tests only this many indexes. */
+const indexesPerSession = 5000;
+
+/** Tests waiting indexes. Returns after the first error, because a conflict with recovery may have ended the session. */
+async function checkIndexes(job: Job, { query }: Session, { database, sql, waiting, found }: IndexScan): Promise<void> {
+  const pid = readCount(requireRow((await query('select pg_backend_pid() as pid'))[0]), 'pid');
+  await lowerPriority(job, pid);
+  const cancel = (): void =>
+    void queryServer(job.settings.data, 'select pg_cancel_backend($1)', [pid]).catch((error: unknown) =>
+      job.progress(`waiting for the test of the current index, which cannot be cancelled: ${describeError(error)}`),
+    );
+  for (let count = 0; count < indexesPerSession && waiting.length > 0; count++) {
+    job.signal.throwIfAborted();
+    const index = requireRow(waiting.pop());
+    job.signal.addEventListener('abort', cancel);
+    try {
+      await query(sql, [index['oid']]);
+    } catch (error) {
+      // An index that is skipped is tested by the next scan.
+      const list = damageSqlStates.includes(readSqlState(error)) ? found.damage : found.skipped;
+      list.push(`${database}.${readText(index, 'name')}: ${describeError(error)}`);
+      return;
+    } finally {
       job.signal.removeEventListener('abort', cancel);
     }
-    return { ...found, isIncomplete: found.skipped.length > 0 };
-  });
+  }
 }

@@ -1,20 +1,23 @@
 // Finds overwritten page headers. The checksum scan in pages.ts can miss them, because pg_basebackup skips a page that looks new or has an
 // LSN after the backup's start. https://www.postgresql.org/docs/current/storage-page-layout.html
-import { createReadStream, globSync } from 'node:fs';
+import { readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readByteRange } from '../../lib/host/files/bounded-read.ts';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { readByteRange, withRegularFile } from '../../lib/host/files/bounded-read.ts';
 import { isMissing } from '../../lib/host/files/disk.ts';
-import type { Job } from '../../lib/jobs/job.ts';
+import { formatSize } from '../../lib/host/size-text.ts';
+import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readText, requireRow } from '../../lib/postgres/client/row.ts';
+import { readStorage } from '../../lib/postgres/data/layout.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { describeDamagedFiles, type ScanResult } from './pages.ts';
 
 const pageBytes = 8192;
 const chunkBytes = 512 * pageBytes;
 /** Matches the files to scan. Free space maps are omitted: PostgreSQL writes them without WAL, and repairs them itself. */
-const relationFilePattern = /\/\d+(_vm)?(\.\d+)?$/;
+const relationFilePattern = /^(\d+)(_vm)?(\.\d+)?$/;
 
 const walEndSql = `select (case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
  else pg_current_wal_insert_lsn() end - '0/0')::text as bytes`;
@@ -22,47 +25,102 @@ const walEndSql = `select (case when pg_is_in_recovery() then greatest(pg_last_w
 const queryWalEnd = async (data: string): Promise<Lsn> =>
   BigInt(readText(requireRow((await queryServer(data, walEndSql))[0]), 'bytes'));
 
-/** Returns true if a page is incomplete, is all zeros, or is initialised and has an LSN up to `walEnd`. */
-export function hasPlausibleHeader(page: Buffer, walEnd: Lsn): boolean {
-  if (page.length < pageBytes) return true; // the server is extending the file
+/** Returns true if a page is all zeros, or is initialised and has an LSN up to `walEnd`. */
+function hasPlausibleHeader(page: Buffer, walEnd: Lsn): boolean {
   const isNew = page.readUInt16LE(14) === 0;
   const lsn = (BigInt(page.readUInt32LE(0)) << 32n) + BigInt(page.readUInt32LE(4));
   return isNew ? page.every((byte) => byte === 0) : lsn <= walEnd;
 }
 
+/** This server's directory in a tablespace. After an upgrade, the tablespace can also have that of the former version. */
+const versionDirectorySql = `select format('PG_%s_%s', current_setting('server_version_num')::int / 10000, catalog_version_no) as name
+ from pg_control_system()`;
+
+type HeaderScan = {
+  readonly data: string;
+  readonly chunk: Buffer;
+  readonly pace: (bytes: number) => Promise<void>;
+  walEnd: Lsn;
+};
+
 export async function scanPageHeaders(job: Job, rateMb: number): Promise<ScanResult> {
   const { data } = job.settings;
-  const files = globSync(['global/*', 'base/*/*', 'pg_tblspc/*/*/*/*'], { cwd: data });
-  const damaged: string[] = [];
-  let walEnd = await queryWalEnd(data);
-  for (const file of files.filter((one) => relationFilePattern.test(one)))
-    for await (const { page, from } of readPages(job, join(data, file), rateMb)) {
-      if (hasPlausibleHeader(page, walEnd)) continue;
-      // PostgreSQL may have written the page while it was read, or after `walEnd` was queried. So read the page and the end of WAL again.
-      const again = readByteRange(join(data, file), { from, to: from + pageBytes }) ?? Buffer.alloc(0);
-      walEnd = await queryWalEnd(data);
-      if (hasPlausibleHeader(again, walEnd)) continue;
-      damaged.push(file);
-      break;
+  const version = readText(requireRow((await queryServer(data, versionDirectorySql))[0]), 'name');
+  const scan = {
+    data,
+    chunk: Buffer.alloc(chunkBytes),
+    pace: createPacer(job, rateMb),
+    walEnd: await queryWalEnd(data),
+  };
+  const [damaged, failures] = [[] as string[], [] as string[]];
+  const roots = ['base', ...readStorage(data).tablespaces.map(({ oid }) => join('pg_tblspc', oid, version))];
+  // A path that has vanished belonged to a relation or a database that was dropped.
+  const tolerate = (path: string, error: unknown): [] => {
+    job.signal.throwIfAborted();
+    if ((error as NodeJS.ErrnoException).code === 'EIO') damaged.push(path);
+    else if (!isMissing(join(data, path))) failures.push(`${path}: ${describeError(error)}`);
+    return [];
+  };
+  const list = (directory: string): readonly string[] => {
+    try {
+      return readdirSync(join(data, directory));
+    } catch (error) {
+      return tolerate(directory, error);
     }
-  return { damage: await describeDamagedFiles(data, damaged), skipped: [] };
+  };
+  const databases = roots.flatMap((root) => list(root).flatMap((name) => (/^\d+$/.test(name) ? join(root, name) : [])));
+  for (const directory of ['global', ...databases])
+    for (const file of selectRelationFiles(list(directory)).map((name) => join(directory, name)))
+      if ((await hasDamagedHeader(scan, file).catch((error: unknown) => tolerate(file, error))) === true)
+        damaged.push(file);
+  return { damage: await describeDamagedFiles(data, damaged), skipped: [], failures: failures.slice(0, 5) };
 }
 
-/** Yields the pages of a file with their offsets. Stops without an error if PostgreSQL has dropped the relation. */
-async function* readPages(
-  { signal }: Job,
-  file: string,
-  rateMb: number,
-): AsyncGenerator<{ page: Buffer; from: number }> {
-  let from = 0;
-  try {
-    for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes, signal }) as AsyncIterable<Buffer>) {
-      for (let at = 0; at < chunk.length; at += pageBytes)
-        yield { page: chunk.subarray(at, at + pageBytes), from: from + at };
-      from += chunk.length;
-      await sleep((1000 * chunk.length) / (rateMb * 1024 ** 2));
+/** Omits unlogged relations, which have an init fork. The pages of such relations have no real LSN. */
+function selectRelationFiles(names: readonly string[]): readonly string[] {
+  const all = new Set(names);
+  return names.filter((name) => {
+    const filenode = relationFilePattern.exec(name)?.[1];
+    return filenode !== undefined && !all.has(`${filenode}_init`);
+  });
+}
+
+async function hasDamagedHeader(scan: HeaderScan, file: string): Promise<boolean> {
+  const path = join(scan.data, file);
+  for (let from = 0, bytes = chunkBytes; bytes === chunkBytes; from += chunkBytes) {
+    bytes = withRegularFile(path, (handle) => readSync(handle, scan.chunk, 0, chunkBytes, from));
+    // An incomplete last page is no damage: the server is extending the file.
+    for (let at = 0; at + pageBytes <= bytes; at += pageBytes) {
+      const page = scan.chunk.subarray(at, at + pageBytes);
+      if (!hasPlausibleHeader(page, scan.walEnd) && (await isStillImplausible(scan, path, from + at))) return true;
     }
-  } catch (error) {
-    if (!isMissing(file)) throw error;
+    await scan.pace(bytes);
   }
+  return false;
+}
+
+/** PostgreSQL may have written a page while it was read, or after `walEnd` was queried. So read the page and the end of WAL again. */
+async function isStillImplausible(scan: HeaderScan, path: string, from: number): Promise<boolean> {
+  const page = readByteRange(path, { from, to: from + pageBytes });
+  scan.walEnd = await queryWalEnd(scan.data);
+  return page !== undefined && !hasPlausibleHeader(page, scan.walEnd);
+}
+
+const [paceIntervalMs, progressIntervalMs] = [20, 30_000];
+
+/** Returns a function to call after each read, which limits the rate, prints the progress, and throws after Ctrl-C. */
+function createPacer({ signal, progress }: Job, rateMb: number): HeaderScan['pace'] {
+  let [totalBytes, owedMs, pausedMs, printedMs] = [0, 0, monotonicMs(), monotonicMs()];
+  return async (bytes) => {
+    totalBytes += bytes;
+    owedMs += (1000 * bytes) / (rateMb * 1024 ** 2);
+    // A pause after each of many small files would take longer than reading them.
+    const spentMs = monotonicMs() - pausedMs;
+    if (Math.max(owedMs, spentMs) < paceIntervalMs) return;
+    await sleep(Math.max(0, owedMs - spentMs), undefined, { signal });
+    [owedMs, pausedMs] = [0, monotonicMs()];
+    if (pausedMs - printedMs < progressIntervalMs) return;
+    printedMs = pausedMs;
+    progress(`  ${formatSize(totalBytes)}`);
+  };
 }

@@ -6,7 +6,7 @@ import { queryServer } from '../../lib/jobs/server.ts';
 import { readCount, readLsn, requireRow } from '../../lib/postgres/client/row.ts';
 import { readServerStatus, serverStatusSql } from '../../lib/postgres/server/queries.ts';
 import { findFailedSegment, listSegmentRuns, verifySegmentRunArgv } from '../../lib/postgres/wal/segment-runs.ts';
-import { buildHistoryFileName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName, parseFollowedHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import type { ScanResult } from './pages.ts';
 
 const recoveryWalRangeSql = `select redo_lsn::text as start, bytes_per_wal_segment as segment,
@@ -25,7 +25,7 @@ async function findWalDamage(job: Job): Promise<readonly string[]> {
   const range = requireRow((await queryServer(data, recoveryWalRangeSql))[0]);
   const { timeline, systemIdentifier: systemId } = readServerStatus((await queryServer(data, serverStatusSql))[0]);
   const [directory, segmentBytes, end] = [`${data}/pg_wal`, readCount(range, 'segment'), readLsn(range, 'end')];
-  const ancestors = parseHistoryFile(readText(`${directory}/${buildHistoryFileName(timeline)}`) ?? '');
+  const ancestors = parseFollowedHistory(readText(`${directory}/${buildHistoryFileName(timeline)}`) ?? '');
   const runs = listSegmentRuns({ systemId, timeline, ancestors, end }, readLsn(range, 'start'), segmentBytes);
   // A standby may already receive WAL of a new timeline while it still replays the old timeline. The scan skips the new timeline.
   for (const run of runs.filter(({ to }) => to <= end)) {
