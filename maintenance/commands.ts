@@ -1,6 +1,5 @@
 // cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command prints the planned
 // tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -11,10 +10,10 @@ import { maintenanceSchema } from '../lib/jobs/settings.ts';
 import { dropLeftoverIndexes } from './index-records.ts';
 import { createLoadMeter, isBlockingClient } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
-import { buildMessageKey, listAdvice, type Advice } from './rules/advice.ts';
+import { buildMessageKey, createUnreadAdvice, listAdvice, type Advice } from './rules/advice.ts';
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
 import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
-import { runGovernedStatement, runTask, type Governor } from './task-run.ts';
+import { pause, runGovernedStatement, runTask, type Governor } from './task-run.ts';
 
 const getMaintenanceSettings = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
 const isPrimaryNode = async ({ settings }: Job): Promise<boolean> =>
@@ -27,10 +26,15 @@ async function requirePrimary(job: Job): Promise<void> {
 
 /** Measures the bloat, and returns the tasks to run and the advice for an administrator. */
 async function readPlan(job: Job) {
-  const [facts, { tables }] = [await measureRelations(job.settings.data), getMaintenanceSettings(job)];
+  const { tables } = getMaintenanceSettings(job);
+  const facts = await measureRelations(job.settings.data, tables);
   return {
     tasks: planTasks(facts, tables),
-    advice: listAdvice(await listAgedObjects(job.settings.data), facts.tables, tables),
+    advice: [
+      ...facts.unread.map(createUnreadAdvice),
+      ...listAdvice(await listAgedObjects(job.settings.data), facts.tables, tables),
+    ],
+    isComplete: facts.unread.length === 0,
   };
 }
 
@@ -43,10 +47,10 @@ const formatAdvice = ({ code, says, todo }: Advice): string =>
 /** Prints the tasks and the advice. Returns exit code 3 if there is advice for an administrator, otherwise 0. */
 export async function printPlan(job: Job): Promise<0 | 3> {
   await requirePrimary(job);
-  const { tasks, advice } = await readPlan(job);
+  const { tasks, advice, isComplete } = await readPlan(job);
   job.print(
     [
-      ...(tasks.length === 0 ? ['No table and no index is bloated.'] : tasks.map(formatTask)),
+      ...(tasks.length === 0 && isComplete ? ['No table and no index is bloated.'] : tasks.map(formatTask)),
       ...advice.map(formatAdvice),
     ].join('\n'),
     { tasks, advice },
@@ -57,11 +61,16 @@ export async function printPlan(job: Job): Promise<0 | 3> {
 /** Runs the tasks once. Returns exit code 3 if a task has failed or could not start, otherwise 0. */
 export async function maintainOnce(job: Job): Promise<0 | 3> {
   await requirePrimary(job);
-  await dropInvalidIndexes(job);
-  const { tasks, advice } = await readPlan(job);
+  const blocked = await dropInvalidIndexes(job, job.progress);
+  const { tasks, advice, isComplete } = await readPlan(job);
   const failed: Task[] = [];
-  const obstacle = await runTasks(job, tasks, (task) => failed.push(task));
-  const remains = obstacle ?? (failed.length === 0 ? undefined : 'a task has failed or was stopped');
+  const obstacle = await runTasks(job, tasks, { blocked, log: job.progress, onFailure: (task) => failed.push(task) });
+  const reasons = [
+    [failed.length > 0, 'a task has failed or was stopped'],
+    [blocked.size > 0, 'an invalid index cannot be dropped'],
+    [!isComplete, 'a database cannot be read'],
+  ] as const;
+  const remains = obstacle ?? reasons.find(([holds]) => holds)?.[1];
   job.print(
     [
       ...advice.map(formatAdvice),
@@ -74,30 +83,44 @@ export async function maintainOnce(job: Job): Promise<0 | 3> {
 
 /**
  * Drops the invalid indexes of interrupted rebuilds, even after a signal to stop. A drop is cancelled only if it blocks another session.
+ * Returns the databases in which a drop has failed. A long transaction can cause that, and would make each further rebuild there fail too.
  */
-async function dropInvalidIndexes(job: Job): Promise<void> {
+async function dropInvalidIndexes(job: Job, log: (text: string) => void): Promise<ReadonlySet<string>> {
   const { data } = job.settings;
   const governor: Governor = async (pid) => ((await isBlockingClient(data, pid)) ? blockedSessionObstacle : undefined);
   const uninterrupted = { ...job, signal: new AbortController().signal };
-  for (const index of await dropLeftoverIndexes(data, (session, sql) =>
+  const { dropped, failures } = await dropLeftoverIndexes(data, (session, sql) =>
     runGovernedStatement(uninterrupted, { session, sql }, governor),
-  ))
+  );
+  for (const index of dropped)
     job.print(cleanLine(`dropped ${index}, the invalid index of an interrupted rebuild`), { dropped: index });
+  for (const [database, why] of failures)
+    log(`index rebuilds in ${cleanLine(database)} are postponed, because an invalid index cannot be dropped: ${why}`);
+  return new Set(failures.keys());
 }
+
+/** `blocked`: the databases in which no index is rebuilt, as `dropInvalidIndexes` has returned them. */
+type Round = {
+  readonly blocked: ReadonlySet<string>;
+  readonly log: (text: string) => void;
+  readonly onFailure: (task: Task) => void;
+};
 
 /**
  * Runs the tasks in order. Returns why the remaining tasks could not start, such as a standby's lag; undefined if all tasks have started.
  */
-function runTasks(job: Job, tasks: readonly Task[], onFailure: (task: Task) => void): Promise<string | undefined> {
+function runTasks(job: Job, tasks: readonly Task[], round: Round): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
     const measure = createLoadMeter(session, job.settings.standbys);
     const governor: Governor = async (pid) => findObstacle(await measure(pid), getMaintenanceSettings(job));
+    let { blocked } = round;
     for (const task of tasks) {
+      if (task.action === 'reindex' && blocked.has(task.database)) continue;
       const obstacle = await governor(0);
       if (obstacle !== undefined) return obstacle;
       if (!(await runAndReportTask(job, task, governor))) {
-        onFailure(task);
-        await dropInvalidIndexes(job);
+        round.onFailure(task);
+        if (task.action === 'reindex') blocked = await dropInvalidIndexes(job, round.log);
       }
       job.signal.throwIfAborted();
     }
@@ -139,7 +162,7 @@ const retryDelayIntervals = 12;
 /** Repeats the maintenance until a signal stops the service. */
 export async function maintainContinuously(job: Job): Promise<0> {
   const intervalMs = getMaintenanceSettings(job).interval * 1000;
-  // The earliest time (monotonic clock, ms) at which something is due again. The key is a task's name, a log message, `rebuilds`, or
+  // The earliest time (monotonic clock, ms) at which something is due again. The key is a task's name, a log message, `drops`, or
   // `round` for the next search for bloat.
   const nextDueMs = new Map<string, number>();
   const isDue = (name: string): boolean => monotonicMs() >= (nextDueMs.get(name) ?? 0);
@@ -150,36 +173,28 @@ export async function maintainContinuously(job: Job): Promise<0> {
     job.progress(text);
     postpone(name, hourMs);
   };
-  let canRebuildIndexes = false;
   const runRound = async (): Promise<void> => {
-    if (!(await isPrimaryNode(job))) return;
-    // A long-running transaction can block the drop of an invalid index, and would make each further rebuild fail too. So after a failed
-    // drop the rebuilds are postponed, while vacuums and advice continue.
-    if (isDue('rebuilds'))
-      canRebuildIndexes = await dropInvalidIndexes(job).then(
-        () => true,
-        (error: unknown) => {
-          logHourly(
-            `index rebuilds are postponed, because an invalid index cannot be dropped: ${describeError(error)}`,
-          );
-          postpone('rebuilds', intervalMs);
-          return false;
-        },
-      );
+    if (!(await isPrimaryNode(job)) || !(isDue('drops') || isDue('round'))) return;
+    const blocked = await dropInvalidIndexes(job, logHourly);
+    if (blocked.size > 0) postpone('drops', intervalMs);
     if (!isDue('round')) return;
     postpone('round', intervalMs);
     const { tasks, advice } = await readPlan(job);
     advice.map(formatAdvice).forEach(logHourly);
     const obstacle = await runTasks(
       job,
-      tasks.filter((task) => isDue(formatTaskName(task)) && (canRebuildIndexes || task.action === 'vacuum')),
-      (task) => postpone(formatTaskName(task), retryDelayIntervals * intervalMs),
+      tasks.filter((task) => isDue(formatTaskName(task))),
+      {
+        blocked,
+        log: logHourly,
+        onFailure: (task) => postpone(formatTaskName(task), retryDelayIntervals * intervalMs),
+      },
     );
     if (obstacle !== undefined) logHourly(`maintenance is postponed, because ${obstacle}`);
   };
   while (!job.signal.aborted) {
     await runRound().catch((error: unknown) => logHourly(describeError(error)));
-    await sleep(Math.min(intervalMs, roleCheckIntervalMs), undefined, { signal: job.signal }).catch(() => undefined);
+    await pause(Math.min(intervalMs, roleCheckIntervalMs), job.signal);
   }
   return 0;
 }

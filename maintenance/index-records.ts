@@ -1,7 +1,8 @@
 // Records the index rebuilds in the table cfha_jobs.indexes of the database `postgres`: unfinished rebuilds, and each index's bytes per row
 // after its rebuild. The records are replicated, so a new primary has them too.
 import * as z from 'zod';
-import { formatCreateTableSql, listDatabases, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
+import { describeError } from '../lib/jobs/job.ts';
+import { formatCreateTableSql, queryServer, readJobTable, withSession } from '../lib/jobs/server.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
 import { emptyIndexBytes, quoteRelation, type Relation } from './rules/tasks.ts';
@@ -78,36 +79,43 @@ export async function recordRebuiltIndexSize(data: string, index: Relation, { qu
 const leftoverIndexesSql = `select nspname, relname from pg_index join pg_class c on c.oid = indexrelid join pg_namespace n on n.oid = relnamespace
  where indrelid = $1 and not indisvalid and relname ~ '_cc(new|old)[0-9]*$' and indexrelid <> all ($2::oid[])`;
 
+/** `dropped`: the names of the indexes. `failures`: by database, why an invalid index remains there. */
+type Cleanup = { readonly dropped: readonly string[]; readonly failures: ReadonlyMap<string, string> };
+
 /**
- * Drops the invalid indexes of interrupted rebuilds, and returns their names. An invalid index that stays would still be updated by every
- * write. The caller holds the lock that allows only one `cfha maintenance` on a node. So any session whose application_name is
- * `taskApplicationName` is left from a killed run, and this function terminates it.
+ * Drops the invalid indexes of interrupted rebuilds. An invalid index that stays would still be updated by every write. The caller holds
+ * the lock that allows only one `cfha maintenance` on a node. So any session whose application_name is `taskApplicationName` is left from
+ * a killed run, and this function terminates it.
  */
 export async function dropLeftoverIndexes(
   data: string,
   run: (session: Session, sql: string) => Promise<void>,
-): Promise<readonly string[]> {
+): Promise<Cleanup> {
   await queryServer(
     data,
     'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and usename = current_user',
     [taskApplicationName],
   );
-  const dropped: string[] = [];
-  for (const { database, name, rebuilding, spared } of (await readIndexRecords(data)).filter(
-    (one) => one.rebuilding !== null,
-  )) {
-    if ((await listDatabases(data)).includes(database))
-      await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async (session) => {
-        for (const row of await session.query(leftoverIndexesSql, [rebuilding, spared])) {
-          const index = quoteRelation({ schema: readText(row, 'nspname'), name: readText(row, 'relname') });
-          await run(session, `drop index concurrently if exists ${index}`);
-          dropped.push(index);
-        }
-      });
-    await queryServer(data, 'update cfha_jobs.indexes set rebuilding = null where database = $1 and name = $2', [
-      database,
-      name,
-    ]);
-  }
-  return dropped;
+  const [dropped, failures] = [[] as string[], new Map<string, string>()];
+  const records = (await readIndexRecords(data)).filter((one) => one.rebuilding !== null);
+  for (const { database, name, rebuilding, spared } of records)
+    try {
+      // The record of a closed database stays, because the database may be opened again.
+      const [found] = await queryServer(data, 'select datallowconn from pg_database where datname = $1', [database]);
+      if (failures.has(database) || found?.['datallowconn'] === false) continue;
+      if (found !== undefined)
+        await withSession({ data, database, settings: { lock_timeout: lockTimeout } }, async (session) => {
+          for (const row of await session.query(leftoverIndexesSql, [rebuilding, spared])) {
+            const index = quoteRelation({ schema: readText(row, 'nspname'), name: readText(row, 'relname') });
+            await run(session, `drop index concurrently if exists ${index}`);
+            dropped.push(index);
+          }
+        });
+      await queryServer(data, forgetRebuildSql, [database, name]);
+    } catch (error) {
+      failures.set(database, describeError(error));
+    }
+  return { dropped, failures };
 }
+
+const forgetRebuildSql = 'update cfha_jobs.indexes set rebuilding = null where database = $1 and name = $2';

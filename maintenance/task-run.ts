@@ -3,11 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
-import { maxProgramHours } from '../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../lib/jobs/server.ts';
+import { describeSessionFailure } from '../lib/postgres/client/failure.ts';
 import { readCount, readText, requireRow } from '../lib/postgres/client/row.ts';
 import type { Session } from '../lib/postgres/client/session.ts';
 import { lockTimeout, recordRebuiltIndexSize, recordRebuildStart, taskApplicationName } from './index-records.ts';
+import { addFreeSpace, listDemands } from './look/disk-space.ts';
+import { findLackOfRoom } from './rules/room.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
 /** Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs. */
@@ -22,7 +24,10 @@ const taskSessionSettings = {
   vacuum_cost_delay: '2ms',
 };
 
-/** Runs a task, and returns the bytes freed on the disk. Throws if the task fails, or if `governor` returns a reason to stop it. */
+/**
+ * Runs a task, and returns the bytes freed on the disk. Throws if the task fails, if a file system lacks room for it, or if `governor`
+ * returns a reason to stop it. A task has no time limit, because its duration grows with the relation.
+ */
 export function runTask(job: Job, task: Task, governor: Governor): Promise<number> {
   const { data } = job.settings;
   const request = {
@@ -30,11 +35,17 @@ export function runTask(job: Job, task: Task, governor: Governor): Promise<numbe
     database: task.database,
     application: taskApplicationName,
     settings: taskSessionSettings,
-    timeoutMs: maxProgramHours * 3_600_000,
+    timeoutMs: 0,
   };
   return withSession(request, async (session) => {
+    const demands = await listDemands(data, task, session);
+    const lack = findLackOfRoom(demands.map(addFreeSpace));
+    if (lack !== undefined) throw new Error(lack);
     if (task.action === 'reindex') await recordRebuildStart(data, task, session);
-    await runGovernedStatement(job, { session, sql: formatTaskSql(task) }, governor);
+    // The size is an estimate, and clients write too. So the reserve is watched while the task runs.
+    const keepReserve: Governor = async (pid) =>
+      findLackOfRoom(demands.map(({ path }) => addFreeSpace({ path, bytes: 0 }))) ?? (await governor(pid));
+    await runGovernedStatement(job, { session, sql: formatTaskSql(task) }, keepReserve);
     return task.action === 'reindex' ? task.bytes - (await recordRebuiltIndexSize(data, task, session)) : 0;
   });
 }
@@ -49,35 +60,47 @@ export async function runGovernedStatement(
   governor: Governor,
 ): Promise<void> {
   const pid = readCount(requireRow((await session.query('select pg_backend_pid() as pid'))[0]), 'pid');
-  const running = session.query(sql);
-  const obstacle = await watchTask(job, { pid, running }, governor);
-  if (obstacle === undefined) return;
-  await queryServer(job.settings.data, 'select pg_terminate_backend($1)', [pid]);
-  await running.catch(() => undefined);
-  throw new Error(obstacle);
+  const ended = new AbortController();
+  const outcome = Promise.allSettled([session.query(sql)]).finally(() => ended.abort());
+  const obstacle = await watchTask(job, { pid, ended: ended.signal }, governor);
+  if (obstacle !== undefined) await queryServer(job.settings.data, 'select pg_terminate_backend($1)', [pid]);
+  const [result] = await outcome;
+  if (result.status === 'fulfilled') return;
+  const isTerminated = obstacle !== undefined && describeSessionFailure(result.reason).kind === 'hung';
+  throw isTerminated ? new Error(obstacle) : result.reason;
 }
 
 const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, blocks_total) as says from pg_stat_progress_create_index where pid = $1
  union all select format('%s, %s of %s blocks', phase, heap_blks_scanned, heap_blks_total) from pg_stat_progress_vacuum where pid = $1`;
 
-type RunningTask = { readonly pid: number; readonly running: Promise<object> };
+type RunningTask = { readonly pid: number; readonly ended: AbortSignal };
 
 /**
  * Returns why the task must stop; undefined when the task has finished. The task also stops if `governor` throws, because the load is then
  * unknown.
  */
-async function watchTask(
-  { signal, settings, progress }: Job,
-  { pid, running }: RunningTask,
-  governor: Governor,
-): Promise<string | undefined> {
+async function watchTask(job: Job, { pid, ended }: RunningTask, governor: Governor): Promise<string | undefined> {
   let printedMs = monotonicMs();
-  while ((await Promise.race([running, sleep(checkIntervalMs, undefined)])) === undefined) {
-    const obstacle = signal.aborted ? 'interrupted' : await governor(pid).catch(describeError);
+  while (await pause(checkIntervalMs, ended)) {
+    const obstacle = job.signal.aborted ? 'interrupted' : await governor(pid).catch(describeError);
     if (obstacle !== undefined) return obstacle;
     if (monotonicMs() - printedMs < progressIntervalMs) continue;
     printedMs = monotonicMs();
-    for (const row of await queryServer(settings.data, progressSql, [pid])) progress(`  ${readText(row, 'says')}`);
+    await printProgress(job, pid).catch((error: unknown) =>
+      job.progress(`  no progress known: ${describeError(error)}`),
+    );
   }
   return undefined;
+}
+
+async function printProgress({ settings, progress }: Job, pid: number): Promise<void> {
+  for (const row of await queryServer(settings.data, progressSql, [pid])) progress(`  ${readText(row, 'says')}`);
+}
+
+/** Waits, and returns true. Returns false as soon as the signal is aborted. */
+export function pause(ms: number, signal: AbortSignal): Promise<boolean> {
+  return sleep(ms, true, { signal }).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+    return false;
+  });
 }

@@ -19,6 +19,15 @@ export type AgedObject = {
 /** A problem that an administrator must repair. `says` describes the problem, and `todo` has the command. */
 export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
 
+/** A database in which the bloat could not be measured. */
+export type UnreadDatabase = { readonly database: string; readonly why: string };
+
+export const createUnreadAdvice = ({ database, why }: UnreadDatabase): Advice => ({
+  code: 'DATABASE_UNREAD',
+  says: `the database ${database} gets no maintenance, because it cannot be read: ${why}`,
+  todo: `remove the cause, then test as postgres: PGDATABASE=${quoted(database)} psql -c 'select count(*) from pg_class'`,
+});
+
 /**
  * The ages above which an object is reported: in transactions for `database` and `slot`, otherwise in seconds. PostgreSQL refuses writes at
  * an age of two billion transactions, and autovacuum usually freezes rows at an age of 200 million.

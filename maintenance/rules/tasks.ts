@@ -46,9 +46,15 @@ const bloatLimits = {
 /** The size of an empty B-tree: the metapage and the root page. */
 export const emptyIndexBytes = 2 * 8192;
 
-export function matchesTablePatterns(table: string, patterns: readonly string[]): boolean {
-  return patterns.some((pattern) => new RegExp(`^${pattern.replaceAll(/\*+/g, '.*')}$`).test(table));
-}
+/** The sizes below which a relation cannot waste enough for a task. */
+export const minRelationBytes = { listed: bloatLimits.listed.wastedBytes, other: bloatLimits.other.wastedBytes };
+
+/** Returns one regular expression, for JavaScript and PostgreSQL, that matches the names in `maintenance.tables`. */
+export const formatTablePatterns = (patterns: readonly string[]): string =>
+  `^(${patterns.join('|').replaceAll(/\*+/g, '.*')})$`;
+
+export const matchesTablePatterns = (table: string, patterns: readonly string[]): boolean =>
+  new RegExp(formatTablePatterns(patterns)).test(table);
 
 export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly indexes: readonly IndexFacts[] };
 

@@ -3,10 +3,11 @@ import { makeWorld, stopWorld } from '../backup/servers.ts';
 import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
 import { cases } from './cases.ts';
+import { obstacleCases } from './obstacles.ts';
 import { scanCase } from './scan.ts';
 import { workloadCase } from './workload.ts';
 
 await runSuite({
-  cases: [...cases, scanCase, workloadCase],
+  cases: [...cases, scanCase, ...obstacleCases, workloadCase],
   play: onServers({ prefix: '/var/tmp/cfm-', jobs: 1, open: makeWorld, close: stopWorld }),
 });

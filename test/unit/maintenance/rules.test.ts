@@ -2,6 +2,7 @@ import { expect, it } from '@jest/globals';
 import { maintenanceSchema } from '../../../lib/jobs/settings.ts';
 import { buildMessageKey, listAdvice } from '../../../maintenance/rules/advice.ts';
 import { findObstacle, type RegionLoad } from '../../../maintenance/rules/governor.ts';
+import { findLackOfRoom } from '../../../maintenance/rules/room.ts';
 
 const limits = maintenanceSchema.parse({ window: '22:00-05:00' });
 const quiet: RegionLoad = {
@@ -37,6 +38,19 @@ it.each([
 ] as const)('only an old %s gets advice', (kind, age, todo) => {
   const objects = [age, age / 2].map((one) => ({ kind, name: "a'b", database: 'vmdb', age: one }));
   expect(listAdvice(objects, [], []).map((one) => one.todo)).toEqual([expect.stringContaining(todo)]);
+});
+
+it.each([
+  ['two file systems', 2, 100, 'room'],
+  ['one file system', 1, 100, '/index has'],
+  ['a full one', 2, 41, '/wal has'],
+])('40 GB for an index and for its WAL, on %s', (...[, device, freeGb, says]) => {
+  const demand = { bytes: 40 * 1024 ** 3, totalBytes: 1024 ** 4 };
+  const demands = [
+    { ...demand, path: '/index', device: 1, freeBytes: 43 * 1024 ** 3 },
+    { ...demand, path: '/wal', device, freeBytes: freeGb * 1024 ** 3 },
+  ];
+  expect(findLackOfRoom(demands) ?? 'room').toContain(says);
 });
 
 it('the log tells numbered tables apart, but not two sizes of one table', () => {
