@@ -88,7 +88,7 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
   return reportErrors('status', output, async () => {
     const settings = await readSettingsAndSwitchUser(options);
     const { directory } = settings;
-    readArchiveMark(nodeFileSystem, directory);
+    const { systemId } = readArchiveMark(nodeFileSystem, directory);
     const answer = await queryServerWalState(settings);
     const listing = listArchive(directory);
     const { bavail, bsize } = statfsSync(directory);
@@ -98,7 +98,9 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
       history: readArchivedHistory(
         nodeFileSystem,
         directory,
-        'server' in answer ? answer.server.timeline : findNewestTimeline(listing),
+        'server' in answer && answer.server.systemId === systemId
+          ? answer.server.timeline
+          : findNewestTimeline(listing),
       ),
       nowMs: timeOfDayMs(),
       server: 'server' in answer ? answer.server : { silent: 'silent' in answer ? answer.silent : answer.absent },

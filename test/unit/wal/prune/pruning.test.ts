@@ -78,6 +78,13 @@ it('a backup with abandoned WAL replaces no earlier one', () => {
   expect([place(lsn(8, 0x100)), place(lsn(8, 0x101))]).toEqual([segmentName(8).slice(8), segmentName(3).slice(8)]);
 });
 
+it('a backup that lacks one of its own segments replaces no earlier one', () => {
+  const place = (lost: number) =>
+    pruned(found([...segments.toSpliced(lost - 1, 1), backup(3, 8), { ...backup(8, 6), end: lsn(10) }])).holds[0]
+      ?.place;
+  expect([7, 8, 10, 11].map(place)).toEqual([8, 3, 3, 8].map((from) => segmentName(from).slice(8)));
+});
+
 describe('what keeps WAL', () => {
   it('age: what is younger, and all after it', () => {
     const { gone, by, kept, warnings } = pruned(found(segments));
