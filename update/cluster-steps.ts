@@ -14,8 +14,9 @@ import { cloneResourceArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
-import { createStep, type Step } from './procedure.ts';
+import { createStep, type Procedure, type Step } from './procedure.ts';
 import {
+  describeReplay,
   listNodes,
   readView,
   runAsPostgres,
@@ -74,11 +75,11 @@ export function createStepWhileStopped(
 export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
   return createStep('start-region', 'start PostgreSQL: clients can connect again', async () => {
     await runOn(region, on, cloneResourceArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
-    await waitUntil(region, 'a node is the primary and clients can connect', () =>
-      readView(region).then(
-        (view) => isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined),
-      ),
-    );
+    await waitUntil(region, 'a node is the primary and clients can connect', async () => {
+      const view = await readView(region);
+      const isServing = isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined);
+      return isServing || describeReplay(region, on, readAgentParameters(view).pgdata);
+    });
   });
 }
 
@@ -89,7 +90,7 @@ export function createRegionStartStep(region: ConnectedRegion, on: string): Step
 export function listStartAndCloneSteps(
   region: ConnectedRegion,
   first: string,
-  installation: Installation,
+  installation: Installation & Pick<Procedure, 'config'>,
 ): readonly [record: Step, start: Step, ...clones: Step[]] {
   const others = listNodes(region).filter((node) => node !== first);
   return [
@@ -149,9 +150,9 @@ async function resetAgentState(
 async function setResourcePaths(
   region: ConnectedRegion,
   { resource, parameters }: View,
-  { data, bindir, on }: Installation & { on: string },
+  { data, bindir, on, config = `${data}/postgresql.conf` }: Installation & Pick<Procedure, 'config'> & { on: string },
 ): Promise<void> {
-  const paths = { pgctl: `${bindir}/pg_ctl`, psql: `${bindir}/psql`, pgdata: data, config: `${data}/postgresql.conf` };
+  const paths = { pgctl: `${bindir}/pg_ctl`, psql: `${bindir}/psql`, pgdata: data, config };
   for (const [name, value] of Object.entries(paths))
     if (parameters[name] !== value)
       await runOn(region, on, [
@@ -172,7 +173,8 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   await waitUntil(region, `${node} streams`, async () => {
     const view = await readView(region);
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));
-    return rejoin === undefined ? isStreaming(view, findNode(view, node)) : formatRejoinProgress(rejoin);
+    if (rejoin !== undefined) return formatRejoinProgress(rejoin);
+    return isStreaming(view, findNode(view, node)) || describeReplay(region, node, readAgentParameters(view).pgdata);
   });
   await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent']));
 }

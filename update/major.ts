@@ -1,20 +1,19 @@
 // The steps of a major upgrade. pg_upgrade runs with --link on a standby. Linking takes seconds for a database of any size, and makes that
 // standby's old data directory unusable. The primary's data stay intact.
-import { upgradeArgv } from '../bootstrap/files/source/upgrade.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { cloneLabel } from '../lib/postgres/data/base-backup.ts';
 import type { ControlData } from '../lib/postgres/data/controldata.ts';
 import { listStartAndCloneSteps, createStepWhileStopped } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
 import {
-  copyConfigurationFiles,
   expectNoPromotion,
   listStoppingSteps,
-  locateNextData,
   createDirectorySwapStep,
+  mightHaveChangedData,
+  type OwnRollback,
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
+import { runUpgradeScript, upgradeData, upgradeTrialCopy } from './upgrade-data.ts';
 
 // The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a directory as an archive,
 // is moved last. So if TO has that file, the whole archive has been moved.
@@ -24,79 +23,24 @@ const moveArchiveShellFunction = `move() {
 }; umask 077`;
 
 /**
- * The shell scripts of a major upgrade. The last three get the WAL archive's directory and the upgrade's time stamp. `setArchiveAside`
+ * The shell scripts of a major upgrade, which get the WAL archive's directory and the upgrade's time stamp. `setArchiveAside`
  * moves the old version's archive into a subdirectory. For --back, `abandonArchive` moves the new version's archive away, and
  * `returnArchive` puts the old one back.
  */
 export const upgradeScripts = {
-  expectDiskSpace: `needed=$(($(du -sk --exclude=pg_wal "$1" | cut -f 1) * 12 / 10 + 2097152)) free=$(df -k --output=avail "$1" | tail -n 1)
-[ "$free" -gt "$needed" ] || { echo "a copy of $1 needs $((needed / 1024)) MB including a safety margin, but only $((free / 1024)) MB are free" >&2; exit 1; }`,
-  // pg_upgrade needs the data of a primary, so the script removes standby.signal. An interrupted pg_upgrade might have renamed pg_control
-  // to pg_control.old, but has changed no linked file. So the script can safely rename the file back for the next attempt.
-  prepare: `rm -rf -- "$2" "$1/standby.signal" "\${1:?}"/pg_replslot/*; mkdir -m 700 "$2"
-[ -e "$1/global/pg_control" ] || mv "$1/global/pg_control.old" "$1/global/pg_control"`,
   setArchiveAside: `${moveArchiveShellFunction}; [ -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/before-$2"`,
   abandonArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2/cfha-archive.json" ] || move "$1" "$1/abandoned-$2"`,
   returnArchive: `${moveArchiveShellFunction}; [ ! -e "$1/before-$2" ] || { move "$1/before-$2" "$1"; rmdir "$1/before-$2"; }`,
 } as const;
-
-/** Runs pg_upgrade on the future primary, from the directory `old` into the new directory `data`, and copies the configuration files. */
-async function upgradeData(
-  region: ConnectedRegion,
-  procedure: Procedure,
-  [old, data]: readonly [string, string],
-): Promise<void> {
-  const { successor, from, to } = procedure;
-  await runAsPostgres(region, successor, scriptArgv(upgradeScripts.prepare, old, data));
-  await runAsPostgres(
-    region,
-    successor,
-    upgradeArgv({ data: old, programs: from.bindir }, { bindir: to.bindir, data }, '--link'),
-  );
-  await copyConfigurationFiles(region, procedure, data);
-}
 
 /**
  * Returns the step that upgrades a copy of the standby's data, and starts the copy with the region's settings. The step throws if the new
  * version rejects the data or a setting.
  */
 export function createDryRunStep(region: ConnectedRegion, procedure: Procedure): Step {
-  const { successor, from, to } = procedure;
-  const trial = `${from.data}.cfha-trial`;
-  const run = runAsPostgres.bind(undefined, region, successor);
-  return createStep('dry-run', `dry run: upgrade a copy of the data on ${successor}`, async () => {
-    await run(['rm', '-rf', '--', trial]);
-    for (const { name } of region.spec.nodes)
-      await runAsPostgres(region, name, scriptArgv(upgradeScripts.expectDiskSpace, from.data));
-    try {
-      await run(
-        clientArgv(
-          from,
-          'pg_basebackup',
-          `--pgdata=${trial}/old`,
-          '--checkpoint=fast',
-          '--no-sync',
-          '--no-manifest',
-          `--label=${cloneLabel}`,
-        ),
-      );
-      await upgradeData(region, procedure, [`${trial}/old`, `${trial}/new`]);
-      // In single-user mode, PostgreSQL reads the settings and opens a database, without a network or an archiver.
-      await run([
-        `${to.bindir}/postgres`,
-        '--single',
-        '-D',
-        `${trial}/new`,
-        '-c',
-        'shared_buffers=16MB',
-        '-c',
-        'huge_pages=off',
-        'postgres',
-      ]);
-    } finally {
-      await run(['rm', '-rf', '--', trial]);
-    }
-  });
+  return createStep('dry-run', `dry run: upgrade a copy of the data on ${procedure.successor}`, () =>
+    upgradeTrialCopy(region, procedure),
+  );
 }
 
 /** Returns how far the WAL of a cleanly stopped server reaches: its last checkpoint or its minimum recovery point, whichever is later. */
@@ -133,7 +77,7 @@ function listArchiveSteps(
 
 export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   const { primary, successor, from, to, stamp } = procedure;
-  const [record, start, ...clones] = listStartAndCloneSteps(region, successor, to);
+  const [record, start, ...clones] = listStartAndCloneSteps(region, successor, { ...to, config: procedure.config });
   return [
     createDryRunStep(region, procedure),
     ...listStoppingSteps(region, procedure, async () => {
@@ -143,10 +87,14 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
         throw new OperationalError(
           `${successor} has not replayed all WAL of ${primary}. Use --back, then start again when the standby has no lag`,
         );
+      if ((await runAsPostgres(region, primary, ['ls', '-A', `${from.data}/pg_twophase`])) !== '')
+        throw new OperationalError(
+          'pg_upgrade refuses prepared transactions. Use --back, end those in pg_prepared_xacts, then start again',
+        );
     }),
     createStepWhileStopped(region, { id: 'upgrade', says: `upgrade the data of ${successor}` }, (view) => {
       expectNoPromotion(view, procedure);
-      return upgradeData(region, procedure, [from.data, locateNextData(procedure)]);
+      return upgradeData(region, procedure);
     }),
     createDirectorySwapStep(region, procedure),
     ...listArchiveSteps(region, procedure, {
@@ -177,8 +125,19 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
   ];
 }
 
-/** Returns the steps of --back that set the new version's WAL archive aside, and put the former version's archive back. */
-export function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
+/** Returns the steps of --back that only a major upgrade has: it removes an unfinished result, and exchanges the WAL archives. */
+export function describeUpgradeRollback(region: ConnectedRegion, procedure: Procedure): OwnRollback {
+  return {
+    discard: async () => {
+      await runUpgradeScript(region, procedure, 'removeTrial');
+      if (mightHaveChangedData(procedure) && !procedure.finished.includes('upgrade'))
+        await runUpgradeScript(region, procedure, 'discard');
+    },
+    steps: listArchiveRollbackSteps(region, procedure),
+  };
+}
+
+function listArchiveRollbackSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
   return [
     ...listArchiveSteps(region, procedure, {
       id: 'abandon-archive',

@@ -5,10 +5,12 @@ import { parseSurvey, formatSurveyScript } from '../bootstrap/inventory/survey.t
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
+import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
-import { listArchiveRollbackSteps, listMajorUpgradeSteps } from './major.ts';
+import { expectMovableConfiguration, findOuterConfig } from './configuration.ts';
+import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
 import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
@@ -20,12 +22,15 @@ import {
   listRollbackSteps,
   locateFormerData,
 } from './replacement.ts';
-import { listRestoreSteps } from './restore.ts';
+import { describeRestore, describeRestoreRollback, listRestoreSteps } from './restore.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
+import { runUpgradeScript } from './upgrade-data.ts';
 
 export type ProcedureRequest = RollingOptions & {
   /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them; undefined for an update. */
   readonly target?: readonly string[] | undefined;
+  /** The values of --set, which replace those of an earlier run. */
+  readonly settings?: ServerSettings | undefined;
   /** `back`: the option --back, which undoes or abandons the procedure. `accept`: --accept, which removes the former data. */
   readonly back?: boolean | undefined;
   readonly accept?: boolean | undefined;
@@ -95,12 +100,18 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
       ? { ...common, ...(await chooseUpdateKind(region, view, common)) }
       : { ...common, kind: 'restore', successor: primary, to: from, target: [...target] };
   if (procedure.kind === 'rolling update') return procedure;
-  refuseIf(dirname(config) !== data, `${config} is outside the data directory, so cfha cannot replace the data`);
   refuseIf(
     rejoin.length === 0,
     'the agent’s parameter rejoin allows no method, so the agent cannot clone the standbys afterwards. Set rejoin=rewind',
   );
+  return expectReplaceable(region, { ...procedure, config: findOuterConfig(config, data) });
+}
+
+/** Returns the procedure if the data of all nodes can be replaced, and throws otherwise. */
+async function expectReplaceable(region: ConnectedRegion, procedure: Procedure): Promise<Procedure> {
   await runDirectoryScripts(region, procedure, () => 'check');
+  await expectMovableConfiguration(region, procedure);
+  if (procedure.kind === 'major upgrade') await runUpgradeScript(region, procedure, 'expectVacantTablespaces');
   return procedure;
 }
 
@@ -156,6 +167,7 @@ const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure)
   (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
 
 function planRollingUpdate(region: ConnectedRegion, procedure: Procedure, request: ProcedureRequest): ProcedurePlan {
+  refuseIf(request.settings !== undefined, '--set is for a major upgrade. Raise postgres.version in the region file');
   const steps = listRollingSteps(region, procedure, request);
   // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the primary by now.
   const passed = steps.slice(0, steps.findLastIndex(({ id }) => procedure.finished.includes(id)) + 1);
@@ -167,12 +179,18 @@ function planRollingUpdate(region: ConnectedRegion, procedure: Procedure, reques
   return { procedure, steps, losses: [] };
 }
 
+const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): Procedure =>
+  settings === undefined
+    ? procedure
+    : { ...procedure, settings: Object.entries(settings).map(([name, value]) => `${name}=${value}`) };
+
 /** Returns the plan that starts or continues a procedure, as opposed to the plans for --back and --accept. */
 async function planForward(
   region: ConnectedRegion,
-  procedure: Procedure,
+  recorded: Procedure,
   request: ProcedureRequest,
 ): Promise<ProcedurePlan> {
+  const procedure = replaceSettings(recorded, request);
   if (procedure.kind === 'rolling update') return planRollingUpdate(region, procedure, request);
   refuseIf(
     (request.command ?? request.reboot ?? request.switchBack) !== undefined,
@@ -182,16 +200,19 @@ async function planForward(
   return {
     ...{ procedure, steps: listDataReplacementSteps(region, procedure) },
     losses: [
-      ...(isRestore
-        ? [
-            `The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormerData(procedure)}.`,
-          ]
-        : []),
+      ...(isRestore ? await describeRestoreLosses(region, procedure) : []),
       'Unlogged tables lose their rows, as they do in a switchover.',
       ...(await describeLogicalReplicationLosses(region, procedure)),
     ],
     next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
+}
+
+async function describeRestoreLosses(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
+  return [
+    ...(procedure.finished.length === 0 ? await describeRestore(region, procedure) : []),
+    `The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormerData(procedure)}.`,
+  ];
 }
 
 /** Selects the names of all logical replication slots and subscriptions. */
@@ -204,7 +225,11 @@ async function describeLogicalReplicationLosses(
   { primary, from }: Procedure,
 ): Promise<readonly string[]> {
   const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', slotsAndSubscriptionsSql)).catch(
-    () => 'any slot or subscription',
+    (error: unknown) => {
+      // The primary is stopped during some steps, and often before a restore.
+      if (error instanceof OperationalError) return 'any slot or subscription';
+      throw error;
+    },
   );
   return names === ''
     ? []
@@ -230,7 +255,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
   const steps = listRollbackSteps(
     region,
     procedure,
-    procedure.kind === 'restore' ? [] : listArchiveRollbackSteps(region, procedure),
+    (procedure.kind === 'restore' ? describeRestoreRollback : describeUpgradeRollback)(region, procedure),
   );
   return {
     procedure,

@@ -10,6 +10,8 @@ import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts'
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { formatPgOptionsAssignment } from '../lib/postgres/client/session-settings.ts';
 import { controlDataArgv, parseControlData, type ControlData } from '../lib/postgres/data/controldata.ts';
+import { layoutArgv, parseLayout } from '../lib/postgres/data/layout-script.ts';
+import type { Layout } from '../lib/postgres/data/layout.ts';
 
 /** A region file, the connections to its nodes, and the function that prints progress. */
 export type ConnectedRegion = {
@@ -32,8 +34,11 @@ export async function runOn({ hosts }: ConnectedRegion, node: string, argv: Argv
 
 /** Like `runOn`, but runs the command as the service user. Only that user accesses the data directories and the WAL archive. */
 export function runAsPostgres(region: ConnectedRegion, node: string, argv: Argv): Promise<string> {
-  return runOn(region, node, rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]));
+  return runOn(region, node, asPostgresArgv(argv));
 }
+
+const asPostgresArgv = (argv: Argv): Argv =>
+  rootScriptArgv('cd /; as_user postgres "$@"', ['update', 'env', 'LC_ALL=C', ...argv]);
 
 /** Returns the command that runs a shell script with `words` as $1, $2, … The script stops at its first error. */
 export const scriptArgv = (script: string, ...words: readonly string[]): Argv => [
@@ -73,25 +78,54 @@ export async function readView(region: ConnectedRegion): Promise<View> {
   throw new OperationalError('Pacemaker does not answer on any node. See cfha status');
 }
 
-/** How long `waitUntil` waits without progress, and how often it checks. */
-const [limitSeconds, pollMs] = [600, 500];
+/** How long `waitUntil` waits without progress, how often it checks, and how often it prints the progress at most. */
+const [limitSeconds, pollMs, reportMs] = [600, 500, 5000];
 
-/** Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each new text restarts the time limit. */
+/**
+ * Waits until `probe` returns true. `probe` can also return a text that describes the progress. Each text that has not occurred before
+ * restarts the time limit. So a server that fails and replays the same WAL again makes no progress.
+ */
 export async function waitUntil(
-  region: ConnectedRegion,
+  { report }: Pick<ConnectedRegion, 'report'>,
   state: string,
   probe: () => Promise<boolean | string>,
 ): Promise<void> {
-  let last: { progress: string | false; atMs: number } = { progress: false, atMs: monotonicMs() };
+  const seen = new Set<string>();
+  let [advancedMs, reportedMs] = [monotonicMs(), -Infinity];
   for (let progress = await probe(); progress !== true; progress = await probe()) {
-    if (progress !== false && progress !== last.progress) {
-      region.report(`  ${progress}`);
-      last = { progress, atMs: monotonicMs() };
+    if (progress !== false && !seen.has(progress)) {
+      seen.add(progress);
+      advancedMs = monotonicMs();
+      if (advancedMs - reportedMs >= reportMs) {
+        report(`  ${progress}`);
+        reportedMs = advancedMs;
+      }
     }
-    if (monotonicMs() - last.atMs > limitSeconds * 1000)
+    if (monotonicMs() - advancedMs > limitSeconds * 1000)
       throw new OperationalError(`not reached within ${limitSeconds} s: ${state}. See cfha status`);
     await sleep(pollMs);
   }
+}
+
+// Prints the WAL segment that the startup process of the server in $1 has open. That works before the server accepts connections.
+export const replayScript = `[ -f "$1/postmaster.pid" ] || exit 0
+pgrep -P "$(head -n 1 "$1/postmaster.pid")" -f '^postgres: (.*: )?startup' | while read -r pid; do
+  find "/proc/$pid/fd" -lname '*/????????????????????????' -printf '%l\\n'
+done | sed -nE 's,.*/([0-9A-F]{24})$,\\1,p' | sort | tail -n 1`;
+
+/** Returns a text for `waitUntil` that changes while the server on a node replays WAL. Returns false otherwise, also without an answer. */
+export async function describeReplay({ hosts }: ConnectedRegion, node: string, data: string): Promise<string | false> {
+  const { stdout } = await hosts.run(node, { argv: asPostgresArgv(scriptArgv(replayScript, data)), timeoutMs: 30_000 });
+  return stdout.trim() !== '' && `${node} replays the WAL segment ${stdout.trim()}`;
+}
+
+/** Returns where the data from before the procedure are on a node. */
+export async function readNodeLayout(
+  region: ConnectedRegion,
+  node: string,
+  { from, config }: { readonly from: Installation; readonly config?: string | undefined },
+): Promise<Layout> {
+  return parseLayout({ code: 0, stderr: '', stdout: await runAsPostgres(region, node, layoutArgv(from.data, config)) });
 }
 
 export async function readNodeControlData(

@@ -1,11 +1,9 @@
-// Replaces the data of a region, for a restore and for a major upgrade. Directories are only renamed:
-//
-//   DATA.cfha-next               the new data, while they are built on the future primary
-//   DATA.cfha-former             the former data, until --accept. On the former primary they are unchanged, and --back returns to them
-//   DATA.cfha-abandoned-STAMP    the data that --back has replaced; only an administrator removes them
+// Replaces the data of a region, for a restore and for a major upgrade. The new data are built on the future primary, and the former data
+// stay until --accept. On the former primary they are unchanged, and --back returns to them. lib/postgres/data/swap.ts names the directories.
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
+import { swapScripts } from '../lib/postgres/data/swap.ts';
 import {
   listStartAndCloneSteps,
   createRegionStartStep,
@@ -20,26 +18,15 @@ export const locateNextData = ({ from }: Procedure): string => `${from.data}.cfh
 /** Returns the directory that holds the data from before the upgrade or restore, until --accept removes them. */
 export const locateFormerData = ({ from }: Procedure): string => `${from.data}.cfha-former`;
 
-// Shell scripts with the same arguments: the former data directory, the new data directory, and the time stamp. `check` fails if the
-// directories cannot be swapped, and `replace` swaps them. For --back, `returnFormer` puts the former data back on the former primary, and
-// `empty` gives every other node an empty data directory.
+// The scripts of `swapScripts`. Here `check` also covers the path that the new data get.
 export const directoryScripts = {
-  check: `fail() { echo "$*" >&2; exit 1; }
-if [ -L "$1" ] || [ -L "$1/pg_wal" ] || mountpoint -q "$1"; then fail "$1 is a link or a mount point, or its pg_wal is a link, so cfha cannot replace it"; fi
-[ -z "$(ls -A "$1/pg_tblspc" 2>/dev/null)" ] || fail "$1 has tablespaces, which cfha cannot replace"
-for path in "$1.cfha-former" "$1.cfha-next"; do [ ! -e "$path" ] || fail "$path exists. Move it away"; done
+  ...swapScripts,
+  check: `${swapScripts.check}
+[ ! -L "$1" ] || fail "$1 is a link, so a rename cannot replace the data. Set postgres.data to its target"
 if [ "$2" != "$1" ] && { [ -L "$2" ] || mountpoint -q "$2" || [ -n "$(ls -A "$2" 2>/dev/null)" ]; }; then fail "$2 exists. Move it away"; fi
 above=\${2%/*}; [ -e "$above" ] || above=\${above%/*}
 for path in "\${1%/*}" "$above"; do [ -w "$path" ] || fail "the user postgres cannot write to $path"; done
 [ "$(stat -Lc %d "\${1%/*}")" = "$(stat -Lc %d "$above")" ] || fail "$2 is on another file system than $1. Set postgres.data to $1"`,
-  replace: `umask 077; mkdir -p "\${2%/*}"
-[ -e "$1.cfha-former" ] || { mkdir -p "$1"; mv -T "$1" "$1.cfha-former"; }
-if [ -e "$1.cfha-next" ]; then mv -T "$1.cfha-next" "$2"; else mkdir -p "$2"; fi; sync "\${1%/*}" "\${2%/*}"`,
-  returnFormer: `[ -e "$1.cfha-former" ] || exit 0
-[ ! -e "$2" ] || mv -T "$2" "$2.cfha-abandoned-$3"; mv -T "$1.cfha-former" "$1"; sync "\${1%/*}"`,
-  empty: `umask 077
-for path in "$1" "$2" "$1.cfha-former"; do [ -z "$(ls -A "$path" 2>/dev/null)" ] || mv -T "$path" "$path.cfha-abandoned-$3"; [ ! -e "$path" ] || rmdir "$path"; done
-mkdir "$1"; sync "\${1%/*}"`,
 } as const;
 
 /** Runs on each node the script that `select` returns for it. */
@@ -139,16 +126,16 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
 /** Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the data. */
 export const mightHaveChangedData = ({ finished }: Procedure): boolean => finished.includes('last-check');
 
-/** Returns the steps of --back. `more`: further steps that run while the region is stopped. */
-export function listRollbackSteps(
-  region: ConnectedRegion,
-  procedure: Procedure,
-  more: readonly Step[],
-): readonly Step[] {
-  const { primary, successor, from, stamp } = procedure;
-  const removeNext = createStep('remove-next', `remove ${locateNextData(procedure)}`, () =>
-    runAsPostgres(region, successor, ['rm', '-rf', '--', locateNextData(procedure)]),
-  );
+/** The part of --back that depends on the kind of procedure. `discard` removes unfinished work. `steps` run while the region is stopped. */
+export type OwnRollback = { readonly discard: () => Promise<unknown>; readonly steps: readonly Step[] };
+
+/** Returns the steps of --back. */
+export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure, own: OwnRollback): readonly Step[] {
+  const { primary, successor, from, stamp, config } = procedure;
+  const removeNext = createStep('remove-next', `remove ${locateNextData(procedure)}`, async () => {
+    if (!mightHaveChangedData(procedure)) await own.discard();
+    await runAsPostgres(region, successor, scriptArgv(directoryScripts.removeNext, from.data));
+  });
   if (!mightHaveChangedData(procedure)) return [removeNext, createRegionStartStep(region, primary)];
   return [
     createRegionStopStep(region, primary),
@@ -158,10 +145,13 @@ export function listRollbackSteps(
         id: 'return-former',
         says: `put the former data of ${primary} back; all other data get the suffix .cfha-abandoned-${stamp}`,
       },
-      () => runDirectoryScripts(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty')),
+      async () => {
+        await own.discard();
+        await runDirectoryScripts(region, procedure, (node) => (node === primary ? 'returnFormer' : 'empty'));
+      },
     ),
-    ...more,
-    ...listStartAndCloneSteps(region, primary, from),
+    ...own.steps,
+    ...listStartAndCloneSteps(region, primary, { ...from, config }),
     removeNext,
   ];
 }
@@ -173,7 +163,7 @@ export function listAcceptSteps(region: ConnectedRegion, procedure: Procedure): 
     createStep('accept', 'give up the way back', () => Promise.resolve()),
     ...listNodes(region).map((node) =>
       createStep(`remove-former:${node}`, `remove ${locateFormerData(procedure)} on ${node}`, () =>
-        runAsPostgres(region, node, ['rm', '-rf', '--', locateFormerData(procedure)]),
+        runAsPostgres(region, node, scriptArgv(directoryScripts.removeFormer, procedure.from.data, procedure.to.data)),
       ),
     ),
   ];

@@ -1,29 +1,111 @@
 // The steps that reset a whole region to a restored point in time. The backup is first restored into a separate directory while clients
 // keep working. Only then is the region stopped.
-import { OperationalError } from '../lib/host/processes/exec.ts';
+import * as z from 'zod';
+import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
+import { formatSize } from '../lib/host/size-text.ts';
+import { parseJson } from '../lib/json.ts';
 import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
+import { volumeFunctions } from '../lib/postgres/data/volumes.ts';
 import { listStartAndCloneSteps } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
-import { readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
-import { copyConfigurationFiles, listStoppingSteps, locateNextData, createDirectorySwapStep } from './replacement.ts';
+import { listNodes, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import {
+  copyConfigurationFiles,
+  listStoppingSteps,
+  locateNextData,
+  createDirectorySwapStep,
+  type OwnRollback,
+} from './replacement.ts';
+import { expectRoom, measureData } from './room.ts';
+
+/** The shell scripts get the directory of the restored data. */
+export const restoreScripts = {
+  // For a node that has lost its data directory. `cfha backup restore` has replaced postgresql.auto.conf by settings that keep a copy apart
+  // from the region. The backup's own file comes back, without the settings of a standby and of a recovery.
+  useBackupSettings: `auto=$1/postgresql.auto.conf; : >"$auto"
+[ ! -f "$auto.cfha-original" ] || sed -E '/^[[:space:]]*(primary_|recovery_(target|end|min)|restore_command)/Id' "$auto.cfha-original" >"$auto"`,
+  // Removes a result that has an unreadable database. The result's tablespaces would be in the way of the next restore.
+  discardFailed: `${volumeFunctions}discard_tablespaces "$1.cfha-incomplete" /; rm -rf --one-file-system -- "$1.cfha-incomplete"`,
+} as const;
+
+const restoreArgv = ({ target, settings }: Procedure, ...options: readonly string[]): Argv => [
+  ...(['cfha', 'backup', 'restore'] as const),
+  ...[...target, ...settings.map((setting) => `--set=${setting}`), ...options],
+];
+
+const exists = async (region: ConnectedRegion, node: string, path: string): Promise<boolean> =>
+  (await runAsPostgres(region, node, scriptArgv('[ ! -e "$1" ] || echo yes', path))) !== '';
+
+const restorePlanSchema = z.object({
+  backup: z.string(),
+  bytes: z.number(),
+  tablespaces: z.array(z.object({ location: z.string() })),
+});
+
+async function readRestorePlan(
+  region: ConnectedRegion,
+  procedure: Procedure,
+): Promise<z.infer<typeof restorePlanSchema>> {
+  const { successor } = procedure;
+  const text = await runOn(region, successor, restoreArgv(procedure, '--plan', '--json')).catch((error: unknown) => {
+    const isOlder = error instanceof OperationalError && /unknown (argument|option)/i.test(error.message);
+    throw isOlder ? new OperationalError(`${successor} has an earlier cfha. Run cfha upgrade first`) : error;
+  });
+  const plan = restorePlanSchema.safeParse(parseJson(text.split('\n').at(-1) ?? '')).data;
+  if (plan === undefined)
+    throw new OperationalError(`${successor}: cfha backup restore --plan has printed an unknown format`);
+  return plan;
+}
+
+/**
+ * Returns the lines that name the backup, and each standby that seems to have no room for its clone. Throws if no backup can reach the
+ * target. A full standby is no reason to refuse, because the region serves its clients without one.
+ */
+export async function describeRestore(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
+  const { successor, from } = procedure;
+  const { backup, bytes, tablespaces } = await readRestorePlan(region, procedure);
+  // A backup does not tell the size of each tablespace, so the present sizes stand in.
+  const isSpread = tablespaces.length > 0 && (await exists(region, successor, `${from.data}/global`));
+  const sizes = [
+    isSpread ? await measureData(region, successor, from.data) : `${Math.ceil(bytes / 1024)} ${from.data}`,
+    ...tablespaces.map(({ location }) => `0 ${location}`),
+  ];
+  const lines = [`The restore starts from the backup ${backup} (${formatSize(bytes)}).`];
+  for (const node of listNodes(region).filter((name) => name !== successor))
+    await expectRoom(region, node, sizes.join('\n')).catch((error: unknown) => {
+      if (!(error instanceof OperationalError)) throw error;
+      lines.push(`The region may stay without a standby: ${error.message}.`);
+    });
+  return lines;
+}
+
+/** Restores into the future primary's DATA.cfha-next, with each tablespace beside the present one. */
+async function restoreNextData(region: ConnectedRegion, procedure: Procedure): Promise<void> {
+  const { successor, from, config } = procedure;
+  const next = locateNextData(procedure);
+  if (!(await exists(region, successor, next))) {
+    await discardFailedRestore(region, procedure);
+    const output = await runOn(region, successor, restoreArgv(procedure, `--into=${next}`, '--stage-tablespaces'));
+    region.report(output.split('\n')[0] ?? '');
+  }
+  if (await exists(region, successor, `${from.data}/${config === undefined ? 'postgresql.conf' : 'PG_VERSION'}`))
+    await copyConfigurationFiles(region, procedure, next);
+  else await runAsPostgres(region, successor, scriptArgv(restoreScripts.useBackupSettings, next));
+}
+
+const discardFailedRestore = (region: ConnectedRegion, procedure: Procedure): Promise<unknown> =>
+  runAsPostgres(region, procedure.successor, scriptArgv(restoreScripts.discardFailed, locateNextData(procedure)));
+
+export const describeRestoreRollback = (region: ConnectedRegion, procedure: Procedure): OwnRollback => ({
+  discard: () => discardFailedRestore(region, procedure),
+  steps: [],
+});
 
 export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure): readonly Step[] {
-  const { successor, from, target } = procedure;
+  const { successor, from, config } = procedure;
   const next = locateNextData(procedure);
-  const exists = async (path: string) =>
-    (await runAsPostgres(region, successor, scriptArgv('[ ! -e "$1" ] || echo yes', path))) !== '';
   return [
-    createStep('restore', `restore into ${next} on ${successor}`, async () => {
-      if (!(await exists(next)))
-        region.report(
-          (await runOn(region, successor, ['cfha', 'backup', 'restore', ...target, `--into=${next}`])).split('\n')[0] ??
-            '',
-        );
-      // If the present data directory is lost, the configuration files from the backup are used. Only postgresql.auto.conf is emptied:
-      // `cfha backup restore` has added settings there that keep a restored copy apart from the running region.
-      if (await exists(`${from.data}/postgresql.conf`)) await copyConfigurationFiles(region, procedure, next);
-      else await runAsPostgres(region, successor, ['truncate', '--size=0', `${next}/postgresql.auto.conf`]);
-    }),
+    createStep('restore', `restore into ${next} on ${successor}`, () => restoreNextData(region, procedure)),
     ...listStoppingSteps(region, procedure, async (view) => {
       const { timeline } = await readNodeControlData(region, successor, { ...from, data: next });
       if (view.nodes.some((node) => parseInt(getAttribute(view, node, 'timeline') ?? '0', 16) >= timeline))
@@ -32,6 +114,6 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
         );
     }),
     createDirectorySwapStep(region, procedure),
-    ...listStartAndCloneSteps(region, successor, from),
+    ...listStartAndCloneSteps(region, successor, { ...from, config }),
   ];
 }

@@ -1,4 +1,4 @@
-// Parses the settings that an administrator adds to the server of a restore, with --set.
+// Parses the settings that an administrator adds to the server of a restore or an upgrade, with --set.
 import type { ServerSettings } from '../../lib/postgres/second-server/settings.ts';
 
 /** The settings that isolate the server, choose its WAL and its target, and let cfha read its log. */
@@ -12,7 +12,7 @@ export function parseAddedSettings(words: readonly string[]): ServerSettings {
       const [, name, value = ''] = /^([a-z_][\w.]*)=(.*)$/i.exec(word) ?? [];
       if (name === undefined) throw new Error(`--set is ${JSON.stringify(word)}, and must be NAME=VALUE`);
       if (!name.includes('.') && fixedNamePattern.test(name.toLowerCase()))
-        throw new Error(`--set cannot change ${name}, because the restore depends on its own value`);
+        throw new Error(`--set cannot change ${name}, because cfha depends on its own value`);
       return [name.toLowerCase(), value];
     }),
   );

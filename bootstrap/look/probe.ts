@@ -9,7 +9,7 @@ import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../files/source/tar.ts';
-import { checkUpgradableProgram, type UpgradeSource } from '../files/source/upgrade.ts';
+import { formatUpgradeProbe } from '../files/source/upgrade/probe.ts';
 import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
 
@@ -94,9 +94,6 @@ fi
 if [ -n "$dumpfile" ]; then
   open_tar "$dumpfile" "$user" "$bindir/pg_restore" --list >/dev/null 2>"$errors" || echo "source $(tail -n 1 "$errors" | head -c 1000)"
 fi
-if [ -n "$olddata" ]; then
-  as_user "$user" sh -euc "$upgradable" upgradable "$olddata" "$oldprograms" "$bindir" "$building" "$wanted" 2>"$errors" || echo "source $(tail -n 1 "$errors" | head -c 1000)"
-fi
 # fence NAME AGENT OPTIONS MACHINES: a device with machines lists them, or reports the status of each. One without machine names is monitored.
 fence() {
   if [ -z "$4" ]; then asked "$1" "$2" "action=monitor
@@ -133,7 +130,6 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     port: String(spec.postgres.port),
     data: layout.data,
     bindir: layout.bindir,
-    building: layout.building,
     wanted: String(layout.version),
     user: serviceUser,
     ...tarVariables,
@@ -145,6 +141,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     ownerShellFunctions +
     tarFunctions +
     probeProgram +
+    formatUpgradeProbe({ spec, layout }) +
     // The script does not test sbd, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
     (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
       .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
@@ -172,19 +169,14 @@ function listSourceVariables(
   { postgres: { source = {} } }: RegionContext['spec'],
   passwords: RegionContext['passwords'],
 ) {
-  const { tar, clone, dump, dump_file: file, upgrade } = source;
+  const { tar, clone, dump, dump_file: file } = source;
   return {
     tar: tar ?? '',
     clone: clone === undefined ? '' : formatConnectionString(clone),
     dump: dump === undefined ? '' : formatConnectionString(dump),
     dumpfile: file ?? '',
     clonepass: passwords.source,
-    ...listUpgradeVariables(upgrade),
   };
-}
-
-function listUpgradeVariables({ data = '', programs = '' }: Partial<UpgradeSource> = {}) {
-  return { upgradable: checkUpgradableProgram, olddata: data, oldprograms: programs };
 }
 
 /** Returns the libpq connection string for `postgres.source.clone` or `postgres.source.dump`. */

@@ -40,6 +40,8 @@ const recordSchema = startSchema.extend({
   format: z.literal(2),
   /** The values of --set, each as NAME=VALUE. */
   settings: z.array(z.string()),
+  /** The path of postgresql.conf if that file is outside the data directory. */
+  config: z.string().startsWith('/').optional(),
   finished: z.array(stepIdSchema),
   /** The finished steps of the rollback (option --back); undefined until the rollback has started. */
   rolledBack: z.array(stepIdSchema).optional(),

@@ -1,5 +1,6 @@
 // cfha update
 import type { Argv } from 'yargs';
+import { parseAddedSettings } from '../../backup/rules/added-settings.ts';
 import type { CommandContext } from '../context.ts';
 import { addUpdateAndRestoreOptions } from '../help.ts';
 
@@ -21,11 +22,20 @@ export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandC
           conflicts: ['back', 'accept'],
           describe: 'Try the major upgrade on a copy of a standby, while clients keep working',
         })
+        .option('set', {
+          type: 'string',
+          array: true,
+          nargs: 1,
+          coerce: parseAddedSettings,
+          conflicts: ['back', 'accept'],
+          describe: 'NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated',
+        })
         .example(
           '$0 update region.yaml --command "dnf -y upgrade" --reboot',
           'the operating system, and the minor version of PostgreSQL',
         )
         .example('$0 update region.yaml --dry-run', 'after raising postgres.version'),
-    async (options) => exitWith(await (await import('../../update/command.ts')).procedureCommand(options, terminal())),
+    async ({ set: settings, ...options }) =>
+      exitWith(await (await import('../../update/command.ts')).procedureCommand({ ...options, settings }, terminal())),
   );
 }

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Command } from '../../bootstrap/plan/goal.ts';
 import { until } from '../testbed/processes.ts';
 import { bring, expectEqual, refusal, startRegion, type Source } from './goals.ts';
@@ -20,9 +20,9 @@ async function killWhen({ run: [program, ...args], input }: Command, file: strin
   throw new Error('killed');
 } // prettier-ignore
 
-/** Kills the run at this command, when the file is there. The path starts in the directory of the unfinished data. */
+/** Kills the run at this command, when the file is there. A relative path starts in the directory of the unfinished data. */
 export async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp; file: string }): Promise<void> {
-  const path = join(move.to.root, 'main.cfha-new', file);
+  const path = resolve(move.to.root, 'main.cfha-new', file);
   const killed = await bring(move, source, (command) =>
     at.test(command.summary) ? killWhen(command, path) : Promise.resolve(),
   ).then(() => 'not killed', String); // prettier-ignore

@@ -50,6 +50,6 @@ export async function bringLargeDatabase(move: Move): Promise<void> {
   await end(move.to);
   await rm(join(move.to.root, 'main'), { recursive: true, force: true });
   await stopSource(move);
-  await interrupt(move, upgraded(move), { at: /pg_upgrade/, file: 'cfha-upgrade/.s.PGSQL.50432' });
+  await interrupt(move, upgraded(move), { at: /^copy /, file: 'cfha-source/base' });
   expectEqual(await bringTimed(move, upgraded(move)), before, 'the upgraded data');
 }

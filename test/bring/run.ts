@@ -11,7 +11,17 @@ import { bring, dumped, expectEqual, refusal, startRegion, upgraded } from './go
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
-import { ask, createSource, describeContent, endMove, makeMove, startSource, stopSource, type Move } from './source.ts';
+import {
+  ask,
+  createSource,
+  describeContent,
+  endMove,
+  makeMove,
+  oldData,
+  startSource,
+  stopSource,
+  type Move,
+} from './source.ts';
 
 async function byDump(move: Move): Promise<void> {
   await createSource(move);
@@ -58,9 +68,9 @@ async function byUpgrade(move: Move): Promise<void> {
   expectEqual((await refusal(move, source))?.includes('not "shut down"'), true, 'a running server');
   await stopSource(move);
   expectEqual(await refusal(move, source), undefined, 'the preflight');
-  await interrupt(move, source, { at: /pg_upgrade/, file: '.s.PGSQL.50432' });
+  await interrupt(move, source, { at: /pg_upgrade/, file: join(oldData(move), 'postmaster.pid') });
   expectEqual(await refusal(move, source), undefined, 'the preflight after an interrupted run');
-  await interrupt(move, source, { at: /pg_upgrade/, file: 'cfha-upgrade/.s.PGSQL.50432' });
+  await interrupt(move, source, { at: /^upgrade the copy/, file: 'cfha-source/pg_cfha_new/cfha-upgrade' });
   await bring(move, source);
   await startRegion(move, source);
   expectEqual(await describeContent(move.to), before, 'the upgraded data');

@@ -2,12 +2,13 @@
 import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
 import { backupSourceCases } from './backup-source-cases.ts';
+import { confinementCases } from './confinement-cases.ts';
 import { fixtureCases } from './fixture-cases.ts';
 import { forEachVersion } from './fixture/stage.ts';
 import { sourceCases } from './source-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 
-const cases = [...fixtureCases, ...sourceCases, ...backupSourceCases, ...upgradeCases];
+const cases = [...fixtureCases, ...confinementCases, ...sourceCases, ...backupSourceCases, ...upgradeCases];
 
 await runSuite({
   cases: (options) => forEachVersion(cases, options),

@@ -33,8 +33,13 @@ import { layoutScript } from '../../lib/postgres/data/layout-script.ts';
 import { swapScripts } from '../../lib/postgres/data/swap.ts';
 import { upgradeScripts } from '../../update/major.ts';
 import { procedureFileScripts } from '../../bootstrap/procedure/record.ts';
-import { clientScript } from '../../update/region.ts';
+import { clientScript, replayScript } from '../../update/region.ts';
 import { directoryScripts } from '../../update/replacement.ts';
+import { restoreScripts } from '../../update/restore.ts';
+import { roomScripts } from '../../update/room.ts';
+import { upgradeDataScripts } from '../../update/upgrade-data.ts';
+import { checkUpgradableProgram } from '../../bootstrap/files/source/upgrade/copy.ts';
+import { upgradePrograms } from '../../bootstrap/files/source/upgrade/programs.ts';
 import { installedExecutableScript, tryExecutableScript } from '../../bootstrap/look/installed-executable.ts';
 import { formatMemberScript } from '../../sites/bootstrap/look.ts';
 import { listPairGoals } from '../../sites/bootstrap/plan.ts';
@@ -158,7 +163,16 @@ export async function shellPrograms(): Promise<Programs> {
       ...installScripts,
     },
     verifyScripts(),
-    { ...procedureFileScripts, ...directoryScripts, ...upgradeScripts, client: clientScript },
+    { ...procedureFileScripts, ...directoryScripts, ...upgradeScripts, client: clientScript, replay: replayScript },
+    Object.fromEntries(
+      Object.entries({
+        ...upgradePrograms,
+        ...upgradeDataScripts,
+        ...roomScripts,
+        ...restoreScripts,
+        able: checkUpgradableProgram,
+      }).map(([name, text]) => [`upgrade-${name}`, text]),
+    ),
     Object.fromEntries(
       Object.entries({ ...swapScripts, layout: layoutScript }).map(([name, text]) => [`data-${name}`, text]),
     ),

@@ -101,6 +101,56 @@ async function upgradeTwice(plain: Stage): Promise<void> {
   }
 }
 
+/** Each node has a tablespace on a file system of its own, and its WAL behind a link. */
+async function replaceVolumes(old: Stage): Promise<void> {
+  const stage = withRegionFile(old, 'new.yaml', old.region.text.replace('version: 15', 'version: 17'));
+  const sql = async (text: string) => sqlOn(stage, await untilPrimary(stage), text);
+  const cfha = async (...words: readonly string[]): Promise<void> => {
+    const { code, output } = await runUntil(stage, [...words, stage.region.path, '--yes'], () => false);
+    expect(code === 0, output);
+    stage.say(output);
+  };
+  const expectNodes = async (state: string, folders: RegExp): Promise<void> => {
+    await untilPrimary(stage);
+    for (const node of stage.nodes) {
+      const found = await sqlOn(stage, node, "select left(current_setting('server_version'), 2), sum(n) from rows");
+      const wal = await shell(stage, node, `realpath ${await sqlOn(stage, node, 'show data_directory')}/pg_wal`);
+      const all = `${found} ${wal.trim()} ${(await shell(stage, node, 'echo $(LC_ALL=C ls /srv/fast)')).trim()}`;
+      expect(all.startsWith(`${state} /srv/log/wal `) && folders.test(all), `${node}: ${all}`);
+    }
+  };
+  for (const node of stage.nodes) await shell(stage, node, mountVolumesScript);
+  await linkWal(stage);
+  await sql("create tablespace fast location '/srv/fast'");
+  await sql('create table rows tablespace fast as select 1 as n');
+  await shell(stage, await untilPrimary(stage), 'cfha backup take');
+  const to = await sql('select clock_timestamp()');
+  await sql('insert into rows values (2)');
+  await cfha('backup', 'restore-region', `--to=${to}`, '--set=work_mem=9MB');
+  await expectNodes('15|1', /wal PG_15_\d+ cfha-former$/);
+  await cfha('backup', 'restore-region', '--accept');
+  await expectNodes('15|1', /wal PG_15_\d+$/);
+  await installVersion(stage, 17);
+  await cfha('update', '--set=work_mem=9MB');
+  await sql('insert into rows values (4)');
+  await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
+  await cfha('update', '--back');
+  await expectNodes('15|1', /wal PG_15_\d+( cfha-abandoned-\S+)+$/);
+}
+
+const mountVolumesScript = `for path in /srv/fast /srv/log; do
+  mkdir -p $path; mount -t tmpfs -o mode=700 volume $path; chown postgres: $path
+done`;
+
+async function linkWal(stage: Stage): Promise<void> {
+  const primary = await untilPrimary(stage);
+  const wal = `${await sqlOn(stage, primary, 'show data_directory')}/pg_wal`;
+  await shell(stage, primary, 'pcs resource disable postgresql-clone --wait=600');
+  for (const node of stage.nodes)
+    await shell(stage, node, `cd /; runuser -u postgres -- sh -ec 'mv ${wal} /srv/log/wal; ln -s /srv/log/wal ${wal}'`);
+  await shell(stage, primary, 'pcs resource enable postgresql-clone');
+}
+
 const cases: readonly RegionCase[] = [
   {
     core: false,
@@ -117,6 +167,13 @@ const cases: readonly RegionCase[] = [
     play: async (stage) => {
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, upgradeMajor);
+    },
+  },
+  {
+    ...{ core: false, from: 'bare', name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL' },
+    play: async (stage) => {
+      await installVersion(stage, 15);
+      await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, replaceVolumes);
     },
   },
   { core: false, from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },

@@ -98,6 +98,11 @@ const sourceSchema = mapping({
         'directory with the programs of the earlier version, such as pg_ctl',
         'the directory that the distribution’s or the PGDG packages use',
       ),
+      settings: key(
+        settingsSchema.optional(),
+        'settings for the servers that pg_upgrade starts, such as `max_locks_per_transaction: 4000`; the region does not get them',
+        'the settings that cfha derives from the old data',
+      ),
     }).optional(),
     'upgrade a copy of the data of an earlier major version with pg_upgrade; the old directory stays as it is',
     'no directory',

@@ -80,7 +80,7 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
           coerce: parseTargetOption,
           describe: `Recovery target: ${targetFormsText}`,
         })
-        .options(backupAndTimelineOptions)
+        .options({ ...backupAndTimelineOptions, ...addedSettingsOption })
         .check(
           ({ to, back, accept }) =>
             to !== undefined || back === true || accept === true || 'add --to POINT, --back or --accept',
@@ -89,10 +89,14 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
           '$0 backup restore-region region.yaml --to "2026-12-19 14:30"',
           'from an administrator’s host, after a failed migration',
         ),
-    async ({ to, from, timeline, ...options }) => {
+    async ({ to, from, timeline, set: settings, ...options }) => {
       const values = Object.entries({ to: to && formatTarget(to), from, timeline });
       const target = values.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
-      exitWith(await (await import('../../../update/command.ts')).procedureCommand({ ...options, target }, terminal()));
+      exitWith(
+        await (
+          await import('../../../update/command.ts')
+        ).procedureCommand({ ...options, target, settings }, terminal()),
+      );
     },
   );
 }

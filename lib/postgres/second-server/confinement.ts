@@ -17,16 +17,16 @@ export type ConfinedView = {
   readonly writable: readonly (string | MovedDirectory)[];
   /** The bindirs of the PostgreSQL installations that the program uses. */
   readonly programs: readonly string[];
-  /** Directories to read, besides /etc, /usr and /opt. A missing one is left out. */
+  /** Directories, small files and sockets to use, besides /etc, /usr and /opt. A missing one is left out. */
   readonly readable?: readonly string[];
 };
 
 /**
  * The shell program that root runs in new mount and network namespaces. Arguments: the user; any number of `write SOURCE TARGET` and
- * `read DIRECTORY`; `--` and the command. The user may have chosen all but the first argument. So a process of the user enters each source,
+ * `read PATH`; `--` and the command. The user may have chosen all but the first argument. So a process of the user enters each source,
  * and root mounts the working directory of that process. Each target is a new directory in root's own tmpfs, never below another mount.
  */
-export const confinementScript = `user=$1 root=/sys targets='' newline='
+export const confinementScript = `user=$1 root=/sys targets='' sockets=/ newline='
 '; shift
 fail() { echo "cannot confine the server: $*" >&2; exit 125; }
 uid=$(id -u "$user") gid=$(id -g "$user") groups=$(id -G "$user" | sed 's/^/+/; s/ /,+/g')
@@ -52,6 +52,19 @@ show() {
   if is_covered "$1" || ! (as_user test -d "$1" -a -x "$1"); then return; fi
   if has_target_below "$1"; then for entry in "$1"/*; do show "$entry"; done; else attach "$1" "$1" bind,ro; fi
 }
+# A file is copied and is no target, so a later mount above it shows the original.
+show_file() {
+  expect_plain "$1"
+  if is_covered "$1" || [ -e "$root$1" ]; then return; fi
+  mkdir -p "$root\${1%/*}"; (as_user timeout 60 head -c 16777216 -- "$1") >"$root$1" </dev/null || fail "the user $user cannot read $1"
+}
+# Root mounts only directories that the user has entered. So a socket is a link into its directory, which is attached elsewhere.
+show_socket() {
+  expect_plain "$1"
+  if is_covered "$1" || [ -L "$root$1" ]; then return; fi
+  sockets=$sockets.socket; attach "\${1%/*}/" "$sockets" bind,ro
+  mkdir -p "$root\${1%/*}"; ln -sT "$sockets/\${1##*/}" "$root$1"
+}
 # A read-only view hides the mounts below it. So a directory on another file system than /usr or /opt is attached by itself.
 is_in_system() { case $1/ in /usr/* | /opt/*) [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$(echo "$1" | cut -d/ -f-2)")" ] ;; *) false ;; esac; }
 mask=$(umask); umask 022
@@ -59,7 +72,10 @@ mount -n -t tmpfs -o mode=755,nosuid confined "$root" || fail 'root may not moun
 mkfifo -m 600 "$root/.entered"; mkdir "$root/dev"; mkdir -m 1777 "$root/tmp" "$root/dev/shm"
 for device in /dev/null /dev/zero /dev/random /dev/urandom; do touch "$root$device"; mount -n --bind "$device" "$root$device"; done
 while [ "$1" != -- ]; do
-  if [ "$1" = write ]; then write "$2" "$3"; shift 3; else [ ! -e "$2" ] || is_in_system "$2" || show "$2"; shift 2; fi
+  if [ "$1" = write ]; then write "$2" "$3"; shift 3
+  elif (as_user test -f "$2"); then show_file "$2"; shift 2
+  elif (as_user test -S "$2"); then show_socket "$2"; shift 2
+  else [ ! -e "$2" ] || is_in_system "$2" || show "$2"; shift 2; fi
 done; shift
 for directory in /usr /opt /etc /bin /sbin /lib /lib64 /proc /var/lib/sss; do [ ! -e "$directory" ] || show "$directory"; done
 rm "$root/.entered"; umask "$mask"

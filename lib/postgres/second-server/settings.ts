@@ -18,7 +18,7 @@ export type SecondServerFacts = {
 };
 
 /** The settings that decide whether the data can be read at all. The settings of extensions, whose names have a dot, count as well. */
-const inheritedNames = [
+export const inheritedNames = [
   'shared_preload_libraries',
   'dynamic_library_path',
   'extension_control_path',
@@ -26,7 +26,7 @@ const inheritedNames = [
 ];
 
 /** The least number of prepared transactions and of replication origins. WAL can need more than the data had at their last checkpoint. */
-const leastSlots = 1000;
+export const leastSlots = 1000;
 
 /**
  * Returns the settings of a second server. Preloaded libraries are loaded, because extensions and their WAL records need them. With

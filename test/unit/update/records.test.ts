@@ -22,14 +22,19 @@ wal_log_hints setting: on
 Bytes per WAL segment: 16777216
 WAL block size: 8192`;
 
+const outputs = [
+  ['/pg_controldata', controlData],
+  ['--plan', JSON.stringify({ backup: 'B', bytes: 1, tablespaces: [] })],
+  ['cibadmin', cib],
+] as const;
+
 /** A running region whose nodes have these records. */
 function aRegion(files: Record<string, string>) {
   const answer = (node: string, argv: readonly string[]): string => {
     if (argv.includes(procedureFileScripts.read)) return files[node] ?? '';
     if (argv.includes(procedureFileScripts.write)) files[node] = argv.at(-1) ?? '';
     if (argv.includes(procedureFileScripts.remove)) files[node] = '';
-    if (argv.some((word) => word.endsWith('/pg_controldata'))) return controlData;
-    return argv[0] === 'cibadmin' ? cib : '';
+    return outputs.find(([word]) => argv.some((one) => one.endsWith(word)))?.[1] ?? '';
   };
   const locks = new Set<string>();
   const hosts: Hosts = {
@@ -172,6 +177,13 @@ describe('a record', () => {
   ])('with %s is refused', async (_, text) => {
     await expect(planProcedure(aRegion({ db1: text }), { back: true })).rejects.toThrow('on db1 is damaged');
     expect(await judge(aRegion({ db1: text }))).toMatchObject({ code: 'PROCEDURE_UNREADABLE' });
+  });
+
+  it('keeps the values of --set until a later run names others', async () => {
+    const region = afterSteps('major', []);
+    await runOneStep(region, { settings: { work_mem: 'a=b' } });
+    expect((await planProcedure(region, {})).procedure.settings).toEqual(['work_mem=a=b']);
+    expect((await planProcedure(region, { settings: { jit: 'off' } })).procedure.settings).toEqual(['jit=off']);
   });
 
   it('refuses an option that would reboot a node which is back in the cluster', async () => {

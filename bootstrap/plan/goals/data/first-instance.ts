@@ -26,7 +26,8 @@ import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
 import { buildCopyCommands } from './source-copies.ts';
 import { unpackTarArgv } from '../../../files/source/tar.ts';
-import { rebuildHashIndexesArgv, upgradeArgv } from '../../../files/source/upgrade.ts';
+import { rebuildHashIndexesArgv } from '../../../files/source/upgrade.ts';
+import { listUpgradeCommands } from './source-upgrade.ts';
 
 // Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
 const passwordFromStdinScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;
@@ -118,13 +119,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
       adaptSettings,
     ];
   }
-  if (source?.upgrade !== undefined) {
-    // The collation versions are read from the old server. pg_upgrade replaces most recorded versions by those of this node's libraries,
-    // which would hide the indexes that need a rebuild.
-    const argv = upgradeArgv(source.upgrade, { bindir, data: building, inspection: describeDatabasesArgv(bindir) });
-    const summary = `check ${source.upgrade.data} with pg_upgrade, and upgrade a copy`;
-    return [buildCollationCommand(context, summary, argv)];
-  }
+  if (source?.upgrade !== undefined) return [...listUpgradeCommands(context, source.upgrade)];
   const initdb = [
     `${bindir}/initdb`,
     '-D',

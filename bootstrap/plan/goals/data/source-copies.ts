@@ -55,6 +55,7 @@ function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
 }
 
 export function buildCopyCommands(context: RegionContext): CopyCommands {
-  const { dump } = context.spec.postgres.source ?? {};
+  const { dump, upgrade } = context.spec.postgres.source ?? {};
+  if (upgrade !== undefined) return { ...none, ...buildTablespaceCommands(context) };
   return dump === undefined ? none : buildDumpCommands(context, dump);
 }

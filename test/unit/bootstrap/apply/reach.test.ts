@@ -216,11 +216,7 @@ describe('a region with a database that is brought along', () => {
     ['from a running server', { clone }, 'db1: copy the server at 10.9.9.9'],
     ['from an older server', { dump: clone }, 'db1: copy the databases of 10.9.9.9'],
     ['from a dump', { dump_file: '/root/app.dump' }, 'db1: restore /root/app.dump'],
-    [
-      'from an older version',
-      { upgrade: { data: '/srv/old' } },
-      'db1: check /srv/old with pg_upgrade, and upgrade a copy',
-    ],
+    ['from an older version', { upgrade: { data: '/srv/old' } }, 'db1: check /srv/old with pg_upgrade'],
   ])('%s, killed anywhere, ends the same and never makes a new one', async (_, source, told) => {
     const context = aContext(aSpec({ postgres: { ...aSpec().postgres, source } }));
     const bare = () => {

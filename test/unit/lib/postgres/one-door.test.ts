@@ -14,7 +14,7 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/dump-file.ts': 'role() has them',
-  'bootstrap/files/source/upgrade.ts': 'template() has them, for a private server',
+  'bootstrap/files/source/upgrade.ts': 'its PGOPTIONS have them, for a private server',
   'bootstrap/look/source-script.ts':
     'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
   'bootstrap/look/probe.ts':
