@@ -1,10 +1,10 @@
 // The results of the periodic jobs. Each result is a permanent node attribute, so every node can report the results of all nodes.
 
 /**
- * `backup`: a base backup. `check`: the verification of the stored backups and their WAL. `proof`: a trial restore. `scan`: the search for
- * damage on a node.
+ * `backup`: a base backup. `check`: the verification of the stored backups and their WAL. `proof`: a trial restore. `scan`: the damage
+ * that a scan has found on a node. `scanrun`: whether the last scan of a node could read everything.
  */
-export const jobNames = ['backup', 'check', 'proof', 'scan'] as const;
+export const jobNames = ['backup', 'check', 'proof', 'scan', 'scanrun'] as const;
 export type JobName = (typeof jobNames)[number];
 
 /** All times are in seconds since 1970. */

@@ -150,6 +150,10 @@ export const statusWarnings = {
     'the last trial restore of a backup has failed, or is older than nine days',
     'Run `cfha backup prove` on a standby, and repair what it reports.',
   ],
+  SCAN_FAILED: [
+    'the last daily scan of a standby has failed, so damage there may be unknown',
+    'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
+  ],
   SLOT_LOST: [
     'WAL that the client of a replication slot needs has been removed',
     'For logical replication into the global database, run `cfha feed repair`. Drop a slot without a client: `select pg_drop_replication_slot(NAME)`.',

@@ -23,7 +23,7 @@ export const jobs = [
     attributes: [backupTimerInstallAttribute, ...(['backup', 'check', 'proof'] as const).map(buildJobAttributeName)],
   },
   { key: 'maintenance', unit: 'cfha-maintenance.service', attributes: [] },
-  { key: 'scan', unit: 'cfha-scan.timer', attributes: [] },
+  { key: 'scan', unit: 'cfha-scan.timer', attributes: [buildJobAttributeName('scanrun')] },
   { key: 'watcher', unit: `${watcherName}.service`, attributes: [] },
 ] as const;
 

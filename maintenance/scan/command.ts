@@ -6,6 +6,7 @@ import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { listDatabases, queryServerStatus } from '../../lib/jobs/server.ts';
 import { scanSchema } from '../../lib/jobs/settings.ts';
+import { readJobResult } from '../../meta/job-results.ts';
 import { scanIndexes } from './indexes.ts';
 import { scanPageHeaders } from './page-headers.ts';
 import { scanPages, type ScanResult } from './pages.ts';
@@ -16,9 +17,25 @@ import { scanWal } from './wal.ts';
  * true if a systemd timer started the scan, which then runs only on a standby.
  */
 export async function scanServer(job: Job, isScheduled: boolean): Promise<0 | 3> {
-  if (isScheduled && (await queryServerStatus(job.settings.data))?.inRecovery !== true) return 0;
+  const status = isScheduled ? await queryServerStatus(job.settings.data) : { inRecovery: true };
+  // A primary gets no daily scan, so the failure from its time as a standby would stay for ever.
+  if (status?.inRecovery === false) clearFailure(job);
+  if (status?.inRecovery !== true) return 0;
   await lowerPriority(job, getOwnPid());
-  const { damage, skipped, isIncomplete } = await runScans(job);
+  return scanAndReport(job, isScheduled);
+}
+
+function clearFailure({ cluster, publish }: Job): void {
+  if (readJobResult(cluster?.node.attributes ?? {}, 'scanrun')?.problem !== undefined) publish('scanrun', undefined);
+}
+
+/** Runs the scans, and prints and publishes the result. A scheduled scan has no terminal, so its failure is published too. */
+export async function scanAndReport(job: Job, isScheduled: boolean): Promise<0 | 3> {
+  const { damage, skipped, isIncomplete } = await runScans(job).catch((error: unknown) => {
+    if (isScheduled && !job.signal.aborted) job.publish('scanrun', describeError(error));
+    throw error;
+  });
+  clearFailure(job);
   if (damage.length === 0 && isIncomplete !== true) job.publish('scan', undefined);
   const [code, verdict] =
     damage.length === 0

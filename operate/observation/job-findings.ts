@@ -22,6 +22,17 @@ export function findDamagedNodes({ nodes }: View): readonly Problem[] {
   });
 }
 
+/** Returns a warning for each node whose last daily scan has failed. */
+export function findFailedScans({ nodes }: View): readonly Warning[] {
+  return nodes.flatMap(({ name: node, attributes }) => {
+    const problem = readJobResult(attributes, 'scanrun')?.problem;
+    const todo = `journalctl -u cfha-scan, then cfha scan, on ${node}`;
+    return problem === undefined
+      ? []
+      : { code: 'SCAN_FAILED', node, says: `the last scan of ${node} has failed: ${cleanLine(problem)}`, todo };
+  });
+}
+
 const backupJobs = [
   { job: 'backup', code: 'BACKUP_OLD', noun: 'backup', maxAge: maxJobAgeSeconds.backup, command: 'cfha backup take' },
   {

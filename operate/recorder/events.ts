@@ -62,7 +62,7 @@ const debounceMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
 /** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
-const regionWideWarningCodes = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN'];
+const regionWideWarningCodes = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN', 'SCAN_FAILED'];
 
 /** The codes of the problems that only the affected node can detect. That node sends their events itself. */
 const nodeLocalProblemCodes = [

@@ -19,7 +19,7 @@ import { describeLostPrimary, predictReactionToResume, type ServerStates } from 
 import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
 import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import { describeBackups, findBackupWarnings, findDamagedNodes } from '../observation/job-findings.ts';
+import { describeBackups, findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
@@ -89,6 +89,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     ...(facts.warnings ?? []),
     ...(verifiesCertificates(view) ? [] : findCertificateExpiryWarning(facts)),
     ...findBackupWarnings(view, facts.now),
+    ...findFailedScans(view),
   ];
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {

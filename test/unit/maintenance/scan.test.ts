@@ -1,0 +1,25 @@
+import { expect, it } from '@jest/globals';
+import type { Job } from '../../../lib/jobs/job.ts';
+import { scanAndReport } from '../../../maintenance/scan/command.ts';
+import { buildJobAttributeName, formatJobResult } from '../../../meta/job-results.ts';
+import { findDamagedNodes, findFailedScans } from '../../../operate/observation/job-findings.ts';
+import { aNodeView, aView } from '../operate/pretend-view.ts';
+
+it.each([
+  [true, ['SCAN_FAILED']],
+  [false, []],
+])('a scan that can read nothing keeps earlier damage; scheduled: %s', async (isScheduled, warnings) => {
+  const attributes: Record<string, string> = { 'cfha-scan': '1 0 failed: a damaged page' };
+  const job = {
+    settings: { data: '/nonexistent', programs: '/nonexistent', standbys: 1 },
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    publish: (name, problem) => {
+      attributes[buildJobAttributeName(name)] = formatJobResult({ endedAt: 2, succeededAt: 0, problem });
+    },
+  } satisfies Partial<Job>;
+  await expect(scanAndReport(job as unknown as Job, isScheduled)).rejects.toThrow(/the WAL.*all pages.*the indexes/);
+  const view = aView({ nodes: [aNodeView('db2', { attributes })] });
+  expect(findFailedScans(view).map(({ code }) => code)).toEqual(warnings);
+  expect(findDamagedNodes(view)).toHaveLength(1);
+});
