@@ -18,6 +18,7 @@ import {
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
+import { watchReplayPosition } from './observation/replay-position.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from './switchover/pooler-pause.ts';
 
 export type RegionCommandOptions = {
@@ -185,11 +186,13 @@ async function performSteps(
   let since = monotonicMs();
   let awaited = { for: '', at: since };
   let view = before;
+  const readReplayed = watchReplayPosition(command.awaitsStandby, world.exec);
   for (;;) {
     const waitMs = await beforeStep(view, progress);
+    const replayed = await readReplayed(view);
     const now = monotonicMs();
     const times = { sinceMs: now - since, quietMs: now - awaited.at, nowMs: timeOfDayMs() };
-    const step = selectNextStep(command, view, { ...progress, ...times, stopping: world.stopping() });
+    const step = selectNextStep(command, view, { ...progress, ...times, replayed, stopping: world.stopping() });
     awaited = updateAwaitedState(step, awaited, now);
     printer.step(step);
     if (step.do === 'end') return step.code === 1 && world.stopping() ? 130 : step.code;

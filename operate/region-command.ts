@@ -35,6 +35,8 @@ export type CommandProgress = {
   readonly quietMs: number;
   /** The present time, in milliseconds since 1970. */
   readonly nowMs: number;
+  /** The last known LSN of the standby that the command awaits (`awaitsStandby`). */
+  readonly replayed?: string | undefined;
   /** True after Ctrl-C. The command should then remove its temporary constraints and end. */
   readonly stopping: boolean;
 };
@@ -50,6 +52,8 @@ export function selectNextStep(command: RegionCommand, view: View, progress: Com
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
+  /** The node whose standby may replay WAL for a long time before it streams. */
+  readonly awaitsStandby?: string;
   /** Returns true if the connection poolers must be paused during the next step. */
   readonly pausesPoolers?: (view: View, progress: CommandProgress) => boolean;
 };

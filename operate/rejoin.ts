@@ -34,7 +34,7 @@ import { quorumRemedy } from '../meta/status-problems.ts';
 
 /** The ID of the temporary location constraint that stops PostgreSQL on the node. */
 const constraintId = 'cfha-rejoin';
-/** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds. */
+/** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds, and a replay advances. */
 const stallSeconds = 180;
 /** If a fail count is still set this many milliseconds after the last step, PostgreSQL has failed again. */
 const repeatedFailureMs = 5000;
@@ -52,6 +52,7 @@ export function rejoinNode(request: RejoinRequest): RegionCommand {
   return {
     plan: (view) => planRejoin(view, request),
     next: (view, progress) => nextRejoinStep(view, progress, { ...request, consent }),
+    awaitsStandby: request.name,
   };
 }
 
@@ -227,7 +228,7 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
   if (failed !== undefined) return nextConsentDeletionStep(view, progress, { name, last: failed });
   if (progress.stopping)
     return endCommand(1, `interrupted: the rejoin of ${name} continues; to see its progress: cfha status`);
-  return isStalled(progress)
+  return isStalled(progress) && !isJobSilentlyAtWork(view, node, progress)
     ? nextConsentDeletionStep(view, progress, {
         name,
         last: endCommand(1, `${name} does not stream`, 'see cfha status for the remedy'),
@@ -248,11 +249,23 @@ function isStalled({ quietMs }: CommandProgress): boolean {
   return quietMs >= stallSeconds * 1000;
 }
 
-function describeWaitForStreaming(view: View, name: string, { nowMs }: CommandProgress): string {
+/**
+ * Returns true while the agent's background job does work that has no figures, such as a crash recovery or the verification of a copy.
+ * The instance is then active without a server. The next monitor fails if the job has failed.
+ */
+function isJobSilentlyAtWork(view: View, node: NodeView | undefined, { nowMs }: CommandProgress): boolean {
+  const isCopying = listRejoins(view, new Date(nowMs)).some(
+    (one) => one.node === node?.name && one.doneBytes < one.totalBytes,
+  );
+  return node?.role === 'Unpromoted' && node.monitored && getAttribute(view, node, 'status') === 'STOP' && !isCopying;
+}
+
+function describeWaitForStreaming(view: View, name: string, { nowMs, replayed }: CommandProgress): string {
   // Each change of the returned text is printed, and counts as progress. The transfer rate in the text depends on the current time. That
   // time is rounded down to 5 s, so that the text does not change at every poll.
   const now = new Date(nowMs - (nowMs % 5000));
   const found = listRejoins(view, now).find(({ node }) => isSameNode(node, name));
+  if (replayed !== undefined) return `${name} streams: it has replayed the WAL up to ${replayed}`;
   return found === undefined ? `${name} streams` : `${name} streams: ${formatRejoinProgress(found)}`;
 }
 

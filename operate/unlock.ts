@@ -26,6 +26,7 @@ export function unlockNode(name: string, accept: string | undefined): RegionComm
   return {
     plan: (view) => planUnlock(view, findNode(view, name), { name, accept }),
     next: (view, progress) => nextUnlockStep(view, progress, { name, accept }),
+    awaitsStandby: name,
   };
 }
 

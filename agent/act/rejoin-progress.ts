@@ -1,7 +1,7 @@
 // Records the progress of a rewind or base backup (a rejoin) in a node attribute, which all nodes can read.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
-import { parseCopyProgress } from '../../lib/postgres/data/base-backup.ts';
+import { parseCopyProgress, type CopiedBytes } from '../../lib/postgres/data/base-backup.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { RejoinMethod } from '../../meta/parameter-types.ts';
 import type { ActionContext } from '../context.ts';
@@ -20,6 +20,7 @@ type ProgressWriter = { readonly follow: (text: string) => void; readonly settle
 export function createProgressWriter(method: RejoinMethod, context: ActionContext, bytes = 0): ProgressWriter {
   const since = Math.floor(timeOfDayMs() / 1000);
   let last = 0;
+  let unwritten: CopiedBytes | undefined;
   let writing: Promise<unknown> = Promise.resolve();
   const write = (done: number, total: number): void => {
     last = monotonicMs();
@@ -28,11 +29,17 @@ export function createProgressWriter(method: RejoinMethod, context: ActionContex
   };
   if (context.job === true) write(0, bytes);
   const follow = (text: string): void => {
-    const amount =
-      context.job === true && monotonicMs() - last >= minProgressIntervalMs ? parseCopyProgress(text) : undefined;
-    if (amount !== undefined) write(amount.done, amount.total);
+    const amount = context.job === true ? parseCopyProgress(text) : undefined;
+    if (amount === undefined) return;
+    unwritten = monotonicMs() - last < minProgressIntervalMs ? amount : undefined;
+    if (unwritten === undefined) write(amount.done, amount.total);
   };
-  return { follow, settled: () => writing };
+  // The last figures show `cfha rejoin` that the copy has ended.
+  const settled = (): Promise<unknown> => {
+    if (unwritten !== undefined) write(unwritten.done, unwritten.total);
+    return writing;
+  };
+  return { follow, settled };
 }
 
 /** Writes the node attribute that shows the progress of a rewind or base backup. The value undefined deletes the attribute. */

@@ -88,6 +88,25 @@ describe('cfha rejoin', () => {
     expect([marks, end?.code]).toEqual([['word', 'leave', 'cleanup', 'return', 'forget'], 0]);
   });
 
+  it('waits while the standby replays WAL, and says how far it is', () => {
+    const replaying = withNode(aView(), aNodeView('db2', { attributes: { 'pg-status': 'HS:alone' } }));
+    const progress = { before: locked, done: ['word', 'cleanup'], sinceMs: 1e7, quietMs: 0, nowMs: 0, stopping: false };
+    const waits = ['0/1', '0/2'].map((replayed) => verb('clone').next(replaying, { ...progress, replayed }));
+    expect(waits).toMatchObject(['0/1', '0/2'].map((lsn) => ({ do: 'wait', for: expect.stringContaining(lsn) })));
+    expect(verb('clone').next(replaying, { ...progress, replayed: '0/2', quietMs: 1e6 })).toMatchObject({ mark: 'forget' });
+    expect(verb('clone').awaitsStandby).toBe('db2');
+  }); // prettier-ignore
+
+  it.each([
+    ['a crash recovery', {}, 'wait'],
+    ['the verification of a copy', { 'pg-rejoin': 'clone 9/9 since 1700000000' }, 'wait'],
+    ['a copy that hangs', { 'pg-rejoin': 'clone 1/9 since 1700000000' }, 'run'],
+  ])('knows whether a long silence is work: %s', (_, attributes, step) => {
+    const view = withNode(aView(), aNodeView('db2', { attributes: { 'pg-status': 'STOP', ...attributes } }));
+    const progress = { before: locked, done: ['word', 'cleanup'], sinceMs: 1e7, quietMs: 1e7, nowMs: 0, stopping: false };
+    expect(verb('clone').next(view, progress).do).toBe(step);
+  }); // prettier-ignore
+
   it('only watches a rejoin that is running', () => {
     const view = withNode(aView(), copying);
     expect(play(verb(), view, { act: (_, now) => now, time: () => aView() })).toMatchObject({ marks: [], end: { code: 0 } });
