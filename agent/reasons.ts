@@ -83,6 +83,7 @@ export const reasons = {
   CLONING: (r: { why: string }) => `a new base backup of the primary is taken, because ${r.why}`,
   COPY_FAILS: (r: { primary: string; node: string; count: number; words: string }) =>
     `repair ${r.primary}, then cfha rejoin ${r.node} --clone: ${r.count} base backups failed: ${r.words}. Possible causes: a damaged page or an unreadable file on the primary, or damage during the transfer`,
+  REJOIN_NOTE: (r: { what: string }) => `the node becomes a standby, but ${r.what}`,
   CLONE_REFUSED: (r: { why: string; because: string }) =>
     `no base backup of the primary: ${r.because}. A base backup was needed, because ${r.why}`,
   DATA_MISSING: (r: { directory: string; what: string }) =>

@@ -133,8 +133,9 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: new commits already wait for the standby. The standby becomes promotable when it also has all earlier commits.',
   REJOINING: runningRejoinRemedy,
   CLONING: runningRejoinRemedy,
+  REJOIN_NOTE: 'Look at the files that the message names. [Rewind and clone](rejoin.md) explains each of them.',
   CLONE_REFUSED:
-    'Remove the obstacle in the message (make room on the file system of PGDATA, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
+    'Remove the obstacle in the message (make room on the file system, create the directory of the tablespace, or clone the node by hand as for `DIVERGED`), then `cfha cleanup`.',
   DATA_MISSING:
     'Check that the volume with the data directory is mounted. To clone the node from the primary, set `rejoin=rewind,clone`, or clone it by hand as for `DIVERGED`.',
   CANNOT_FOLLOW: 'Nothing: the node restarts, and is rewound or cloned. `cfha status` shows the progress.',

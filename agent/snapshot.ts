@@ -1,4 +1,5 @@
 // Defines the snapshot: the facts that the agent reads before it decides. Also derives the state of the server from a snapshot.
+import type { SourceTablespace } from '../lib/postgres/data/base-backup.ts';
 import type { Lsn } from '../lib/postgres/wal/lsn.ts';
 import type { PostmasterStatus } from '../lib/postgres/server/pidfile.ts';
 import type { ServerStatus } from '../lib/postgres/server/queries.ts';
@@ -50,7 +51,7 @@ export type FailedBackup = {
 export type BaseBackupFacts =
   | {
       readonly bytes: number;
-      readonly tablespaces: readonly string[];
+      readonly tablespaces: readonly SourceTablespace[];
       /** Free space on the file system of the data directory. */
       readonly freeBytes: number;
       /** Why a base backup cannot replace the data directory, if there is an obstacle. */
@@ -105,6 +106,8 @@ export type Snapshot = {
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */
   readonly freshBackup?: boolean;
+  /** True if the data have not diverged, and pg_wal has files that this node has not archived. A standby would remove them. */
+  readonly unarchivedWal?: true;
   /** True if the agent wrote PGSQL.lock because this node has run as a primary without a recorded promotion (a rogue). */
   readonly rogueLock?: boolean;
   /** True if tmpdir has recovery.conf, which the agent writes whenever it starts a standby. */

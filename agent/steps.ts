@@ -83,6 +83,8 @@ export type Step =
       readonly fork: string;
       readonly end: string;
     }
+  /** Archives the WAL before the LSN `end` that this node had not archived as the primary, or keeps it for later. */
+  | { readonly do: 'keep unarchived WAL'; readonly end: string }
   | { readonly do: 'rewind'; readonly folder: string }
   /**
    * Takes a base backup into a sibling of the data directory. Renames that directory when the backup is complete and flushed with fsync.

@@ -296,7 +296,7 @@ const directoryFaults: readonly Fault[] = [
   fault(92, 'configuration, certificates and keys are in the data directory of a node that is rewound or cloned', [test('reports/cases/14-own-files.ts', 'own after a'), test('reports/cases/14-own-files.ts', 'may not write a file')]),
   fault(93, 'a former primary retains a logical slot as a standby', [check('SLOTS_OF_STANDBYS'), test('reports/cases/15-logical-slots.ts', 'keeps a logical slot')]),
   fault(94, 'a logical slot must continue after a failover (PostgreSQL 17)', [test('reports/cases/19-subscriber.ts', 'a subscriber continues'), test('reports/cases/19-synchronised-slots.ts', 'what synchronised slots need')]),
-  fault(95, 'a node needs a base backup, and its data directory is a mount point or pg_wal is a link', [check('COPY_POSSIBLE'), test('reports/cases/23-place-of-a-copy.ts', 'linked pg_wal')]),
+  fault(95, 'a node needs a base backup, and its data directory or its pg_wal is a mount point', [check('COPY_POSSIBLE'), test('reports/cases/23-place-of-a-copy.ts', 'a mount point in the data directory')]),
   fault(96, 'memory is full, and the kernel kills a process', [test('reports/cases/31-oom-score.ts', 'protected from the OOM killer')]),
   fault(97, 'the service user is not a system user, and logs out', [check('REMOVE_IPC'), test('reports/cases/32-remove-ipc.ts', 'RemoveIPC')]),
   fault(98, 'a reboot removes the statistics directory (before PostgreSQL 15)', [test('reports/cases/45-stats-directory.ts', 'stats_temp_directory')]),

@@ -52,6 +52,7 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
       return executeSlotStep(step, context);
     case 'recover server':
     case 'preserve diverged WAL':
+    case 'keep unarchived WAL':
     case 'rewind':
     case 'take base backup':
     case 'put base backup in place':

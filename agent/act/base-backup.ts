@@ -1,14 +1,13 @@
 // Replaces the data of this node by a base backup of the primary. docs/decisions/0010.
 import { exists, replaceFile } from '../../lib/host/files/disk.ts';
 import { sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
-import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { withDataPathRights, buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { withDataPathRights } from '../../lib/postgres/data/data-directory.ts';
 import {
   takeVerifiedBackup,
   markCopyComplete,
   removeReplacedData,
   replaceData,
-  type DataReplacement,
   type FailedProgram,
 } from '../../lib/postgres/data/replace-data.ts';
 import { extractErrorDetails, expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
@@ -17,6 +16,7 @@ import type { FailedBackup } from '../snapshot.ts';
 import { restoreNodeFilesInBackup, saveNodeFilesForClone } from './node-files.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import type { NamedStep } from './outcome.ts';
+import { buildDataReplacement, querySourceSize } from '../look/rejoin-facts.ts';
 import { withPrimaryClient } from '../look/primary-connection.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 
@@ -32,6 +32,7 @@ export async function takeBaseBackup(
   const { unfinished } = replacement.paths;
   const own = await saveNodeFilesForClone(context);
   const failed = await takeVerifiedBackup(replacement, {
+    source: await querySourceSize(context, timeLeftMs(context)),
     leftMs: () => timeLeftMs(context),
     run: async (argv) => {
       const progress = createProgressWriter('clone', context, bytes);
@@ -53,11 +54,6 @@ export async function takeBaseBackup(
     replaceFile(`${unfinished}/standby.signal`, '', { ...context.user, mode: 0o600 });
   });
   markCopyComplete(replacement);
-}
-
-function buildDataReplacement({ call, user, exec }: ActionContext): DataReplacement {
-  const { pgctl, pgdata } = call.parameters;
-  return { pgctl, user, exec, paths: asPathOwner(`${pgdata}/PG_VERSION`, user, () => buildDataPaths(pgdata)) };
 }
 
 /**
@@ -86,13 +82,16 @@ async function isPrimaryAnswering(context: ActionContext): Promise<boolean> {
   return answer.code === 0;
 }
 
-/** Moves the complete base backup to the data directory. Does nothing if an earlier run of this step has moved the backup. */
-export async function putBaseBackupInPlace(context: ActionContext): Promise<void> {
+/**
+ * Moves the complete base backup to the data directory. Does nothing if an earlier run of this step has moved the backup. Returns a note for
+ * the administrator, which may be empty.
+ */
+export async function putBaseBackupInPlace(context: ActionContext): Promise<string> {
   const replacement = buildDataReplacement(context);
   const { paths } = replacement;
-  if (withDataPathRights(paths, context.user, () => exists(paths.complete))) await replaceData(replacement);
+  return withDataPathRights(paths, context.user, () => exists(paths.complete)) ? replaceData(replacement) : '';
 }
 
-export function deleteOldData(context: ActionContext): void {
-  removeReplacedData(buildDataReplacement(context));
+export function deleteOldData(context: ActionContext): Promise<void> {
+  return removeReplacedData(buildDataReplacement(context));
 }

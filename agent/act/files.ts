@@ -8,6 +8,7 @@ import type { StepOutcome, NamedStep } from './outcome.ts';
 import { removeStartedRewind, writeStartedRewind } from '../records/rewind.ts';
 import { changeIncludeLine } from '../rules/settings/include-line.ts';
 import type { ActionContext } from '../context.ts';
+import { resumeArchiving } from './rewind/unarchived-wal.ts';
 import { makeStatsDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
@@ -103,7 +104,7 @@ export async function prepareDirectories(
       : []),
   ];
   return unwritable.length === 0
-    ? {}
+    ? resumeArchiving(context)
     : buildFileFailure(step, `${context.user.name} cannot write to ${unwritable.join(' and ')}`);
 }
 

@@ -1,31 +1,37 @@
 // Executes the steps that make a former primary a standby again, by pg_rewind or a base backup. docs/decisions/0008.
 import { join } from 'node:path';
-import { monotonicMs } from '../../lib/host/clock.ts';
 import { copyFile, makeDirectory, listDirectory, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
-import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
-import { expectSuccess, extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
-import {
-  copySegments,
-  isTransientFailure,
-  parseLastCommonCheckpoint,
-  recoverInSingleUserMode,
-  rewindArgv,
-  rewindDryRunArgv,
-  runRewind,
-} from '../../lib/postgres/data/rewind.ts';
+import { parseLsn } from '../../lib/postgres/wal/lsn.ts';
+import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
+import { rewindScripts, volumeScriptArgv } from '../../lib/postgres/data/clone-script.ts';
+import { recoverInSingleUserMode } from '../../lib/postgres/data/crash-recovery.ts';
+import { copySegments, rewindArgv } from '../../lib/postgres/data/rewind.ts';
+import type { WalSpan } from '../../lib/postgres/wal/timeline-history.ts';
 import { isSegmentName, selectSegments } from '../../lib/postgres/wal/wal-files.ts';
-import { parseCommits, printTransactionsArgv, type Transaction } from '../../lib/postgres/wal/waldump.ts';
+import { parseCommitList, printTransactionsArgv, type CommitList } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from '../look/control-file.ts';
-import { findMissingSegmentAt } from '../look/divergence.ts';
 import { takeBaseBackup, putBaseBackupInPlace, deleteOldData } from './base-backup.ts';
-import { restoreNodeFiles, saveNodeFiles, findUnwritableFileError } from './node-files.ts';
-import { buildPreservedWalPath } from '../look/rejoin-facts.ts';
+import { restoreNodeFiles, saveNodeFiles } from './node-files.ts';
+import {
+  buildDataReplacement,
+  buildPreservedWalPath,
+  querySourceSize,
+  runRejoinProgram,
+} from '../look/rejoin-facts.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { type StepOutcome, type NamedStep } from './outcome.ts';
-import { withPrimaryClient, killLeftoverPrograms } from '../look/primary-connection.ts';
+import { killLeftoverPrograms } from '../look/primary-connection.ts';
+import {
+  describePermanentFailure,
+  findRewindStart,
+  getRewindTarget,
+  runPgRewind,
+  type RewindStart,
+} from './rewind/dry-run.ts';
+import { keepUnarchivedWal, markPrimarysWalArchived } from './rewind/unarchived-wal.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 import {
   readPreservedWalRecord,
@@ -39,6 +45,7 @@ import { describeStep } from '../steps.ts';
 type RejoinStep = NamedStep<
   | 'recover server'
   | 'preserve diverged WAL'
+  | 'keep unarchived WAL'
   | 'rewind'
   | 'take base backup'
   | 'put base backup in place'
@@ -49,29 +56,34 @@ type RejoinStep = NamedStep<
 export async function executeRejoinStep(step: RejoinStep, context: ActionContext): Promise<StepOutcome> {
   try {
     await killLeftoverPrograms(context);
-    switch (step.do) {
-      case 'recover server':
-        await runCrashRecovery(context);
-        break;
-      case 'preserve diverged WAL':
-        await preserveDivergedWal(step, context);
-        break;
-      case 'rewind':
-        await rewindData(step.folder, context);
-        break;
-      case 'take base backup':
-        await takeBaseBackup(step, context);
-        break;
-      case 'put base backup in place':
-        await putBaseBackupInPlace(context);
-        break;
-      case 'remove old data':
-        return tryRemoveOldData(step, context);
-    }
-    return {};
+    if (step.do === 'remove old data') return await tryRemoveOldData(step, context);
+    const what = (await performRejoinStep(step, context)).filter(Boolean).join('; ').replaceAll('\n', '; ');
+    return what === '' ? {} : { remark: { code: 'REJOIN_NOTE', what } };
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     return { failed: { code: 'REJOIN_FAILED', step: describeStep(step), message } };
+  }
+}
+
+/** Returns what an administrator must know about the step. Empty texts are ignored. */
+async function performRejoinStep(
+  step: Exclude<RejoinStep, { do: 'remove old data' }>,
+  context: ActionContext,
+): Promise<readonly string[]> {
+  switch (step.do) {
+    case 'recover server':
+      return [await runCrashRecovery(context)];
+    case 'preserve diverged WAL':
+      return preserveDivergedWal(step, context);
+    case 'keep unarchived WAL':
+      return [await keepUnarchivedWal(parseLsn(step.end) ?? 0n, context)];
+    case 'rewind':
+      return [await rewindData(step.folder, context)];
+    case 'take base backup':
+      await takeBaseBackup(step, context);
+      return [];
+    case 'put base backup in place':
+      return [await putBaseBackupInPlace(context)];
   }
 }
 
@@ -79,32 +91,29 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
  * Removes the old data that a base backup has replaced. The removal can fail, for example if root owns some of the files. A failure is only
  * a warning, because the new data are complete.
  */
-function tryRemoveOldData(step: NamedStep<'remove old data'>, context: ActionContext): StepOutcome {
+async function tryRemoveOldData(step: NamedStep<'remove old data'>, context: ActionContext): Promise<StepOutcome> {
   try {
-    deleteOldData(context);
+    await deleteOldData(context);
     return {};
   } catch (error) {
     return { remark: { code: 'STEP_FAILED', step: describeStep(step), message: (error as Error).message } };
   }
 }
 
-/** Returns the paths of pg_ctl and of the data directory, from which the command lines of pg_rewind and pg_waldump are built. */
-const getRewindTarget = ({ call: { parameters: p } }: ActionContext) => ({ pgctl: p.pgctl, data: p.pgdata });
-
 /** Brings the data of a crashed server to a clean shutdown, which pg_rewind needs. Does nothing after a clean shutdown. */
-async function runCrashRecovery(context: ActionContext): Promise<void> {
-  const { pgdata, config } = context.call.parameters;
+async function runCrashRecovery(context: ActionContext): Promise<string> {
+  const { pgdata, config, start_opt: options } = context.call.parameters;
   const control = await readControlData(context);
-  if (control.state === 'shut down') return;
+  if (control.state === 'shut down') return '';
   // standby.signal is deleted, because the crash recovery runs in single-user mode. In that mode PostgreSQL refuses to start with that
   // file.
   asServiceUser(context.user, () => {
     deleteFile(`${pgdata}/standby.signal`);
   });
   const { user, exec, call } = context;
-  await recoverInSingleUserMode(
+  return recoverInSingleUserMode(
     { pgctl: call.parameters.pgctl, user, exec },
-    { data: pgdata, config, timeoutMs: timeLeftMs(context) },
+    { data: pgdata, config, options, timeoutMs: timeLeftMs(context) },
   );
 }
 
@@ -123,7 +132,10 @@ function copyControlFile(from: string, to: string, { user }: ActionContext): voi
  * Before a rewind, the copy also has the earlier WAL that pg_rewind reads. The function removes the saved pg_control first and writes it
  * last, so a folder without that file is incomplete.
  */
-async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, context: ActionContext): Promise<void> {
+async function preserveDivergedWal(
+  step: NamedStep<'preserve diverged WAL'>,
+  context: ActionContext,
+): Promise<readonly string[]> {
   const { folder: name, fork, end, timeline } = step;
   const { pgdata } = context.call.parameters;
   const folder = buildPreservedWalPath(name, context);
@@ -134,6 +146,7 @@ async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, con
     deleteFile(join(folder, 'pg_control'));
   });
   const from = parseLsn(fork) ?? 0n;
+  const unarchived = await keepUnarchivedWal(from, context);
   const { at = from, noRewind }: RewindStart = step.before === 'rewind' ? await findRewindStart(from, context) : {};
   await saveNodeFiles(folder, context);
   const control = await readControlData(context);
@@ -142,7 +155,8 @@ async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, con
   const segments = selectSegments(names, { from: at, to, segmentBytes: control.segmentBytes });
   copySegments(segments, { from: join(pgdata, 'pg_wal'), to: folder, user: context.user });
   const record = { systemId: control.systemId, timeline, fork, end };
-  const list = { ...record, transactions: await listCommittedTransactions({ timeline, from, to }, context) };
+  const { incomplete, transactions } = await listCommittedTransactions({ timeline, from, to }, context);
+  const list = { ...record, complete: incomplete === undefined, incomplete, transactions };
   // Only administrators read this file.
   asServiceUser(context.user, () => {
     replaceFile(join(folder, 'record.json'), `${JSON.stringify(list, undefined, 2)}\n`, {
@@ -152,56 +166,16 @@ async function preserveDivergedWal(step: NamedStep<'preserve diverged WAL'>, con
   });
   writePreservedWalRecord(context.call, name, { ...record, ...(noRewind === undefined ? {} : { noRewind }) });
   copyControlFile(join(pgdata, 'global'), folder, context);
+  return [
+    unarchived,
+    incomplete === undefined ? '' : `${folder}/record.json does not list all lost transactions (${incomplete})`,
+  ];
 }
 
-/** `at`: the checkpoint after which a rewind needs all WAL. `noRewind`: why no rewind is possible. */
-type RewindStart = { readonly at?: Lsn; readonly noRewind?: string };
-
-/** Finds out by a dry run of pg_rewind whether a rewind is possible, and from which checkpoint it needs WAL. */
-async function findRewindStart(fork: Lsn, context: ActionContext): Promise<RewindStart> {
-  const dry = await runPgRewind(context, rewindDryRunArgv(getRewindTarget(context), 'database'));
-  const obstacle =
-    dry.code === 0
-      ? ((await findUnwritableFileError(context)) ?? (await findWalMissingForRewind(fork, context)))
-      : undefined;
-  if (dry.code === 0 && obstacle === undefined) return { at: parseLastCommonCheckpoint(dry).at };
-  return { noRewind: describePermanentFailure(obstacle === undefined ? dry : { ...dry, stderr: obstacle }) };
-}
-
-/**
- * Returns an error message if the primary lacks WAL that a rewound server needs to start. Returns undefined if restore_command is set,
- * because the WAL archive may have that WAL.
- */
-async function findWalMissingForRewind(fork: Lsn, context: ActionContext): Promise<string | undefined> {
-  return context.call.parameters.restore_command === '' ? findMissingSegmentAt(context, fork) : undefined;
-}
-
-/**
- * Returns the error message of a failed pg_rewind, if the failure is permanent. Throws if another attempt may succeed: the primary did not
- * answer, or pg_rewind was killed.
- */
-function describePermanentFailure(result: Result): string {
-  if (isTransientFailure(result)) expectSuccess('pg_rewind', result);
-  return extractErrors(result.stderr);
-}
-
-async function listCommittedTransactions(
-  span: { readonly timeline: number; readonly from: Lsn; readonly to: Lsn },
-  context: ActionContext,
-): Promise<readonly Transaction[]> {
+async function listCommittedTransactions(span: WalSpan, context: ActionContext): Promise<CommitList> {
   const argv = printTransactionsArgv(getRewindTarget(context), span);
-  return parseCommits(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
+  return parseCommitList(await execAs(context.user, context.exec)({ argv, timeoutMs: timeLeftMs(context) }));
 }
-
-const runPgRewind = (context: ActionContext, argv: Argv, follow?: (text: string) => void): Promise<Result> =>
-  withPrimaryClient(context, (primary) =>
-    runRewind(primary, argv, {
-      psql: context.call.parameters.psql,
-      checkpointMs: () => context.deadline - monotonicMs(),
-      timeoutMs: () => timeLeftMs(context),
-      ...(follow === undefined ? {} : { follow }),
-    }),
-  );
 
 /**
  * Returns the description of the WAL that `preserveDivergedWal` has saved in the folder `name`. Throws if the data directory has a
@@ -219,20 +193,38 @@ async function requirePreservedWalRecord(name: string, context: ActionContext): 
 /**
  * Copies the saved pg_control and WAL back into the data directory, then runs pg_rewind. Restoring these files makes the step repeatable.
  * An interrupted rewind has overwritten some of the WAL that pg_rewind reads, and a power failure may have lost files that were not
- * flushed.
+ * flushed. Returns a note if files were in the way of a tablespace, or else an empty text.
  */
-async function rewindData(name: string, context: ActionContext): Promise<void> {
+async function rewindData(name: string, context: ActionContext): Promise<string> {
   const folder = buildPreservedWalPath(name, context);
   const data = context.call.parameters.pgdata;
   const record = await requirePreservedWalRecord(name, context);
   const segments = asServiceUser(context.user, () => listDirectory(folder)).filter(isSegmentName);
   copySegments(segments, { from: folder, to: join(data, 'pg_wal'), user: context.user });
   copyControlFile(folder, join(data, 'global'), context);
+  const moveTablespaces = await prepareTablespaceMoves(context);
+  await moveTablespaces('before');
   const progress = createProgressWriter('rewind', context);
   const result = await runPgRewind(context, rewindArgv(getRewindTarget(context), 'database'), progress.follow);
   await progress.settled();
-  if (result.code !== 0)
-    return writePreservedWalRecord(context.call, name, { ...record, noRewind: describePermanentFailure(result) });
+  if (result.code !== 0) {
+    writePreservedWalRecord(context.call, name, { ...record, noRewind: describePermanentFailure(result) });
+    return '';
+  }
+  const note = await moveTablespaces('after');
+  markPrimarysWalArchived(context);
   await restoreNodeFiles(folder, context);
   writePreservedWalRecord(context.call, name, { ...record, rewound: true });
+  return note;
+}
+
+/** Returns the function that moves the tablespaces into a side directory before pg_rewind, and back after it. */
+async function prepareTablespaceMoves(context: ActionContext): Promise<(when: 'before' | 'after') => Promise<string>> {
+  const source = await querySourceSize(context, timeLeftMs(context));
+  const { data } = buildDataReplacement(context).paths;
+  return async (when) => {
+    const result = await runRejoinProgram(context, volumeScriptArgv(rewindScripts[when], { data, source }));
+    expectSuccess('moving the tablespaces', result);
+    return result.stderr.trim();
+  };
 }

@@ -1,16 +1,19 @@
 // Collects the facts that decide whether this node needs a rewind or a base backup to become a standby again (a rejoin). Most of these
 // facts are needed only before a start.
 import { join } from 'node:path';
-import { exists } from '../../lib/host/files/disk.ts';
+import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { execAs } from '../../lib/host/identity.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
-import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
-import {
-  classifyMissingData,
-  buildDataPaths,
-  inspectDataDirectoryParent,
-} from '../../lib/postgres/data/data-directory.ts';
+import { parseSourceSize, sourceSizeArgv, type SourceSize } from '../../lib/postgres/data/base-backup.ts';
+import { classifyMissingData, buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
+import { inspectRoomForCopy, type DataReplacement } from '../../lib/postgres/data/replace-data.ts';
+import { readConfiguredValues } from '../../lib/postgres/data/crash-recovery.ts';
+import { UnreadableSettings } from '../../lib/postgres/settings/config-files.ts';
+import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { listUnarchivedWal } from '../../lib/postgres/wal/unarchived.ts';
+import { readControlData } from './control-file.ts';
 import { gatherDivergenceEvidence } from './divergence.ts';
 import { readFailedBackup } from '../records/failed-base-backup.ts';
 import { readRejoinJobState } from '../records/rejoin-job.ts';
@@ -83,8 +86,37 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
     ...seen,
     ...(evidence === undefined ? {} : { evidence }),
     preservedWal: findPreservedWal(seen, evidence, context),
+    ...((await hasUnarchivedWal(seen, evidence, context)) ? { unarchivedWal: true as const } : {}),
   };
   return addBaseBackupFacts(snapshot, context);
+}
+
+/** Returns the files before the LSN `before` that this node should have archived; none if archive_mode is off. */
+export async function findUnarchivedWal(before: Lsn, context: ActionContext): Promise<readonly string[]> {
+  const { pgdata: data, config, start_opt: options } = context.call.parameters;
+  const mode = asServiceUser(context.user, () => readConfiguredValues({ data, config, options }))['archive_mode'];
+  if (!/^(always|on|true|yes|1)$/i.test(mode ?? 'off')) return [];
+  const control = await readControlData(context);
+  return asServiceUser(context.user, () => listUnarchivedWal(join(data, 'pg_wal'), before, control));
+}
+
+/** A standby marks what it receives as archived, so a mark `.ready` is from a time as the primary. A copy has only the primary's WAL. */
+async function hasUnarchivedWal(
+  seen: Snapshot,
+  evidence: Snapshot['evidence'],
+  context: ActionContext,
+): Promise<boolean> {
+  if (evidence?.verdict !== 'same history' || seen.freshBackup === true) return false;
+  const marks = asServiceUser(context.user, () =>
+    listDirectory(`${context.call.parameters.pgdata}/pg_wal/archive_status`),
+  );
+  if (!marks.some((name) => name.endsWith('.ready'))) return false;
+  try {
+    return (await findUnarchivedWal(parseLsn(evidence.end) ?? 0n, context)).length > 0;
+  } catch (error) {
+    if (error instanceof UnreadableSettings) return false; // the start reports that
+    throw error;
+  }
 }
 
 async function addBaseBackupFacts(snapshot: Snapshot, context: ActionContext): Promise<Snapshot> {
@@ -117,17 +149,32 @@ function readPreservedWal(name: string, end: string | undefined, context: Action
   };
 }
 
+/** Runs a program as the service user, in the directory in which `killLeftoverPrograms` finds it after the agent was killed. */
+export function runRejoinProgram(context: ActionContext, argv: Argv, timeoutMs = timeLeftMs(context)): Promise<Result> {
+  return withPrimaryClient(context, ({ folder }) =>
+    execAs(context.user, context.exec)({ argv, cwd: folder, timeoutMs }),
+  );
+}
+
+export function buildDataReplacement(context: ActionContext, timeoutMs?: number): DataReplacement {
+  const { call, user, exec } = context;
+  const { pgctl, pgdata } = call.parameters;
+  const paths = asPathOwner(`${pgdata}/PG_VERSION`, user, () => buildDataPaths(pgdata));
+  return { pgctl, user, exec, paths, runScript: (argv) => runRejoinProgram(context, argv, timeoutMs) };
+}
+
+/** Returns the size and the tablespaces of the primary. Throws `OperationalError`. */
+export async function querySourceSize(context: ActionContext, timeoutMs: number): Promise<SourceSize> {
+  const argv = sourceSizeArgv(context.call.parameters.psql, 'database');
+  return parseSourceSize(await withPrimaryClient(context, (primary) => primary.run(argv, { timeoutMs })));
+}
+
 async function queryBaseBackupFacts(context: ActionContext): Promise<BaseBackupFacts> {
+  // Measuring reads the size of every file. The background job has no deadline, and so gives a large database more time.
+  const limitMs = (): number => Math.min(context.job === true ? 600_000 : 10_000, timeLeftMs(context) / 2);
   try {
-    const { psql, pgdata } = context.call.parameters;
-    const timeoutMs = Math.min(10_000, timeLeftMs(context) / 2);
-    const answer = await withPrimaryClient(context, (primary) =>
-      primary.run(sourceSizeArgv(psql, 'database'), { timeoutMs }),
-    );
-    return {
-      ...parseSourceSize(answer),
-      ...asPathOwner(`${pgdata}/PG_VERSION`, context.user, () => inspectDataDirectoryParent(pgdata)),
-    };
+    const source = await querySourceSize(context, limitMs());
+    return { ...source, ...(await inspectRoomForCopy(buildDataReplacement(context, limitMs()), source)) };
   } catch (error) {
     if (error instanceof OperationalError) return { unknown: error.message };
     throw error;

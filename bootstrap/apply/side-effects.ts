@@ -118,15 +118,16 @@ async function runCommand(
   { on, run: argv, input, inputFile, inputFrom }: Command,
   onErrorOutput?: (text: string) => void,
 ): Promise<Result> {
+  const follow = onErrorOutput === undefined ? {} : { onErrorOutput };
   if (inputFrom === undefined)
     return hosts.run(on, {
       argv,
       ...(input === undefined ? {} : { input }),
       ...(inputFile === undefined ? {} : { inputFile }),
-      ...(onErrorOutput === undefined ? {} : { onErrorOutput }),
+      ...follow,
     });
   const source = await hosts.run(inputFrom.on, { argv: inputFrom.run });
-  return source.code === 0 ? hosts.run(on, { argv, input: source.stdout }) : { ...source, stdout: '' };
+  return source.code === 0 ? hosts.run(on, { argv, input: source.stdout, ...follow }) : { ...source, stdout: '' };
 }
 
 /** Returns the last six lines of a program's error output. Fewer lines could miss the cause, because pcs prints advice after the cause. */

@@ -2,10 +2,11 @@
 import { dirname } from 'node:path';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
-import { parseSourceSize, sourceSizeArgv } from '../../lib/postgres/data/base-backup.ts';
+import { parseSourceSize, sourceSizeArgv, type SourceSize } from '../../lib/postgres/data/base-backup.ts';
 import { runControlData, type ControlData } from '../../lib/postgres/data/controldata.ts';
 import { buildDataPaths, inspectDataDirectoryParent } from '../../lib/postgres/data/data-directory.ts';
 import {
+  inspectRoomForCopy,
   takeVerifiedBackup,
   markCopyComplete,
   removeReplacedData,
@@ -46,23 +47,22 @@ export function withOtherSiteClient<T>(site: Site, work: (client: ServiceClient)
   );
 }
 
-/** Throws `OperationalError` if this site has too little space for a base backup, or the other site has tablespaces. */
-export async function requireBaseBackupSpace(site: Site): Promise<void> {
-  const { programs, data } = site.spec.postgres;
-  const source = parseSourceSize(
-    await withOtherSiteClient(site, (other) =>
-      other.run(sourceSizeArgv(`${programs}/psql`, 'database'), { timeoutMs: 20_000 }),
-    ),
+/** Returns the size of the other site's data. Throws `OperationalError` if this site cannot hold a base backup of them. */
+export async function requireBaseBackupSpace(site: Site): Promise<SourceSize> {
+  const argv = sourceSizeArgv(`${site.spec.postgres.programs}/psql`, 'database');
+  const source = parseSourceSize(await withOtherSiteClient(site, (other) => other.run(argv, { timeoutMs: 20_000 })));
+  refuseObstacle(
+    findBaseBackupObstacle({ ...source, ...(await inspectRoomForCopy(buildDataReplacement(site), source)) }),
   );
-  requireFreeBytes(data, source);
+  return source;
 }
 
 /** Throws `OperationalError` if the file system of the data directory has no room for a copy of `source`. */
-export function requireFreeBytes(
-  data: string,
-  source: { readonly bytes: number; readonly tablespaces?: readonly string[] },
-): void {
-  const obstacle = findBaseBackupObstacle({ ...source, ...inspectDataDirectoryParent(data) });
+export function requireFreeBytes(data: string, { bytes }: { readonly bytes: number }): void {
+  refuseObstacle(findBaseBackupObstacle({ bytes, ...inspectDataDirectoryParent(data) }));
+}
+
+function refuseObstacle(obstacle: string | undefined): void {
   if (obstacle !== undefined) throw new OperationalError(`${obstacle}: the data are unchanged`);
 }
 
@@ -76,11 +76,12 @@ export function buildDataReplacement({ spec: { postgres }, user, exec }: SiteDat
 
 /** Takes a base backup of the other site into a directory next to this site's data directory, and verifies the backup. */
 export async function takeOtherSiteBackup(site: Site): Promise<void> {
-  await requireBaseBackupSpace(site);
+  const source = await requireBaseBackupSpace(site);
   const replacement = buildDataReplacement(site);
   const failed = await takeVerifiedBackup(replacement, {
     run: (argv) => withOtherSiteClient(site, (other) => other.run(argv, { timeoutMs: dayMs })),
     leftMs: () => dayMs,
+    source,
   });
   if (failed !== undefined) expectSuccess(failed.program, failed.result);
   writeStandbyFiles(site, replacement.paths.unfinished);
@@ -95,10 +96,11 @@ export function readControlData(site: SiteData, data: string): Promise<ControlDa
  * Replaces the data directory with the finished base backup. The old directory is renamed, and stays until PostgreSQL runs with the new
  * data.
  */
-export function replaceSiteData(site: Site): Promise<void> {
-  return replaceData(buildDataReplacement(site));
+export async function replaceSiteData(site: Site): Promise<void> {
+  const note = await replaceData(buildDataReplacement(site));
+  if (note !== '') site.log(['WARNING', note]);
 }
 
-export function removeReplacedSiteData(site: Site): void {
-  removeReplacedData(buildDataReplacement(site));
+export function removeReplacedSiteData(site: Site): Promise<void> {
+  return removeReplacedData(buildDataReplacement(site));
 }

@@ -55,7 +55,7 @@ export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
 export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
   if (await waitUntil(() => isStreaming(site), 60)) {
-    removeReplacedSiteData(site);
+    await removeReplacedSiteData(site);
     await saveStreamedEpoch(site);
     await prepareArchiveOfStandby(site);
     site.log(['INFO', 'Streaming from the other site']);
@@ -133,7 +133,7 @@ export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
     site.log(['ERROR', `The database does not run as primary after 60 s (see its log); the old data are in ${old}`]);
     return 1;
   }
-  removeReplacedSiteData(site);
+  await removeReplacedSiteData(site);
   removeBackup(site.spec);
   if (facts.needsConfirmation === true)
     site.log([

@@ -9,7 +9,7 @@ import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
-import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
+import { buildDataPaths, hasVolumes } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
 import { getBackupPath, openBackup, type FailbackBackup } from './failback-folder.ts';
@@ -41,6 +41,10 @@ async function runReceiveBackup(site: Site, words: readonly string[], inputHandl
 export async function requireBackupSpace(site: Site): Promise<number> {
   const { data } = buildDataPaths(site.spec.postgres.data);
   const parent = dirname(data);
+  if (hasVolumes(data, site.user))
+    throw new OperationalError(
+      `${data} has tablespaces or a link as pg_wal, which this failback cannot send. Run cfha sites rejoin on the first site, then cfha sites switchover`,
+    );
   // du exits with an error if PostgreSQL removes a file while du runs, but the printed size is still usable.
   const { stdout } = await site.exec({ argv: asUserArgv(site.user, ['du', '-sb', data]), timeoutMs: 600_000 });
   const bytes = Number(/^\d+/.exec(stdout)?.[0] ?? NaN);

@@ -8,14 +8,9 @@ import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
+import { recoverInSingleUserMode } from '../../lib/postgres/data/crash-recovery.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
-import {
-  copySegments,
-  recoverInSingleUserMode,
-  rewindArgv,
-  rewindDryRunArgv,
-  runRewind,
-} from '../../lib/postgres/data/rewind.ts';
+import { copySegments, rewindArgv, rewindDryRunArgv, runRewind } from '../../lib/postgres/data/rewind.ts';
 import { matchesSegmentName, isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import { walHeaderBytes } from '../../lib/postgres/wal/wal-header.ts';
 import { waitUntil } from '../site/programs.ts';
@@ -154,7 +149,8 @@ async function runCrashRecoveryIfNeeded(site: Site): Promise<void> {
   }));
   if (state === 'shut down' || state === 'shut down in recovery' || isStandby) return;
   const config = /config_file=([^"\s]+)/.exec(options)?.[1] ?? `${data}/postgresql.conf`;
-  await recoverInSingleUserMode(buildDataReplacement(site), { data, config, timeoutMs: dayMs });
+  const note = await recoverInSingleUserMode(buildDataReplacement(site), { data, config, timeoutMs: dayMs });
+  if (note !== '') site.log(['WARNING', note]);
 }
 
 export type Divergence = { readonly at: Lsn; readonly timeline: number; readonly text: string };

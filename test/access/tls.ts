@@ -85,7 +85,7 @@ async function admitsEncrypted(server: Server): Promise<void> {
   expectEqual((await replicate(context, `host=127.0.0.100 ${options}`)).includes('|1|'), true, 'a standby');
   const other = await refusal(replicate(context, `host=127.0.0.13 ${options}`));
   expectEqual(/does not match host name "127.0.0.13"/.test(other), true, `another address: ${other}`);
-  const copy = buildStandbysClonedGoal(context).commands(await look(context)).filter(({ run }) => /prepare|pg_basebackup/.test(run.join(' '))); // prettier-ignore
+  const copy = buildStandbysClonedGoal(context).commands(await look(context)).filter(({ summary }) => /empty directory|take a base backup/.test(summary)); // prettier-ignore
   expectEqual(copy.length, 2, 'commands of a base backup');
   for (const { run } of copy) await must(run);
   expectEqual(statSync(join(context.layout.building, 'PG_VERSION')).isFile(), true, 'a base backup');

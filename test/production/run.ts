@@ -5,10 +5,20 @@ import { backupSourceCases } from './backup-source-cases.ts';
 import { confinementCases } from './confinement-cases.ts';
 import { fixtureCases } from './fixture-cases.ts';
 import { forEachVersion } from './fixture/stage.ts';
+import { agentCases } from './rejoin/agent-cases.ts';
+import { walCases } from './rejoin/wal-cases.ts';
 import { sourceCases } from './source-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 
-const cases = [...fixtureCases, ...confinementCases, ...sourceCases, ...backupSourceCases, ...upgradeCases];
+const cases = [
+  ...fixtureCases,
+  ...confinementCases,
+  ...agentCases,
+  ...walCases,
+  ...sourceCases,
+  ...backupSourceCases,
+  ...upgradeCases,
+];
 
 await runSuite({
   cases: (options) => forEachVersion(cases, options),

@@ -29,6 +29,9 @@ import { aContext, aFile, aSpec, PretendHosts } from '../unit/bootstrap/pretend-
 import { confinedProgramScripts } from '../../lib/jobs/confined-program.ts';
 import { publishScript } from '../../lib/jobs/job.ts';
 import { confinementScript } from '../../lib/postgres/second-server/confinement.ts';
+import { cloneScripts, rewindScripts } from '../../lib/postgres/data/clone-script.ts';
+import { requireUnusedScript } from '../../lib/postgres/data/crash-recovery.ts';
+import { archiveScripts } from '../../lib/postgres/wal/unarchived.ts';
 import { layoutScript } from '../../lib/postgres/data/layout-script.ts';
 import { swapScripts } from '../../lib/postgres/data/swap.ts';
 import { upgradeScripts } from '../../update/major.ts';
@@ -106,7 +109,7 @@ function within({ run }: Command): Programs {
   const shell = run.findIndex((word, at) => word === 'sh' && /^-e?u?c$/.test(run[at + 1] ?? ''));
   if (shell < 0) return {};
   const [text = '', name = '', ...words] = run.slice(shell + 2);
-  const more = words.filter((word) => /\n|"\$@"/.test(word) && !/^(import|SELECT|COPY|DO) /.test(word));
+  const more = words.filter((word) => /\n|"\$@"/.test(word) && !/^(import|SELECT|COPY|DO|with) /.test(word));
   return Object.fromEntries([text, ...more].map((program, at) => [at === 0 ? name : `${name}-${at}`, program]));
 }
 
@@ -176,6 +179,10 @@ export async function shellPrograms(): Promise<Programs> {
     Object.fromEntries(
       Object.entries({ ...swapScripts, layout: layoutScript }).map(([name, text]) => [`data-${name}`, text]),
     ),
+    ...Object.entries({ clone: cloneScripts, rewind: rewindScripts, archive: archiveScripts }).map(([group, scripts]) =>
+      Object.fromEntries(Object.entries(scripts).map(([name, text]) => [`data-${group}-${name}`, text])),
+    ),
+    { 'data-unused': requireUnusedScript },
     serviceUserPrograms,
     sourcePrograms,
     authorityPrograms,

@@ -1,4 +1,5 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
+import { layoutFunctions } from '../../lib/postgres/data/layout-script.ts';
 import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts';
 import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { findStartersScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
@@ -80,10 +81,9 @@ echo "container $(systemd-detect-virt -c 2>/dev/null)"
 [ -e "$tmpdir/PGSQL.lock" ] && echo 'lock yes'
 ip -o addr show | sed -n 's/^[0-9]*: *\\([^ ]*\\) *inet6\\{0,1\\} \\([0-9a-f.:/]*\\).*/address \\1 \\2/p'
 [ "$(stat -L -c %d "$pgdata/pg_wal" 2>/dev/null)" = "$(stat -c %d /)" ] && echo 'wal-on-root yes'
-real=$(readlink -f "$pgdata")
-if [ -d "$real" ] && [ "$(stat -c %d "$real")" != "$(stat -c %d "\${real%/*}/.")" ]; then echo "copy-obstacle $real is a mount point"
-elif [ -L "$pgdata/pg_wal" ]; then echo "copy-obstacle $pgdata/pg_wal is a link"
-elif [ -n "$(ls -A "$pgdata/pg_tblspc" 2>/dev/null)" ]; then echo 'copy-obstacle there are tablespaces'; fi
+obstacle=$(
+${layoutFunctions}require_replaceable "$pgdata" 2>&1
+) || echo "copy-obstacle \${obstacle%%. *}"
 most=$(awk '$1 == "SYS_UID_MAX" { print $2 }' /etc/login.defs 2>/dev/null)
 removed=$(busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager RemoveIPC 2>/dev/null)
 echo "ipc $(id -u "$user") \${most:-999} \${removed#b }"

@@ -98,7 +98,9 @@ function prepareComparedData(evidence: DivergenceEvidence | undefined, context: 
     case 'diverged':
       return resolveDivergence(evidence, context);
     case 'same history':
-      return cloneIfRequired(context);
+      return context.snapshot.unarchivedWal === true
+        ? lookAgainAfter({ do: 'keep unarchived WAL', end: evidence.end })
+        : cloneIfRequired(context);
     case 'unknown':
       return evidence.sameSystem === true && isOnlyCloneRequested(context)
         ? cloneNode([], evidence.because, context)

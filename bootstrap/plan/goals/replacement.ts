@@ -6,7 +6,7 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isRegionCluster, setHaclusterPasswordCommand } from './cluster.ts';
-import { listBaseBackupCommands, prepareDirectoryCommand } from './data/standby-data.ts';
+import { listBaseBackupCommands } from './data/standby-data.ts';
 import { quorumDeviceUnit } from './corosync/quorum.ts';
 import { findPrimary } from './region.ts';
 
@@ -18,9 +18,7 @@ export function buildReplacementClonedGoal(context: RegionContext, name: string)
       getHostFacts(facts, name).data.state === 'ours' ? [] : [`${name}: no base backup in ${context.layout.data}`],
     commands: (facts) => {
       const primary = context.spec.nodes.find((node) => node.name === findPrimary(context, facts));
-      return primary === undefined
-        ? []
-        : [prepareDirectoryCommand(context, name), ...listBaseBackupCommands(context, name, primary.address)];
+      return primary === undefined ? [] : listBaseBackupCommands(context, name, primary);
     },
   };
 }

@@ -5,22 +5,14 @@ import { OperationalError, type Argv, type Result } from '../../host/processes/e
 import { extractErrors } from '../client/libpq/stderr.ts';
 
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
+export function cloneArgv(bindir: string, conninfo: string, into: string): Argv {
+  const options = ['-X', 'stream', '-c', 'fast', '-w', `--label=${cloneLabel}`];
+  return [`${bindir}/pg_basebackup`, '-D', into, '-d', conninfo, ...options];
+}
+
+/** Returns `cloneArgv` with progress reports. `service`: an entry of a libpq service file. */
 export function baseBackupArgv(pgctl: string, service: string, into: string): Argv {
-  const program = `${dirname(pgctl)}/pg_basebackup`;
-  return [
-    program,
-    '-D',
-    into,
-    '-d',
-    `service=${service}`,
-    '-X',
-    'stream',
-    '-c',
-    'fast',
-    '-w',
-    '--progress',
-    `--label=${cloneLabel}`,
-  ];
+  return [...cloneArgv(dirname(pgctl), `service=${service}`, into), '--progress'];
 }
 
 /**
@@ -59,16 +51,39 @@ export function parseCopyProgress(text: string): CopiedBytes | undefined {
   return found === undefined ? undefined : { done: Number(found[1]) * 1024, total: Number(found[2]) * 1024 };
 }
 
+/** A user-defined tablespace of the primary. `location`: its path in base64, because a path need not be UTF-8. */
+export type SourceTablespace = { readonly oid: string; readonly bytes: number; readonly location: string };
+
 /** The size and the tablespaces of the primary from which a base backup is taken. */
 export type SourceSize = {
-  /** The size of the default tablespace. Without user-defined tablespaces, only the shared catalogs are stored elsewhere. */
+  /** The size of the default tablespace. */
   readonly bytes: number;
-  /** The names of user-defined tablespaces. pg_basebackup would create them at the same paths as on the primary. */
-  readonly tablespaces: readonly string[];
+  readonly tablespaces: readonly SourceTablespace[];
 };
 
-const sourceSizeSql = `select pg_tablespace_size('pg_default'),
- coalesce((select string_agg(spcname, ' ' order by spcname) from pg_tablespace where spcname not in ('pg_default', 'pg_global')), '')`;
+// A replication role may not call pg_tablespace_size for other tablespaces, but has the functions of pg_rewind. PostgreSQL checks the right
+// to call a function even in a branch that it does not take. So this query is a text.
+const sumFilesSql = `select sum((pg_stat_file(file, true)).size) as n from (select db || '/' || pg_ls_dir(db, true, false) as file
+ from (select top || '/' || pg_ls_dir(top, true, false) as db from (select %1$L || '/' || pg_ls_dir(%1$L, true, false) as top) a
+ where top ~ '/PG_%2$s_[0-9]+$') b where db ~ '/[0-9]+$') c`;
+
+/** Prints `BYTES|OID:BYTES:LOCATION …`. For a tablespace that the role cannot measure, the size is all that the databases have besides. */
+export const sourceSizeSql = `with measured as (select oid, pg_tablespace_location(oid) as location, case
+ when pg_has_role('pg_read_all_stats', 'usage') or has_tablespace_privilege(oid, 'create')
+  or oid = (select dattablespace from pg_database where datname = current_database()) then pg_tablespace_size(oid)
+ when oid <> 1663 and has_function_privilege('pg_ls_dir(text, boolean, boolean)', 'execute')
+  and has_function_privilege('pg_stat_file(text, boolean)', 'execute')
+ then coalesce(substring(query_to_xml(format($sum$${sumFilesSql}$sum$, 'pg_tblspc/' || oid,
+  current_setting('server_version_num')::int / 10000), false, true, '')::text from '<n>([0-9]+)')::bigint, 0)
+ end as bytes from pg_tablespace where oid <> 1664),
+sized as (select oid, location, coalesce(bytes, greatest(0, (select sum(pg_database_size(oid)) from pg_database
+ where has_database_privilege(oid, 'connect')) - (select coalesce(sum(bytes), 0) from measured))) as bytes from measured)
+select sum(bytes) filter (where oid = 1663), coalesce(string_agg(oid || ':' || bytes || ':'
+ || translate(encode(convert_to(location, getdatabaseencoding()), 'base64'), chr(10), ''), ' ' order by oid) filter (where oid <> 1663), '')
+from sized`;
+
+/** Matches the answer to `sourceSizeSql`, in JavaScript and in `grep -E`. */
+export const sourceSizePattern = '(0|[1-9][0-9]{0,14})[|]([0-9]{1,10}:(0|[1-9][0-9]{0,14}):[A-Za-z0-9+/=]+( |$))*';
 
 /** Returns the psql command that prints the primary's size and tablespaces. `service`: an entry of a libpq service file. */
 export function sourceSizeArgv(psql: string, service: string): Argv {
@@ -76,10 +91,20 @@ export function sourceSizeArgv(psql: string, service: string): Argv {
 }
 
 export function parseSourceSize({ code, stdout, stderr, failure }: Result): SourceSize {
-  const [, bytes, names = ''] = /^(\d{1,15})\|(.*)$/m.exec(stdout) ?? [];
-  if (code !== 0 || bytes === undefined)
+  const [line] = new RegExp(`^${sourceSizePattern}$`, 'm').exec(stdout) ?? [];
+  if (code !== 0 || line === undefined)
     throw new OperationalError(`the primary did not report its size: ${failure ?? extractErrors(stderr)}`);
-  return { bytes: Number(bytes), tablespaces: names.split(' ').filter(Boolean) };
+  const tablespaces = [...line.matchAll(/(\d+):(\d+):(\S+)/g)].map(([, oid = '', bytes, location = '']) => ({
+    oid,
+    bytes: Number(bytes),
+    location,
+  }));
+  return { bytes: parseInt(line, 10), tablespaces };
+}
+
+/** Returns the text that `parseSourceSize` has read. */
+export function formatSourceSize({ bytes, tablespaces }: SourceSize): string {
+  return `${bytes}|${tablespaces.map((one) => `${one.oid}:${one.bytes}:${one.location}`).join(' ')}`;
 }
 
 /**

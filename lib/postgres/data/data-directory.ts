@@ -3,7 +3,7 @@
 import { lstatSync, readdirSync, readlinkSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
-import { exists, renameFile } from '../../host/files/disk.ts';
+import { exists, listDirectory, renameFile } from '../../host/files/disk.ts';
 import type { User } from '../../host/identity.ts';
 import { asServiceUser, isRootControlledPath } from '../../host/files/as-owner.ts';
 import { findSwapObstacle, readStorage } from './layout.ts';
@@ -77,30 +77,38 @@ export function inspectDataDirectoryParent(pgdata: string): {
   const { data } = buildDataPaths(pgdata);
   const parent = dirname(data);
   const { bavail, bsize } = statfsSync(parent);
-  return { freeBytes: bavail * bsize, obstacle: findRenameObstacle(data) };
+  return { freeBytes: bavail * bsize, obstacle: findSwapObstacle(readStorage(data)) };
 }
 
-function findRenameObstacle(data: string): string | undefined {
-  const obstacle = findSwapObstacle(readStorage(data));
-  if (obstacle !== undefined) return obstacle;
-  if (exists(`${data}/pg_wal`) && lstatSync(`${data}/pg_wal`).isSymbolicLink())
-    return `${data}/pg_wal is a link to ${realpathSync(`${data}/pg_wal`)}, which a base backup would not preserve: an administrator must decide where the WAL is stored`;
-  return undefined;
+/**
+ * Renames the data directory, if it exists. If PGDATA.cfpgsql-old remains from an earlier replacement, it is not overwritten, because it may
+ * have transactions that exist nowhere else. The present data directory then gets the path `unfinished`, which `swapDataDirectory` removes.
+ */
+export function renameDataAway(paths: DataPaths, user: User): void {
+  const { data, unfinished, old } = paths;
+  const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
+  if (!at(() => exists(data))) return;
+  const target = at(() => exists(old)) ? unfinished : old;
+  if (target !== old) removeDirectoryTree(target, user, at);
+  at(() => renameFile(data, target));
 }
 
 /** Replaces the data directory by the complete copy. If a call is interrupted between the two renames, the next call completes the swap. */
 export function swapDataDirectory(paths: DataPaths, user: User): void {
-  const { data, unfinished, complete, old } = paths;
   const at = <T>(work: () => T): T => withDataPathRights(paths, user, work);
-  if (at(() => exists(data))) {
-    // If PGDATA.cfpgsql-old remains from an earlier replacement, it is not overwritten, because it may have transactions that exist nowhere
-    // else. The present data directory is then renamed to the path `unfinished`, which is removed below.
-    const target = at(() => exists(old)) ? unfinished : old;
-    if (target !== old) removeDirectoryTree(target, user, at);
-    at(() => renameFile(data, target));
-  }
-  at(() => renameFile(complete, data));
-  removeDirectoryTree(unfinished, user, at);
+  renameDataAway(paths, user);
+  at(() => renameFile(paths.complete, paths.data));
+  removeDirectoryTree(paths.unfinished, user, at);
+}
+
+/** Returns true if a data directory, attached or detached (volumes.ts), has a tablespace or a WAL volume. */
+export function hasVolumes(directory: string, user: User): boolean {
+  const isWalLink = (name: string): boolean =>
+    name.startsWith('pg_wal') && lstatSync(`${directory}/${name}`).isSymbolicLink();
+  return asServiceUser(
+    user,
+    () => listDirectory(`${directory}/pg_tblspc`).length > 0 || listDirectory(directory).some(isWalLink),
+  );
 }
 
 /**

@@ -3,19 +3,84 @@
 //   2. PGDATA.cfpgsql-new: the complete and verified copy. The copy gets this name only after the verification.
 //   3. PGDATA becomes PGDATA.cfpgsql-old, and PGDATA.cfpgsql-new becomes PGDATA.
 //   4. PGDATA.cfpgsql-old is removed when the server streams from the primary with the new data.
+// Tablespaces and linked WAL change places between the two renames of step 3 (clone-script.ts).
 // An interruption after any step loses nothing: the directory names show which step is next. docs/decisions/0010.
 import { dirname } from 'node:path';
-import { asServiceUser } from '../../host/files/as-owner.ts';
+import { asPathOwner, asServiceUser } from '../../host/files/as-owner.ts';
 import { removeDirectoryTree } from '../../host/files/directories.ts';
 import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
 import { execAs } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { expectSuccess } from '../client/libpq/stderr.ts';
-import { baseBackupArgv, supportsManifests, verifyBackupArgv, serverVersionArgv } from './base-backup.ts';
+import { expectSuccess, extractErrors } from '../client/libpq/stderr.ts';
+import {
+  baseBackupArgv,
+  supportsManifests,
+  verifyBackupArgv,
+  serverVersionArgv,
+  type SourceSize,
+} from './base-backup.ts';
+import { cloneScripts, volumeScriptArgv } from './clone-script.ts';
 import { runControlData, type ServerPrograms } from './controldata.ts';
-import { withDataPathRights, swapDataDirectory, type DataPaths } from './data-directory.ts';
+import {
+  hasVolumes,
+  inspectDataDirectoryParent,
+  renameDataAway,
+  withDataPathRights,
+  swapDataDirectory,
+  type DataPaths,
+} from './data-directory.ts';
 
-export type DataReplacement = ServerPrograms & { readonly paths: DataPaths };
+export type DataReplacement = ServerPrograms & {
+  readonly paths: DataPaths;
+  /** Runs a shell program as the service user. By default without a time limit. */
+  readonly runScript?: (argv: Argv) => Promise<Result>;
+};
+
+function runScript({ user, exec, runScript: own }: DataReplacement, argv: Argv): Promise<Result> {
+  return own === undefined ? execAs(user, exec)({ argv, cwd: '/' }) : own(argv);
+}
+
+type ScriptCall = { readonly copy: string; readonly source?: SourceSize };
+
+/** Runs one of `cloneScripts`, and returns the notes that it has printed. Throws `OperationalError`. */
+async function changeVolumes(
+  replacement: DataReplacement,
+  name: keyof typeof cloneScripts,
+  call: ScriptCall,
+): Promise<string> {
+  const result = await runScript(
+    replacement,
+    volumeScriptArgv(cloneScripts[name], { data: replacement.paths.data, ...call }),
+  );
+  expectSuccess('the tablespaces and the WAL', result);
+  return result.stderr.trim();
+}
+
+/**
+ * Returns the space for a copy next to the data directory. `obstacle`: why this host cannot hold a copy of `source`.
+ * Changes nothing. Throws `OperationalError` if the check does not end.
+ */
+export async function inspectRoomForCopy(
+  replacement: DataReplacement,
+  source: SourceSize,
+): Promise<ReturnType<typeof inspectDataDirectoryParent>> {
+  const { configured, data, unfinished } = replacement.paths;
+  const found = asPathOwner(`${configured}/PG_VERSION`, replacement.user, () => inspectDataDirectoryParent(configured));
+  if (found.obstacle !== undefined) return found;
+  const result = await runScript(replacement, volumeScriptArgv(cloneScripts.check, { data, copy: unfinished, source }));
+  if (result.failure !== undefined) expectSuccess('the check of the free space', result);
+  return result.code === 0
+    ? { freeBytes: found.freeBytes + Number(result.stdout) * 1024, obstacle: undefined }
+    : { ...found, obstacle: extractErrors(result.stderr) };
+}
+
+/** Removes a directory beside the data with its tablespaces. `source` names tablespaces to which the directory may have no link yet. */
+async function removeWithTablespaces(replacement: DataReplacement, call: ScriptCall): Promise<void> {
+  const { paths, user } = replacement;
+  if ((call.source?.tablespaces.length ?? 0) > 0 || hasVolumes(call.copy, user))
+    await changeVolumes(replacement, 'discard', call);
+  removeDirectoryTree(call.copy, user, (work) => withDataPathRights(paths, user, work));
+}
 
 /** Creates the empty directory for an unfinished copy and returns its path. First removes the unfinished copy of an interrupted run. */
 export function createUnfinishedCopy({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): string {
@@ -34,6 +99,8 @@ type BackupRunner = {
   /** Runs pg_basebackup, which connects to the primary with the entry `replication` of a libpq service file. */
   readonly run: (argv: Argv) => Promise<Result>;
   readonly leftMs: () => number;
+  /** Needed if the primary has tablespaces. */
+  readonly source?: SourceSize;
 };
 
 /**
@@ -42,25 +109,43 @@ type BackupRunner = {
  */
 export async function takeVerifiedBackup(
   replacement: DataReplacement,
-  { run, leftMs }: BackupRunner,
+  { run, leftMs, source = { bytes: 0, tablespaces: [] } }: BackupRunner,
 ): Promise<FailedProgram | undefined> {
   const canVerify = await checkVerifyBackupSupport(replacement);
-  const unfinished = createUnfinishedCopy(replacement);
+  const { data, unfinished: copy } = replacement.paths;
+  await removeEarlierCopy(replacement);
+  await removeWithTablespaces(replacement, { copy });
+  createUnfinishedCopy(replacement);
+  const mapping =
+    source.tablespaces.length === 0 ? undefined : volumeScriptArgv(cloneScripts.take, { data, copy, source });
+  const argv = baseBackupArgv(replacement.pgctl, 'replication', copy);
   try {
     await copySelinuxLabel(replacement);
-    const copied = await run(baseBackupArgv(replacement.pgctl, 'replication', unfinished));
+    const copied = await run(mapping === undefined ? argv : [...mapping, ...argv]);
     const failed =
       copied.code !== 0
         ? { program: 'pg_basebackup', result: copied }
         : canVerify
           ? await verifyCopy(replacement, leftMs())
           : undefined;
-    if (failed !== undefined) removeUnfinishedCopy(replacement);
+    if (failed !== undefined) await removeWithTablespaces(replacement, { copy, source });
     return failed;
   } catch (error) {
-    removeUnfinishedCopy(replacement);
+    await removeWithTablespaces(replacement, { copy, source });
     throw error;
   }
+}
+
+/**
+ * Removes the complete copy of an earlier run if it has tablespaces, because the next copy fills the same directories. If that run was
+ * interrupted between its renames, the copy becomes the data instead.
+ */
+async function removeEarlierCopy(replacement: DataReplacement): Promise<void> {
+  const { paths, user } = replacement;
+  if (!hasVolumes(paths.complete, user)) return;
+  if (withDataPathRights(paths, user, () => exists(paths.data)))
+    await removeWithTablespaces(replacement, { copy: paths.complete });
+  else await replaceData(replacement);
 }
 
 /**
@@ -104,9 +189,10 @@ export function markCopyComplete({ paths, user }: Pick<DataReplacement, 'paths' 
 }
 
 /**
- * Replaces the data directory by the complete copy. Throws `OperationalError` if the data and the copy have different system identifiers.
+ * Replaces the data by the complete copy. Returns a note if files were in the way, or else an empty text. Throws `OperationalError` if the
+ * data and the copy have different system identifiers.
  */
-export async function replaceData(replacement: DataReplacement): Promise<void> {
+export async function replaceData(replacement: DataReplacement): Promise<string> {
   const { paths, user } = replacement;
   if (asServiceUser(user, () => exists(`${paths.data}/global/pg_control`))) {
     const { systemId: ours } = await runControlData(replacement, paths.data);
@@ -116,10 +202,22 @@ export async function replaceData(replacement: DataReplacement): Promise<void> {
         `${paths.data} has the system identifier ${ours}, but the base backup in ${paths.complete} has ${theirs}: move one of them away`,
       );
   }
+  const note = [paths.data, paths.complete, paths.old, paths.unfinished].some((one) => hasVolumes(one, user))
+    ? await exchangeVolumes(replacement)
+    : '';
   swapDataDirectory(paths, user);
+  return note;
 }
 
-/** Removes PGDATA.cfpgsql-old: the former data directory, which a base backup has replaced. */
-export function removeReplacedData({ paths, user }: Pick<DataReplacement, 'paths' | 'user'>): void {
-  removeDirectoryTree(paths.old, user, (work) => withDataPathRights(paths, user, work));
+async function exchangeVolumes(replacement: DataReplacement): Promise<string> {
+  const { paths, user } = replacement;
+  if (withDataPathRights(paths, user, () => exists(paths.data)))
+    await changeVolumes(replacement, 'prepare', { copy: paths.complete });
+  renameDataAway(paths, user);
+  return changeVolumes(replacement, 'exchange', { copy: paths.complete });
+}
+
+/** Removes PGDATA.cfpgsql-old with its tablespaces: the former data, which a base backup has replaced. */
+export function removeReplacedData(replacement: DataReplacement): Promise<void> {
+  return removeWithTablespaces(replacement, { copy: replacement.paths.old });
 }

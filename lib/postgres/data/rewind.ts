@@ -3,15 +3,16 @@
 // The two callers, the resource agent and `cfha sites`, prepare for a rewind differently. The agent saves copies of pg_control and of all
 // WAL that pg_rewind reads, so that an interrupted rewind can start again. `cfha sites` saves only the WAL that the new primary lacks;
 // after an interrupted rewind, it replaces the data by a base backup.
+import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { asServiceUser } from '../../host/files/as-owner.ts';
 import { copyFile } from '../../host/files/disk.ts';
-import { execAs, type User } from '../../host/identity.ts';
+import type { User } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { waitForCheckpoint } from '../server/promotion-checkpoint.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
-import type { ServerPrograms } from './controldata.ts';
-import { expectSuccess, extractErrors } from '../client/libpq/stderr.ts';
+import { findLackOfRoom } from './disk-space.ts';
+import { extractErrors } from '../client/libpq/stderr.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 type RewindTarget = { readonly pgctl: string; readonly data: string };
@@ -52,21 +53,18 @@ export function isTransientFailure({ stderr, failure }: Result): boolean {
   return failure !== undefined || /could not connect|connection to server|server closed|No space left/i.test(stderr);
 }
 
-/** Returns the command that recovers a crashed server in single-user mode. With empty input, the server then shuts down. */
-export function singleUserArgv({ pgctl, data }: RewindTarget, config: string): Argv {
-  return [`${dirname(pgctl)}/postgres`, '--single', '-D', data, '-c', `config_file=${config}`, 'template1'];
+/** Returns the segment of the local pg_wal that a failed pg_rewind has missed; undefined after any other result. */
+export function findSegmentMissingForRewind({ code, stderr }: Result): string | undefined {
+  return code === 0 ? undefined : /could not open file ".*\/pg_wal\/([0-9A-F]{24})": No such file/.exec(stderr)?.[1];
 }
 
-/** The options of a crash recovery. `config`: the path of postgresql.conf. */
-type CrashRecoveryOptions = { readonly data: string; readonly config: string; readonly timeoutMs: number };
-
-/** Recovers a crashed server and shuts it down, because pg_rewind needs a clean shutdown. Throws `OperationalError`. */
-export async function recoverInSingleUserMode(
-  { pgctl, user, exec }: ServerPrograms,
-  { data, config, timeoutMs }: CrashRecoveryOptions,
-): Promise<void> {
-  const argv = singleUserArgv({ pgctl, data }, config);
-  expectSuccess('crash recovery', await execAs(user, exec)({ argv, input: '', cwd: data, timeoutMs }));
+/**
+ * Returns the command that recovers a crashed server in single-user mode. With empty input, the server then shuts down. `settings`: texts
+ * of the form NAME=VALUE.
+ */
+export function singleUserArgv({ pgctl, data }: RewindTarget, config: string, settings: readonly string[] = []): Argv {
+  const options = [`config_file=${config}`, ...settings].flatMap((setting) => ['-c', setting]);
+  return [`${dirname(pgctl)}/postgres`, '--single', '-D', data, ...options, 'template1'];
 }
 
 type RewindOptions = {
@@ -91,10 +89,16 @@ export async function runRewind(
   return primary.run(argv, { timeoutMs: timeoutMs(), ...(follow === undefined ? {} : { onErrorOutput: follow }) });
 }
 
-/** Copies WAL segments between two directories of the service user. Each copy is atomic. */
+/** Copies WAL segments between two directories of the service user. Each copy is atomic. Throws `OperationalError` if they do not fit. */
 export function copySegments(
   names: readonly string[],
   { from, to, user }: { readonly from: string; readonly to: string; readonly user: User },
 ): void {
+  const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  const lack = asServiceUser(user, () => {
+    const bytes = names.reduce((sum, name) => sum + sizeOf(join(from, name)) - sizeOf(join(to, name)), 0);
+    return bytes > 0 ? findLackOfRoom(to, bytes) : undefined;
+  });
+  if (lack !== undefined) throw new OperationalError(`for a copy of the WAL, ${lack}`);
   for (const name of names) asServiceUser(user, () => copyFile(join(from, name), join(to, name), user));
 }

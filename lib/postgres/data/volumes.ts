@@ -10,9 +10,10 @@
 import { layoutFunctions } from './layout-script.ts';
 
 // `set_aside` keeps files that are in the way and belong to no known data, such as the tablespace of a lost data directory.
+// `require_unused` follows a server's links from that server's root, because a confined server has other directories at the same paths.
 const helperFunctions = `location_of() {
   case \${1##*/} in
-    cfha-next | cfha-former | cfha-copying | cfha-old | cfha-displaced | cfha-abandoned-*) printf '%s\\n' "\${1%/*}" ;;
+    cfha-next | cfha-former | cfha-copying | cfha-old | cfha-displaced | cfha-rewinding | cfha-abandoned-*) printf '%s\\n' "\${1%/*}" ;;
     *) printf '%s\\n' "$1" ;;
   esac
 }
@@ -20,12 +21,18 @@ version_of() { if [ -f "$1/PG_VERSION" ]; then head -c 8 -- "$1/PG_VERSION"; els
 relink() { ln -sfn -- "$2" "\${1%/*}.cfha-link"; mv -fT -- "\${1%/*}.cfha-link" "$1"; sync -- "\${1%/*}"; }
 remove_if_empty() { [ ! -d "$1" ] || rmdir --ignore-fail-on-non-empty -- "$1"; }
 free_kb() { df -Pk -- "$1" | awk 'NR == 2 { print $4 }'; }
-is_same() { [ -e "$1" ] && [ -e "$2" ] && [ "$(stat -Lc %d:%i -- "$1")" = "$(stat -Lc %d:%i -- "$2")" ]; }
+# shellcheck disable=SC3013 # dash and bash have -ef
+is_same() { [ "$1" -ef "$2" ]; }
 require_unused() (
   for server in /proc/[0-9]*/cwd; do
     if [ ! -f "$server/postmaster.pid" ] || is_same "$server" "\${2:-}"; then continue; fi
-    for used in "$server/pg_wal" "$server"/pg_tblspc/*/"PG_$(version_of "$server")"_*; do
-      ! is_same "$used" "$1" || fail "$1 belongs to the running server in $(readlink -- "$server"). Two servers on one host cannot share it"
+    read -r version <"$server/PG_VERSION" || continue
+    for link in "$server/pg_wal" "$server"/pg_tblspc/*; do
+      if [ ! -L "$link" ] || ! target=$(readlink -- "$link"); then target=; fi
+      case $target in /*) link=\${server%/cwd}/root$target ;; esac
+      for used in "$link" "$link/PG_$version"_*; do
+        ! is_same "$used" "$1" || fail "$1 belongs to the running server in $(readlink -- "$server"). Two servers on one host cannot share it"
+      done
     done
   done
 )

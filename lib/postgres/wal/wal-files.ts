@@ -6,6 +6,13 @@ import { parseWalHeader } from './wal-header.ts';
 
 export const isSegmentName = (name: string): boolean => /^[0-9A-F]{24}$/.test(name);
 
+/** Returns the name of the segment that is `count` segments later on the same timeline; undefined before the first segment. */
+export function shiftSegmentName(name: string, count: number, segmentBytes: number): string | undefined {
+  const segments = BigInt(`0x${name.slice(16)}`) + BigInt(count);
+  const at = (BigInt(`0x${name.slice(8, 16)}`) << 32n) + segments * BigInt(segmentBytes);
+  return at <= 0n ? undefined : buildSegmentName(parseInt(name.slice(0, 8), 16), at, segmentBytes);
+}
+
 type WalRange = { readonly from: Lsn; readonly to: Lsn; readonly segmentBytes: number };
 
 /**

@@ -1,6 +1,7 @@
 // Finds the end of WAL and the transactions in it with pg_waldump. https://www.postgresql.org/docs/current/pgwaldump.html
 import { dirname } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
+import { extractErrors } from '../client/libpq/stderr.ts';
 import { formatLsn, parseLsn, type Lsn } from './lsn.ts';
 import { buildSegmentName, type WalSpan } from './timeline-history.ts';
 
@@ -106,4 +107,17 @@ export function parseCommits({ stdout }: Result): readonly Transaction[] {
     const [, own = '', lsn = '', xid = own, committed = ''] = found ?? [];
     return found === null ? [] : [{ xid, lsn, committed: committed.trim() }];
   });
+}
+
+/** The commits in a range of WAL. `incomplete`: why the range may have more; undefined if pg_waldump has read it to its end. */
+export type CommitList = { readonly transactions: readonly Transaction[]; readonly incomplete?: string };
+
+export function parseCommitList(result: Result): CommitList {
+  if (result.code === 0) return { transactions: parseCommits(result) };
+  // The last line of a killed program may be cut.
+  const stdout = result.stdout.slice(0, result.stdout.lastIndexOf('\n') + 1);
+  return {
+    transactions: parseCommits({ ...result, stdout }),
+    incomplete: `pg_waldump: ${result.failure ?? extractErrors(result.stderr)}`,
+  };
 }

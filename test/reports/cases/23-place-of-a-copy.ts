@@ -7,14 +7,14 @@ import { aNode, facts, recorded } from '../../unit/verify/pretend-nodes.ts';
 import type { FunctionCase } from '../case.ts';
 
 const allowed = recorded.replace('name="rejoin" value="rewind"', 'name="rejoin" value="rewind,clone"');
-const why = '/var/lib/postgresql/15/main/pg_wal is a link';
+const why = '/var/lib/postgresql/15/main/pg_wal is a mount point';
 
 export const cases: readonly FunctionCase[] = [
   {
     number: 23,
     kind: 6,
     setup: 'function',
-    title: 'verify and status report a mount point or a linked pg_wal as soon as rejoin allows a clone',
+    title: 'verify and status report a mount point in the data directory as soon as rejoin allows a clone',
     before: 'It was found only when the clone was due, which was then refused.',
     core: true,
     play: () => {

@@ -212,6 +212,10 @@ function after(step: Step, s: Snapshot): Snapshot {
       }));
     case 'wait':
       return settled({ ...s, remainingMs: s.remainingMs - step.ms });
+    case 'keep unarchived WAL': {
+      const { unarchivedWal: _, ...kept } = s;
+      return kept;
+    }
     case 'preserve diverged WAL':
       return { ...s, preservedWal: { complete: true, rewound: false, noRewind: undefined } };
     case 'rewind':

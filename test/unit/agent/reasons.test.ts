@@ -77,6 +77,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   REJOINING: [{}, 'cfha status'],
   CLONING: [{ why: long }, 'could not receive'],
   COPY_FAILS: [{ primary: other, node, count: 2, words: long }, other, `cfha rejoin ${node} --clone`],
+  REJOIN_NOTE: [{ what: `${path} remains` }, path],
   CLONE_REFUSED: [{ why: long, because: `${path} is no directory` }, path],
   DATA_MISSING: [{ directory: path, what: 'empty' }, path, 'cfha rejoin NODE --clone'],
   WAL_GONE: [{ message: long }, 'cfha rejoin NODE --clone', 'could not receive'],

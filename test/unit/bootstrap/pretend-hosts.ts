@@ -315,7 +315,8 @@ export class PretendHosts implements SideEffects {
       host.data = ourData(this.context.spec);
       return undefined;
     },
-    pg_basebackup: ({ host }) => {
+    'discard-backup': succeeds,
+    'base-backup': ({ host }) => {
       const first = this.hosts['db1'];
       if (first?.server.state !== 'primary') return 'connection refused';
       host.unfinished = true;

@@ -62,7 +62,7 @@ export const instanceChecks: readonly Check[] = [
       if (!ways.includes('clone')) return passCheck('rejoin does not allow clone');
       return judgeEachNode(nodes, ({ copyObstacle }) => copyObstacle, 'nothing prevents a base backup');
     },
-    remedy: 'move the data directory below the mount point, with pg_wal and all tablespaces inside it; or set rejoin=rewind, and take base backups by hand',
+    remedy: 'move the data directory below the mount point; mount a volume for the WAL elsewhere, and make pg_wal a link to it; keep tablespaces outside the data directory. Or set rejoin=rewind, and take base backups by hand',
   },
   {
     code: 'REMOVE_IPC',

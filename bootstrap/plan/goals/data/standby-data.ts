@@ -2,7 +2,8 @@
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
-import { cloneLabel } from '../../../../lib/postgres/data/base-backup.ts';
+import { firstCloneArgvs } from '../../../../lib/postgres/data/clone-script.ts';
+import { layoutFunctions } from '../../../../lib/postgres/data/layout-script.ts';
 import type { RegionContext } from '../../../context.ts';
 import { renameCompleteDirectoryArgv, prepareDirectoryArgv, serviceUser } from '../../../files/data-directory.ts';
 import { formatTlsConninfo } from '../../../files/tls.ts';
@@ -61,31 +62,31 @@ export function renameDirectoryCommand({ layout }: RegionContext, name: string):
   };
 }
 
-/**
- * Returns the commands that take a base backup from `address` into the node's prepared directory, and rename that directory to the data
- * directory.
- */
-export function listBaseBackupCommands(context: RegionContext, name: string, address: string): Command[] {
+const printWalLinkScript = `${layoutFunctions}[ ! -L "$1/pg_wal" ] || link_target "$1/pg_wal"`;
+
+/** Returns the commands that give a node without data a verified base backup of the node `from`, with its tablespaces. */
+export function listBaseBackupCommands(
+  context: RegionContext,
+  name: string,
+  from: { readonly name: string; readonly address: string },
+): Command[] {
   const { spec, layout } = context;
-  const { building, bindir, passfile } = layout;
-  const from = `host=${address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
+  const { building, bindir, data, passfile } = layout;
+  const conninfo = `host=${from.address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
+  const { discard, take } = firstCloneArgvs({ bindir, conninfo, data, copy: building });
   return [
     {
       on: name,
-      summary: 'take a base backup over the network',
-      run: asServiceUserArgv(
-        `${bindir}/pg_basebackup`,
-        '-D',
-        building,
-        '-d',
-        from,
-        '-X',
-        'stream',
-        '-c',
-        'fast',
-        '-w',
-        `--label=${cloneLabel}`,
-      ),
+      summary: 'remove the tablespaces of an unfinished copy',
+      run: asServiceUserArgv(...discard),
+    },
+    prepareDirectoryCommand(context, name),
+    {
+      on: name,
+      summary: 'take a base backup over the network, and verify it',
+      run: psqlAsServiceUserArgv(...take),
+      inputFrom: { on: from.name, run: asServiceUserArgv('sh', '-euc', printWalLinkScript, 'wal-link', data) },
+      showsProgress: true,
     },
     renameDirectoryCommand(context, name),
   ];
@@ -104,9 +105,8 @@ export function buildStandbysClonedGoal(context: RegionContext): Goal {
     title: `${others.map(({ name }) => name).join(', ')} ${others.length === 1 ? 'has' : 'have'} a base backup of ${first.name}`,
     lacks: (facts) => without(facts).map(({ name }) => `${name}: no base backup in ${data}`),
     commands: (facts) => [
-      ...without(facts).map(({ name }) => prepareDirectoryCommand(context, name)),
       ...(getHostFacts(facts, first.name).server.state === 'stopped' ? [startFirst] : []),
-      ...without(facts).flatMap(({ name }) => listBaseBackupCommands(context, name, first.address)),
+      ...without(facts).flatMap(({ name }) => listBaseBackupCommands(context, name, first)),
     ],
   };
 }

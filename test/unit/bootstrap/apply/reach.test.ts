@@ -80,7 +80,10 @@ describe('a region of three', () => {
     const hosts = new PretendHosts(context);
     expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
     const copied = hosts.story.filter((line) => line.includes('base backup'));
-    expect(copied).toEqual(['db2: take a base backup over the network', 'db3: take a base backup over the network']);
+    expect(copied).toEqual([
+      'db2: take a base backup over the network, and verify it',
+      'db3: take a base backup over the network, and verify it',
+    ]);
     expect(await run(context, hosts)).toMatchObject({ ended: 'done', executed: 0 });
   });
 
@@ -94,7 +97,7 @@ describe('a region of three', () => {
     const before = hosts.story.length;
     expect(await run(context, hosts)).toMatchObject({ ended: 'done' });
     const copied = hosts.story.slice(before).filter((line) => line.includes('base backup'));
-    expect(copied).toEqual(['db3: take a base backup over the network']);
+    expect(copied).toEqual(['db3: take a base backup over the network, and verify it']);
   });
 
   it.each([

@@ -105,8 +105,8 @@ describe('a standby that does not follow', () => {
   );
 
   it('continues and reports why, where a base backup is refused', async () => {
-    const tablespaces = { ...room, tablespaces: ['fast'] };
-    expect(await monitor(aStandby({ evidence: gone, source: tablespaces }), 'clone')).toEqual({
+    const mounted = { ...room, obstacle: 'a mount point' };
+    expect(await monitor(aStandby({ evidence: gone, source: mounted }), 'clone')).toEqual({
       exit: 'success',
       code: 'WAL_GONE',
     });

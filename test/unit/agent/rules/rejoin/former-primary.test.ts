@@ -14,6 +14,17 @@ const same: DivergenceEvidence = {
 const noPrimary: DivergenceEvidence = { verdict: 'no primary', because: 'no answer in time' };
 const unknown: DivergenceEvidence = { verdict: 'unknown', because: 'pg_waldump is not there' };
 
+it('a former primary with the same history keeps its unarchived WAL before it starts', async () => {
+  const cluster = {
+    nodes: { db1: aNode('db1'), db2: aNode('db2', {}, { role: 'Promoted' }) },
+    quorate: true,
+    fencing: true,
+  };
+  const region = new PretendRegion(aSnapshot({ lock: true, evidence: same, cluster, unarchivedWal: true }));
+  expect((await runAction('start', aCall(), region)).exit).toBe('success');
+  expect(region.story[0]).toBe('keep unarchived WAL');
+});
+
 async function start(evidence: DivergenceEvidence | undefined, promoted?: 'db2') {
   const db2 = aNode('db2', {}, promoted === undefined ? {} : { role: 'Promoted' });
   const cluster = { nodes: { db1: aNode('db1'), db2 }, quorate: true, fencing: true };

@@ -180,7 +180,6 @@ describe('what is refused, and changes nothing', () => {
   it.each([
     ['data of another system', { evidence: foreign }, undefined, 'FOREIGN_DATA'],
     ['the same, with consent to clone', { evidence: foreign }, 'clone', 'FOREIGN_DATA'],
-    ['tablespaces', { missing: 'empty', source: { ...room, tablespaces: ['fast'] } }, undefined, 'CLONE_REFUSED'],
     ['a disk that is too small', { missing: 'empty', source: { ...room, freeBytes: 1e9 } }, undefined, 'CLONE_REFUSED'],
     ['a file system of its own', { missing: 'empty', source: { ...room, obstacle: 'x' } }, undefined, 'CLONE_REFUSED'],
     ['another loss than the one that was accepted', { evidence: diverged, lock: true }, 'rewind accept 1023', 'DIVERGED'],

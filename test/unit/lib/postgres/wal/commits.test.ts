@@ -1,6 +1,6 @@
 // The commits in the output of pg_waldump. The lines are those of PostgreSQL 15.
 import { expect, it } from '@jest/globals';
-import { parseCommits } from '../../../../../lib/postgres/wal/waldump.ts';
+import { parseCommitList, parseCommits } from '../../../../../lib/postgres/wal/waldump.ts';
 
 const stdout = `rmgr: Transaction len (rec/tot):     34/    34, tx:        723, lsn: 0/01500060, prev 0/01500028, desc: COMMIT 2026-12-26 09:58:41.301210 UTC
 rmgr: Transaction len (rec/tot):    377/   377, tx:          0, lsn: 0/01517378, prev 0/01517040, desc: COMMIT_PREPARED 724: 2026-12-26 09:58:41.346150 UTC; inval msgs: catcache 80 catcache 79
@@ -12,3 +12,11 @@ it('has plain and two-phase commits, and no rollback', () =>
     { xid: '723', lsn: '0/01500060', committed: '2026-12-26 09:58:41.301210 UTC' },
     { xid: '724', lsn: '0/01517378', committed: '2026-12-26 09:58:41.346150 UTC' },
   ]));
+
+it('is incomplete if pg_waldump was killed, and has no line that was cut', () => {
+  const cut = { code: undefined, stdout: stdout.slice(0, stdout.indexOf('346150')), stderr: '' };
+  expect(parseCommitList({ ...cut, failure: 'wrote too much output' })).toEqual({
+    transactions: [expect.objectContaining({ xid: '723' })],
+    incomplete: 'pg_waldump: wrote too much output',
+  });
+});
