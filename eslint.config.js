@@ -6,7 +6,7 @@ const programs = 'agent backup bootstrap cli feed health lib maintenance meta op
   .map((folder) => `${folder}/**`);
 
 /** The code that copies, moves, removes or vouches for data. */
-const dataPaths = ['wal', 'maintenance'].map((folder) => `${folder}/**`);
+const dataPaths = ['backup/tools', 'wal', 'maintenance'].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
 

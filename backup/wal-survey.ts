@@ -16,7 +16,7 @@ export const readSegmentSize = (path: string): number | undefined =>
   parseWalHeader(readByteRange(path, { from: 0, to: walHeaderBytes }) ?? Buffer.alloc(0))?.segmentBytes;
 
 /** Returns the archived segments and their size; undefined if the archive has no segment. Throws if the newest one cannot be read. */
-export async function surveyWal(tool: BackupTool): Promise<ArchivedWal | undefined> {
+export async function surveyWal(tool: Pick<BackupTool, 'listWal' | 'fetchWal'>): Promise<ArchivedWal | undefined> {
   const segments = (await tool.listWal()).filter(isSegmentName);
   const last = segments.at(-1);
   if (last === undefined) return undefined;

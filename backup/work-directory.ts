@@ -1,7 +1,7 @@
 // Creates and removes the work directories of backups and restores. The process already runs as the service user when it calls these
 // functions.
 import { mkdirSync, statfsSync, statSync } from 'node:fs';
-import { mkdir, mkdtemp, open, rm, type FileHandle } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, rm, writeFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
@@ -46,6 +46,9 @@ export async function withTemporaryDirectory<T>(work: (path: string) => Promise<
 export function writePrivateFile(file: string, text: string): void {
   replaceFile(file, text, { ...getOwnIdentity(), mode: 0o600 });
 }
+
+/** Writes a file that is needed only while the command runs, and so is not flushed to the disk. */
+export const writeScratchFile = (file: string, bytes: Buffer): Promise<void> => writeFile(file, bytes, { mode: 0o600 });
 
 /** The disk space that must remain free: for the WAL of a recovery, and for a PostgreSQL server on the same file system. */
 const reserveBytes = 2 * 1024 ** 3;

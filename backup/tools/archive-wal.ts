@@ -51,16 +51,21 @@ type ArchivedSegments = {
 };
 
 /** Returns the damage in consecutive segments of one timeline: missing files, or else the record at which pg_waldump fails. */
-async function checkSegmentRun(
-  job: Job,
-  run: SegmentRun,
-  { directory, label, segmentBytes, present }: ArchivedSegments,
-): Promise<readonly Damage[]> {
+async function checkSegmentRun(job: Job, run: SegmentRun, archive: ArchivedSegments): Promise<readonly Damage[]> {
+  const { label, present } = archive;
   const gap = describeMissingSegments(
     run.names.filter((name) => !present.has(name)),
     label,
   );
-  if (gap !== undefined) return [{ code: 'BACKUP_DAMAGED', says: gap }];
+  return gap === undefined ? findDamagedRecord(job, run, archive) : [{ code: 'BACKUP_DAMAGED', says: gap }];
+}
+
+/** Returns the record at which pg_waldump fails in segments that lie in a directory. */
+export async function findDamagedRecord(
+  job: Job,
+  run: SegmentRun,
+  { directory, label, segmentBytes }: Omit<ArchivedSegments, 'present'>,
+): Promise<readonly Damage[]> {
   const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
   if (result.code === 0) return [];
   return [

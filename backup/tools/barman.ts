@@ -4,12 +4,13 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { openArchive } from './barman/archive.ts';
-import { query, readCatalog, type Barman, type Catalog } from './barman/catalog.ts';
+import { measureTablespaces, query, readCatalog, type Barman, type Catalog, type Chain } from './barman/catalog.ts';
 import { checkStore, listFailedChecks } from './barman/check.ts';
 import { directoriesSchema } from './barman/formats.ts';
 import { restoreBackup } from './barman/restore.ts';
+import { openWalAccess } from './external/archive.ts';
 import { catchToolError, openToolProgram, ToolError } from './external/program.ts';
-import { checkToolWal, copyArchivedFile } from './external/wal-check.ts';
+import { checkToolWal } from './external/wal-check.ts';
 import type { BackupTool } from './tool.ts';
 
 export function openBarman(job: Job, server: string): BackupTool {
@@ -20,33 +21,30 @@ export function openBarman(job: Job, server: string): BackupTool {
     (opened ??= { ...program, directories: await query(program, directoriesSchema, ['show-server']) });
   const refreshCatalog = async () => (lastCatalog = await readCatalog(await getBarman(), lastCatalog?.backups ?? []));
   const getCatalog = async () => lastCatalog ?? refreshCatalog();
-  const getArchive = async () => openArchive(await getBarman());
-  const locate = async ({ id }: Backup) => {
+  const wal = openWalAccess(openArchive(getBarman));
+  const listChain = async ({ id }: Pick<Backup, 'id'>): Promise<Chain> => {
     const stored = (await getCatalog()).backups.find((one) => one.id === id);
     if (stored === undefined) throw new OperationalError(`Barman no longer lists the backup ${id}`);
-    return stored;
+    return [stored, ...(stored.basis === undefined ? [] : await listChain({ id: stored.basis }))];
   };
   return {
-    list: async () => {
-      // Barman refuses a first backup until it has moved a WAL file out of `incoming`. A restore works without that move.
-      const moved = await catchToolError(program.run('archive-wal', server));
-      if (moved instanceof ToolError) program.warn(moved.message);
-      return (await refreshCatalog()).backups;
-    },
+    ...wal,
+    list: async () => (await refreshCatalog()).backups,
     take: async () => takeBackup(await getBarman()),
-    checkBackups: async () => checkStore(job, await getBarman(), await getCatalog()),
+    checkBackups: async (only) => checkStore(job, await getBarman(), { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
-      checkToolWal(job, await getArchive(), { backup, lineage, backups: (await getCatalog()).backups }),
-    listTablespaces: async (backup) => (await locate(backup)).tablespaces,
+      checkToolWal(job, wal, { backup, lineage, backups: (await getCatalog()).backups }),
+    listTablespaces: async (backup) => measureTablespaces(await getBarman(), await listChain(backup)),
     fetch: async (backup, directory, placeTablespace) =>
-      restoreBackup(job, await getBarman(), { backup: await locate(backup), directory, placeTablespace }),
-    listWal: async () => (await getArchive()).list(),
-    fetchWal: async (name, path) => copyArchivedFile(await getArchive(), name, path),
+      restoreBackup(job, await getBarman(), { chain: await listChain(backup), directory, placeTablespace }),
   };
 }
 
 /** If one of its checks fails, Barman refuses the backup without naming the check. So the error has the failed checks as well. */
 async function takeBackup(barman: Barman): Promise<void> {
+  // Barman refuses a first backup until it has moved a WAL file out of `incoming`.
+  const moved = await catchToolError(barman.run('archive-wal', barman.server));
+  if (moved instanceof ToolError) barman.warn(moved.message);
   const options = ['--immediate-checkpoint', '--wait', '--wait-timeout=3600'];
   const result = await catchToolError(barman.run('backup', ...options, barman.server));
   if (!(result instanceof ToolError)) return;

@@ -3,7 +3,8 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import { checkToolWal, copyArchivedFile } from './external/wal-check.ts';
+import { openWalAccess } from './external/archive.ts';
+import { checkToolWal, type ToolBackup } from './external/wal-check.ts';
 import { openArchive } from './pgbackrest/archive.ts';
 import {
   openPgbackrestProgram,
@@ -14,6 +15,7 @@ import {
 } from './pgbackrest/catalog.ts';
 import { checkRepositories, findPageErrors } from './pgbackrest/check.ts';
 import { restoreBackup } from './pgbackrest/restore.ts';
+import { listOutlivingWal } from './pgbackrest/retention.ts';
 import type { BackupTool } from './tool.ts';
 
 export function openPgbackrest(job: Job, stanza: string): BackupTool {
@@ -21,26 +23,31 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
   let lastCatalog: Catalog | undefined;
   const refreshCatalog = async () => (lastCatalog = await readCatalog(program));
   const getCatalog = async () => lastCatalog ?? refreshCatalog();
-  const getArchive = async () => openArchive(job, program, (await getCatalog()).repositories);
+  const wal = openWalAccess(openArchive(job, program, async () => (await getCatalog()).repositories));
   const locate = async ({ id }: Backup) => {
     const stored = (await getCatalog()).backups.find((one) => one.id === id);
     if (stored === undefined) throw new OperationalError(`pgBackRest no longer lists the backup ${id}`);
     return stored;
   };
   return {
+    ...wal,
     // A repository that is a copy of another has the same backups.
     list: async () =>
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
     take: async (parent) => takeBackup(program, await getCatalog(), parent),
-    checkBackups: async () => checkRepositories(job, program, await getCatalog()),
+    checkBackups: async (only) => checkRepositories(job, program, { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
-      checkToolWal(job, await getArchive(), { backup, lineage, backups: (await getCatalog()).backups }),
+      checkToolWal(job, wal, { backup, lineage, backups: await markOutlivingWal(program, await getCatalog()) }),
     listTablespaces: async (backup) => (await readManifest(program, await locate(backup))).tablespaces,
     fetch: async (backup, directory, placeTablespace) =>
       restoreBackup(program, await locate(backup), { directory, placeTablespace }),
-    listWal: async () => (await getArchive()).list(),
-    fetchWal: async (name, path) => copyArchivedFile(await getArchive(), name, path),
   };
+}
+
+async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<readonly ToolBackup[]> {
+  const labels: string[] = [];
+  for (const repository of catalog.repositories) labels.push(...(await listOutlivingWal(program, repository)));
+  return catalog.backups.map((backup) => ({ ...backup, outlivesWal: labels.includes(backup.id) }));
 }
 
 /**

@@ -3,33 +3,47 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { describeError } from '../../../lib/jobs/job.ts';
 import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
+import type { ToolArchive } from '../external/archive.ts';
 import { decompress } from '../external/compression.ts';
 import { ToolError } from '../external/program.ts';
-import { selectWalNames, type ToolArchive } from '../external/wal-check.ts';
 import type { Barman } from './catalog.ts';
 
-export function openArchive({ directories, readBytes, server }: Barman): ToolArchive {
-  // A file waits in one of these directories until `barman cron` moves it. So wals_directory is always read last.
-  const queues = [directories.incoming_wals_directory, directories.streaming_wals_directory];
-  return {
-    list: async () => {
-      const listings: (readonly string[])[] = [];
-      for (const folder of [...queues, directories.wals_directory])
-        listings.push((await unlessMissing(readdir(folder, { recursive: true }))) ?? []);
-      return selectWalNames(listings.flat().map((path) => basename(path)));
-    },
-    read: async (name) => {
-      const archived = join(directories.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
-      for (const path of [archived, ...queues.map((folder) => join(folder, name)), archived]) {
-        const stored = await unlessMissing(readFile(path));
-        if (stored === undefined) continue;
-        // Barman needs a third of a second to start, so it gets only the files that cfha cannot decompress.
-        const bytes = decompress(stored);
-        return parseWalHeader(bytes)?.segmentBytes === bytes.length ? bytes : readBytes('get-wal', server, name);
-      }
-      return undefined;
-    },
-  };
+export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
+  list: async () => listFiles(await getBarman()),
+  read: async (name) => readWalFile(await getBarman(), name),
+});
+
+/** A file waits in one of these directories until `barman cron` moves it. So wals_directory is always read last. */
+const listQueues = ({ directories }: Barman) => [
+  directories.incoming_wals_directory,
+  directories.streaming_wals_directory,
+];
+
+async function listFiles(barman: Barman): Promise<readonly string[]> {
+  const listings: (readonly string[])[] = [];
+  for (const folder of [...listQueues(barman), barman.directories.wals_directory])
+    listings.push((await unlessMissing(readdir(folder, { recursive: true }))) ?? []);
+  return listings.flat().map((path) => basename(path));
+}
+
+async function readWalFile(barman: Barman, name: string): Promise<Buffer | undefined> {
+  const archived = join(barman.directories.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
+  for (const path of [archived, ...listQueues(barman).map((folder) => join(folder, name)), archived]) {
+    const stored = await unlessMissing(readFile(path));
+    if (stored !== undefined) return decode(barman, name, stored);
+  }
+  return undefined;
+}
+
+/** Barman needs a third of a second to start, so it gets only the files that cfha cannot decompress. */
+async function decode(barman: Barman, name: string, stored: Buffer): Promise<Buffer> {
+  const bytes = decompress(stored);
+  if (name.endsWith('.history') && /^\s*\d+\t/.test(bytes.toString())) return bytes;
+  const header = parseWalHeader(bytes);
+  if (header === undefined) return barman.readBytes('get-wal', barman.server, name);
+  if (header.segmentBytes !== bytes.length)
+    throw new ToolError(`the file is damaged (${bytes.length} of ${header.segmentBytes} bytes)`);
+  return bytes;
 }
 
 /** Returns undefined if the file or directory does not exist. Throws `ToolError` after any other error. */

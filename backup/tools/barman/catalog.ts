@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { isMissing } from '../../../lib/host/files/disk.ts';
 import { catchToolError, describeFailure, ToolError, type ToolProgram } from '../external/program.ts';
+import type { BackupTablespace } from '../tool.ts';
 import { backupListSchema, backupSchema, parseOutput, type Directories, type StoredBackup } from './formats.ts';
 import { addManifestSizes } from './manifest.ts';
 
@@ -11,6 +12,9 @@ export type Barman = BarmanProgram & { readonly directories: Directories };
 
 /** `backups`: the oldest first. `problems`: a sentence for each complete backup that cannot be described. */
 export type Catalog = { readonly backups: readonly StoredBackup[]; readonly problems: readonly string[] };
+
+/** A backup, and the earlier ones that it needs. */
+export type Chain = readonly [StoredBackup, ...StoredBackup[]];
 
 /** Returns Barman's answer. Throws `ToolError` if there is none. The exit code decides nothing, because `check` answers and then fails. */
 export async function query<T>(
@@ -30,14 +34,16 @@ export async function query<T>(
 /** `known`: backups that need not be described again. */
 export async function readCatalog(barman: Barman, known: readonly StoredBackup[]): Promise<Catalog> {
   const [backups, problems]: [StoredBackup[], string[]] = [[], []];
-  for (const { backup_id: id, status } of await query(barman, backupListSchema, ['list-backup'])) {
+  for (const { backup_id: id, status, retention_status: retention } of await query(barman, backupListSchema, [
+    'list-backup',
+  ])) {
     if (status !== 'DONE') {
       barman.warn(`cfha does not use the backup ${id}, because its status in Barman is ${status}`);
       continue;
     }
     const backup = known.find((one) => one.id === id) ?? (await catchToolError(describeBackup(barman, id)));
     if (backup instanceof ToolError) problems.push(`the backup ${id} is damaged: ${backup.message}`);
-    else backups.push(backup);
+    else backups.push({ ...backup, outlivesWal: retention === 'KEEP:STANDALONE' });
   }
   for (const problem of problems) barman.warn(problem);
   return { backups: selectCurrentCluster(backups), problems };
@@ -57,6 +63,23 @@ async function describeBackup(barman: Barman, id: string): Promise<StoredBackup>
   if (!isCompressed(barman, backup)) return backup;
   // Before version 3.11, Barman records only the compressed size.
   return { ...backup, bytes: Math.max(backup.bytes, await addManifestSizes(locateData(barman, backup))) };
+}
+
+/** Barman records no size of a tablespace. The sum over a chain is an upper limit. */
+export async function measureTablespaces(barman: Barman, chain: Chain): Promise<readonly BackupTablespace[]> {
+  const measured: BackupTablespace[] = [];
+  for (const { oid, location } of chain[0].tablespaces) {
+    const sizes = await Promise.all(chain.map((one) => addManifestSizes(locateData(barman, one), `pg_tblspc/${oid}/`)));
+    measured.push({
+      oid,
+      location,
+      bytes: Math.min(
+        chain[0].bytes,
+        sizes.reduce((sum, bytes) => sum + bytes),
+      ),
+    });
+  }
+  return measured;
 }
 
 export const locateData = ({ directories }: Barman, { id }: StoredBackup): string =>

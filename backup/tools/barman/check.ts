@@ -1,14 +1,16 @@
 // Verifies the files of Barman's backups, and reports what `barman check` says about the stored backups and WAL.
 import { join } from 'node:path';
 import type { Job } from '../../../lib/jobs/job.ts';
+import type { Backup } from '../../../wal/archive-contents/backups.ts';
 import { expectFreeSpace, withWorkDirectory } from '../../work-directory.ts';
 import { catchToolError, ToolError } from '../external/program.ts';
+import { selectChecked } from '../external/selection.ts';
 import { buildDamage } from '../external/wal-check.ts';
 import type { Damage } from '../tool.ts';
 import { isCompressed, locateData, query, type Barman, type Catalog } from './catalog.ts';
 import { checksSchema, type StoredBackup } from './formats.ts';
 import { hasManifest, verifyFiles } from './manifest.ts';
-import { restoreBackup } from './restore.ts';
+import { describeObstacle, restoreBackup } from './restore.ts';
 
 /** The checks that concern what is stored. The others, such as the connection to PostgreSQL, concern the next backup. */
 const storeChecks = new Set([
@@ -16,9 +18,15 @@ const storeChecks = new Set([
   ...['backup_maximum_age', 'backup_minimum_size', 'wal_maximum_age', 'wal_size'],
 ]);
 
-export async function checkStore(job: Job, barman: Barman, catalog: Catalog): Promise<readonly Damage[]> {
+type Selection = { readonly catalog: Catalog; readonly only: readonly Backup[] | undefined };
+
+export async function checkStore(job: Job, barman: Barman, { catalog, only }: Selection): Promise<readonly Damage[]> {
   const problems = [...catalog.problems];
-  for (const backup of catalog.backups) problems.push(...(await verifyBackup(job, barman, backup)));
+  const checked = selectChecked(catalog.backups, only);
+  // An incremental backup needs the earlier ones, back to its full backup.
+  const isNeeded = ({ id }: StoredBackup): boolean =>
+    catalog.backups.some((one) => (one.id === id && checked.includes(one)) || (one.basis === id && isNeeded(one)));
+  for (const backup of catalog.backups.filter(isNeeded)) problems.push(...(await verifyBackup(job, barman, backup)));
   for (const { name, says } of await listFailedChecks(barman))
     if (storeChecks.has(name)) problems.push(says);
     else barman.warn(says);
@@ -38,6 +46,8 @@ export async function listFailedChecks(barman: Barman): Promise<readonly { name:
 
 async function verifyBackup(job: Job, barman: Barman, backup: StoredBackup): Promise<readonly string[]> {
   const data = locateData(barman, backup);
+  const obstacle = describeObstacle(backup);
+  if (obstacle !== undefined) return [obstacle];
   if (!hasManifest(data))
     return [`the backup ${backup.id} lacks ${data}/backup_manifest, which Barman writes with backup_method = postgres`];
   const result = await catchToolError(
@@ -51,6 +61,6 @@ function verifyCopy(job: Job, barman: Barman, backup: StoredBackup): Promise<voi
   return withWorkDirectory(join(job.settings.backup?.scratch ?? job.home, 'cfha-check'), (work) => {
     expectFreeSpace([{ directory: work, bytes: backup.bytes }]);
     const placeTablespace = ({ oid }: { readonly oid: string }): string => join(work, oid);
-    return restoreBackup(job, barman, { backup, directory: join(work, 'data'), placeTablespace });
+    return restoreBackup(job, barman, { chain: [backup], directory: join(work, 'data'), placeTablespace });
   });
 }

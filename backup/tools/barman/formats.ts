@@ -3,8 +3,11 @@ import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
+import type { ToolBackup } from '../external/wal-check.ts';
 
-export const backupListSchema = z.array(z.object({ backup_id: z.string().regex(/^\w[\w.-]*$/), status: z.string() }));
+export const backupListSchema = z.array(
+  z.object({ backup_id: z.string().regex(/^\w[\w.-]*$/), status: z.string(), retention_status: z.string().optional() }),
+);
 
 export const directoriesSchema = z.object({
   basebackups_directory: z.string(),
@@ -31,7 +34,7 @@ export const backupSchema = z
     system_id: z.string().optional(),
     cluster_size_bytes: z.number().optional(),
     tablespaces: z.array(z.object({ name: z.string(), oid: z.number().transform(String), location: z.string() })),
-    catalog_information: z.object({ root_backup_id: z.string().optional() }),
+    catalog_information: z.object({ root_backup_id: z.string().optional(), parent_backup_id: z.string().optional() }),
     base_backup_information: z.object({
       timeline: z.number(),
       begin_lsn: lsnSchema,
@@ -44,6 +47,7 @@ export const backupSchema = z
   .transform(({ base_backup_information: base, ...backup }) => ({
     id: backup.backup_id,
     parent: backup.catalog_information.root_backup_id,
+    basis: backup.catalog_information.parent_backup_id, // the previous backup, which may be incremental too
     timeline: base.timeline,
     start: base.begin_lsn,
     end: base.end_lsn,
@@ -53,7 +57,7 @@ export const backupSchema = z
     majorVersion: Math.floor(backup.postgresql_version / 10_000),
     systemId: backup.system_id,
   }));
-export type StoredBackup = Readonly<z.infer<typeof backupSchema>>;
+export type StoredBackup = ToolBackup & Readonly<z.infer<typeof backupSchema>>;
 
 /** `answer`: what Barman says about the server, if that has the expected form. */
 type Output<T> = {

@@ -16,9 +16,11 @@ export async function verifyFiles(job: Job, directory: string, ignored: readonly
   await run(...ignored.map((path) => `--ignore=${path}`), directory);
 }
 
-/** Returns the size of all files in the manifest; 0 without a manifest. */
-export async function addManifestSizes(directory: string): Promise<number> {
+/** Returns the size of the files in the manifest whose paths begin with `prefix`; 0 without a manifest. */
+export async function addManifestSizes(directory: string, prefix = ''): Promise<number> {
   if (!hasManifest(directory)) return 0;
   const text = await readFile(join(directory, 'backup_manifest'), 'utf8');
-  return text.matchAll(/"Size": (\d+)/g).reduce((sum, [, size]) => sum + Number(size), 0);
+  return text
+    .matchAll(/"Path": "(.*)", "Size": (\d+)/g)
+    .reduce((sum, [, path = '', size]) => sum + (path.startsWith(prefix) ? Number(size) : 0), 0);
 }

@@ -3,13 +3,14 @@ import { dirname, join } from 'node:path';
 import { deleteFile, isMissing, renameFile } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { expectFreeSpace, withWorkDirectory } from '../../work-directory.ts';
+import { ToolError } from '../external/program.ts';
 import type { TablespacePlacer } from '../tool.ts';
-import { isCompressed, type Barman } from './catalog.ts';
+import { isCompressed, locateData, type Barman, type Chain } from './catalog.ts';
 import type { StoredBackup } from './formats.ts';
 import { hasManifest, verifyFiles } from './manifest.ts';
 
 type Restore = {
-  readonly backup: StoredBackup;
+  readonly chain: Chain;
   readonly directory: string;
   readonly placeTablespace: TablespacePlacer;
 };
@@ -19,7 +20,12 @@ const omittedPaths = ['log', 'pg_log', 'recovery.conf', 'tablespace_map'];
 
 /** Throws `ToolError` if the backup is damaged. */
 export async function restoreBackup(job: Job, barman: Barman, restore: Restore): Promise<void> {
-  const { backup, directory, placeTablespace } = restore;
+  const { chain, directory, placeTablespace } = restore;
+  const [backup] = chain;
+  const obstacle = describeObstacle(backup);
+  if (obstacle !== undefined) throw new ToolError(obstacle);
+  // pg_combinebackup calculates new checksums, so the copy of a damaged incremental backup would pass.
+  for (const one of chain.length === 1 ? [] : chain) await verifyFiles(job, locateData(barman, one));
   const mapping = backup.tablespaces.map((one) => `--tablespace=${one.name}:${placeTablespace(one)}`);
   const stagingOptions = [
     ...(isCompressed(barman, backup) ? ['--recovery-staging-path'] : []),
@@ -34,6 +40,18 @@ export async function restoreBackup(job: Job, barman: Barman, restore: Restore):
   undoChanges(directory, backup);
   if (hasManifest(directory)) await verifyFiles(job, directory, omittedPaths);
   else barman.warn(`the files of the backup ${backup.id} cannot be verified, because it has no backup_manifest`);
+}
+
+/**
+ * Returns a sentence if a backup cannot be restored safely. Barman splits --tablespace at the first colon, and restores a tablespace without a
+ * matching rule into its original location.
+ */
+export function describeObstacle({ id, tablespaces }: StoredBackup): string | undefined {
+  const { name } = tablespaces.find((one) => one.name.includes(':')) ?? {};
+  return (
+    name &&
+    `Barman cannot move the tablespace "${name}" of the backup ${id}, because its name has a colon. Rename it, and take a backup`
+  );
 }
 
 /** Barman edits the settings, for example to `archive_command = false`, and keeps the backup's own files under other names. */

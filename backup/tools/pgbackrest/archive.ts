@@ -2,27 +2,33 @@
 // delivers a damaged segment without comparing its checksum. Source: pgBackRest src/command/archive/get/.
 import { createHash } from 'node:crypto';
 import { basename, join } from 'node:path';
-import { replaceFile } from '../../../lib/host/files/disk.ts';
-import { getOwnIdentity } from '../../../lib/host/identity.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
-import { withTemporaryDirectory } from '../../work-directory.ts';
+import { withTemporaryDirectory, writeScratchFile } from '../../work-directory.ts';
+import type { ToolArchive } from '../external/archive.ts';
 import { decompress } from '../external/compression.ts';
 import { catchToolError, openToolProgram, ToolError } from '../external/program.ts';
-import { selectWalNames, type ToolArchive } from '../external/wal-check.ts';
 import type { Pgbackrest } from './catalog.ts';
 import type { Repository } from './info.ts';
 
 /** One stored copy of a WAL file. `checksum`: the SHA-1 of a segment's content; history files have none. */
 type Copy = { readonly name: string; readonly repository: number; readonly path: string; readonly checksum?: string };
 
-const fileNamePattern = /^(?<name>[\dA-F]{8}\.history|[\dA-F]{24})(-(?<checksum>[\da-f]{40})(\.\w+)?)?$/;
+const fileNamePattern = /^(?<name>[\dA-F]{8}\.history|[\dA-F]{24}(\.partial)?)(-(?<checksum>[\da-f]{40})(\.\w+)?)?$/;
 
 /** Returns the WAL of some repositories as one archive. */
-export function openArchive(job: Job, program: Pgbackrest, repositories: readonly Repository[]): ToolArchive {
+export function openArchive(
+  job: Job,
+  program: Pgbackrest,
+  getRepositories: () => Promise<readonly Repository[]>,
+): ToolArchive {
+  let listed = new Map<string, Copy[]>();
   return {
-    list: async () => selectWalNames((await listCopies(program, repositories)).map(({ name }) => name)),
+    list: async () => {
+      listed = Map.groupBy(await listCopies(program, await getRepositories()), ({ name }) => name);
+      return [...listed.keys()];
+    },
     read: async (name) => {
-      const copies = await listCopies(program, repositories, name);
+      const copies = listed.get(name) ?? (await listCopies(program, await getRepositories(), name));
       if (new Set(copies.map(({ checksum }) => checksum)).size > 1)
         throw new ToolError('pgBackRest has different files of that name. Do two primaries archive into the stanza?');
       const failures: string[] = [];
@@ -53,7 +59,7 @@ async function listCopies(program: Pgbackrest, repositories: readonly Repository
       const files = listing.toString().split('\n');
       listings.push(files.flatMap((file) => parseCopy(key, `${folder}/${file}`)));
     }
-  return listings.flat();
+  return listings.flat().filter((copy) => copy.name === (name ?? copy.name));
 }
 
 function parseCopy(repository: number, path: string): Copy | [] {
@@ -73,9 +79,9 @@ async function readCopy(job: Job, program: Pgbackrest, { repository, path, check
 }
 
 function decompressBzip2(job: Job, bytes: Buffer): Promise<Buffer> {
-  return withTemporaryDirectory((folder) => {
+  return withTemporaryDirectory(async (folder) => {
     const file = join(folder, 'segment.bz2');
-    replaceFile(file, bytes, { ...getOwnIdentity(), mode: 0o600 });
+    await writeScratchFile(file, bytes);
     return openToolProgram(job, ['bzip2']).readBytes('--decompress', '--stdout', file);
   });
 }

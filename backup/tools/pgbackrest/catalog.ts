@@ -1,11 +1,16 @@
 // Lists the backups in all repositories of a pgBackRest stanza.
 import type { Job } from '../../../lib/jobs/job.ts';
+import { runProgram } from '../../../lib/jobs/programs.ts';
 import { catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
 import type { ToolBackup } from '../external/wal-check.ts';
 import { parseStanza, type ListedBackup, type Stanza } from './info.ts';
 import { parseManifest, type Manifest } from './manifest.ts';
 
-export type Pgbackrest = ToolProgram & { readonly stanza: string };
+export type Pgbackrest = ToolProgram & {
+  readonly stanza: string;
+  /** Returns true unless the version of pgBackRest is before 2.`minor`. */
+  readonly isVersionFrom: (minor: number) => Promise<boolean>;
+};
 
 /** `repository`: the number of the repository that has the backup. */
 export type StoredBackup = ToolBackup & { readonly repository: number };
@@ -16,7 +21,12 @@ export type Catalog = Stanza & { readonly backups: readonly StoredBackup[] };
 /** The log levels are set, because the configuration could otherwise mix log lines into the output, or suppress warnings. */
 export function openPgbackrestProgram(job: Job, stanza: string, outputLevel: 'off' | 'info' = 'off'): Pgbackrest {
   const logging = [`--log-level-console=${outputLevel}`, '--log-level-stderr=warn', '--no-log-timestamp'];
-  return { ...openToolProgram(job, ['pgbackrest', `--stanza=${stanza}`, ...logging]), stanza };
+  const isVersionFrom = async (minor: number): Promise<boolean> => {
+    // In late versions, this command refuses the options of the others.
+    const [, installed = minor] = /pgBackRest 2\.(\d+)/.exec(await runProgram(job, ['pgbackrest', 'version'])) ?? [];
+    return Number(installed) >= minor;
+  };
+  return { ...openToolProgram(job, ['pgbackrest', `--stanza=${stanza}`, ...logging]), stanza, isVersionFrom };
 }
 
 export async function readCatalog(program: Pgbackrest): Promise<Catalog> {

@@ -4,27 +4,52 @@ import { isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { locateProgram, tryProgram } from '../../../lib/jobs/programs.ts';
 import { controlDataArgv, parseControlData } from '../../../lib/postgres/data/controldata.ts';
+import type { Backup } from '../../../wal/archive-contents/backups.ts';
+import { openWalAccess } from '../external/archive.ts';
 import { catchToolError, describeFailure, ToolError } from '../external/program.ts';
+import { selectChecked } from '../external/selection.ts';
 import { buildDamage, findGap } from '../external/wal-check.ts';
 import type { Damage } from '../tool.ts';
 import { openArchive } from './archive.ts';
 import { openPgbackrestProgram, readManifest, type Catalog, type Pgbackrest, type StoredBackup } from './catalog.ts';
 import { formatUpgradeRemedy, type Repository } from './info.ts';
 
-export async function checkRepositories(job: Job, program: Pgbackrest, catalog: Catalog): Promise<readonly Damage[]> {
+type Selection = { readonly catalog: Catalog; readonly only: readonly Backup[] | undefined };
+
+export async function checkRepositories(
+  job: Job,
+  program: Pgbackrest,
+  { catalog, only }: Selection,
+): Promise<readonly Damage[]> {
   const problems = [...catalog.problems, ...(await compareWithLocalCluster(job, program, catalog))];
   for (const backup of catalog.backups) problems.push(...(await findPageErrors(program, backup)));
-  for (const { key } of catalog.repositories) problems.push(...(await verifyRepository(job, program.stanza, key)));
+  for (const part of await listParts(program, { catalog, only }))
+    problems.push(...(await verify(job, program.stanza, part)));
   const damage = problems.map(buildDamage);
   if (catalog.repositories.length === 1) return damage;
-  const names = await openArchive(job, program, catalog.repositories).list();
+  const open = (repositories: readonly Repository[]) =>
+    openWalAccess(openArchive(job, program, () => Promise.resolve(repositories)));
+  const names = await open(catalog.repositories).listWal();
   for (const repository of catalog.repositories) {
-    const { list } = openArchive(job, program, [repository]);
     damage.push(
-      ...(await findGap(selectNeededSegments(names, repository), list, `pgBackRest’s repo${repository.key}`)),
+      ...(await findGap(
+        selectNeededSegments(names, repository),
+        open([repository]).listWal,
+        `pgBackRest’s repo${repository.key}`,
+      )),
     );
   }
   return damage;
+}
+
+/** A repository, or one backup in it. */
+type Part = { readonly repository: number; readonly id?: string };
+
+/** Before version 2.55, `verify` accepts --set, but reads the whole repository. */
+async function listParts(program: Pgbackrest, { catalog, only }: Selection): Promise<readonly Part[]> {
+  return only === undefined || !(await program.isVersionFrom(55))
+    ? catalog.repositories.map(({ key }) => ({ repository: key }))
+    : selectChecked(catalog.backups, only);
 }
 
 /** After a major upgrade without `stanza-upgrade`, the stanza still lists the backups of the former cluster as the current ones. */
@@ -49,8 +74,9 @@ export async function findPageErrors(program: Pgbackrest, backup: StoredBackup):
 }
 
 /** After damage, `pgbackrest verify` fails in 2.33. In later versions it exits with 0, and logs "status: error". */
-async function verifyRepository(job: Job, stanza: string, key: number): Promise<readonly string[]> {
-  const result = await openPgbackrestProgram(job, stanza, 'info').attempt('verify', `--repo=${key}`);
+async function verify(job: Job, stanza: string, { repository: key, id }: Part): Promise<readonly string[]> {
+  const options = [`--repo=${key}`, ...(id === undefined ? [] : [`--set=${id}`])];
+  const result = await openPgbackrestProgram(job, stanza, 'info').attempt('verify', ...options);
   if (result.code === 0 && !result.stdout.includes('status: error')) return [];
   const log = result.stdout.split('\n').filter((line) => !/verify command (begin|end)/.test(line));
   const details = result.code === 0 ? log.join(' ').replaceAll(/P\d+ +INFO: /g, '') : describeFailure(result);

@@ -1,7 +1,7 @@
 // Copies a backup of pgBackRest into a new data directory.
 import { join } from 'node:path';
 import { rewriteFile } from '../../../lib/host/files/disk.ts';
-import { withTemporaryDirectory } from '../../work-directory.ts';
+import { makePrivateDirectory, withTemporaryDirectory } from '../../work-directory.ts';
 import type { TablespacePlacer } from '../tool.ts';
 import { readManifest, type Pgbackrest, type StoredBackup } from './catalog.ts';
 
@@ -19,14 +19,15 @@ export async function restoreBackup(
       `the backup ${backup.id} has pages with a wrong checksum in ${damagedFiles.slice(0, 10).join(', ')}. --from selects an earlier backup`,
     );
   const mapping = tablespaces.map((one) => `--tablespace-map=${one.oid}=${placeTablespace(one)}`);
-  const isVersion233 = /\b2\.33\b/.test(await program.run('version'));
+  const hasSpool = await program.isVersionFrom(34);
+  makePrivateDirectory(directory); // version 2.33 does not create it
   await withTemporaryDirectory((spool) =>
     program.run(
       ...['restore', `--repo=${backup.repository}`, `--set=${backup.id}`, `--pg1-path=${directory}`],
       ...overridingOptions,
       ...(mapping.length === 0 ? ['--reset-tablespace-map'] : mapping),
       // Both options exist from 2.34 on. From then on, a restore also empties the spool, so it must not get that of the live server.
-      ...(isVersion233 ? [] : ['--reset-db-exclude', `--spool-path=${spool}`]),
+      ...(hasSpool ? ['--reset-db-exclude', `--spool-path=${spool}`] : []),
     ),
   );
   rewriteFile(join(directory, 'postgresql.auto.conf'), removeRecoverySettings);
