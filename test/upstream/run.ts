@@ -1,13 +1,12 @@
 // Upstream's own tests, unmodified, against our agent: ocft's cases of pgsql, ocf-tester, and every schema of metadata that
 // Debian packages ship.   scripts/with-node test/upstream/run.ts
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parameters } from '../../meta/parameters.ts';
-import { sourcesOf, type Suite } from '../testbed/disks/rootfs.ts';
 import { ourAgent, upstreamAgent } from '../differential/programs.ts';
-import { installPackages } from '../suite/debian-packages.ts';
+import { aptOf, installPackages } from '../suite/debian-packages.ts';
 
 const here = import.meta.dirname;
 const tools = join(here, '../differential/tools');
@@ -60,17 +59,6 @@ function extracted(folder: string, [from, file]: readonly [string, string], apt:
   const script = `cd ${folder} && apt-get -qq ${apt.join(' ')} download ${from} && dpkg-deb -x ${from}_*.deb ${from}`;
   spawnSync('bash', ['-c', script]);
   return join(folder, from, file);
-}
-
-/** Options with which apt knows another suite's packages, and this machine's apt stays as it is. */
-function aptOf(suite: Suite, folder: string): readonly string[] {
-  const [sources, lists, cache] = [join(folder, 'suite.sources'), join(folder, 'lists'), join(folder, 'cache')];
-  for (const place of [lists, cache]) mkdirSync(place);
-  writeFileSync(sources, sourcesOf(suite, ['']));
-  const settings = { 'Etc::sourcelist': sources, 'Etc::sourceparts': '-', 'State::lists': lists, Cache: cache };
-  const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `Dir::${name}=${value}`]);
-  run('apt-get', ['-qq', ...options, 'update']);
-  return options;
 }
 
 function schemas(folder: string): Schema[] {
