@@ -37,8 +37,9 @@ above=$building; while [ ! -d "$above" ]; do above=$(dirname -- "$above"); done
 if is_left_over; then exit 0; fi
 state=$(control 'Database cluster state'); [ "$state" != 'shut down' ] || exit 0
 echo "its state in pg_controldata is \\"$state\\", not \\"shut down\\"" >&2
-[ "$state" = 'in production' ] && [ -n "$(socket_of "$old")" ] && [ -x "$bindir/pg_upgrade" ] && "$at/pg_ctl" -D "$old" status >/dev/null || exit 1
-exit ${runningCode}`;
+[ "$state" = 'in production' ] && [ -n "$(socket_of "$old")" ] && [ -x "$bindir/pg_upgrade" ] || exit 1
+"$at/pg_ctl" -D "$old" status >/dev/null && exit ${runningCode}
+false`;
 
 // https://www.postgresql.org/docs/current/storage-file-layout.html, with the names of PostgreSQL 9.
 const dataFiles =
@@ -59,7 +60,7 @@ done
 wal=pg_wal; [ -e "$old/$wal" ] || wal=pg_xlog
 mkdir -- "$copy/$wal"; with_room "$copy" with_wal "$old/$wal" cp -RL --reflink=auto -t "$copy/$wal" --
 [ "$(stat -Lc %d -- "$old/$wal")" = "$(stat -Lc %d -- "$old")" ] || remark 'lost WAL volume' "$(realpath -- "$old/$wal")"
-[ "$(control 'Database cluster state')" = 'shut down' ] && [ "$(cksum <"$old/global/pg_control")" = "$control" ] ||
+[ "$(control 'Database cluster state') $(cksum <"$old/global/pg_control")" = "shut down $control" ] ||
   fail "the server of $old has run during the copy. Keep it stopped, and run the same command again"`;
 
 /** Moves the upgraded data up into the unfinished instance $1, and removes the copy of the source. */

@@ -39,11 +39,13 @@ const versionedBindirs = listPackagings('$version').flatMap(({ programs }) =>
  *   and of the configuration. `socket_of DATA` prints the socket directory of the server that runs there.
  * - `is_left_over` succeeds if an interrupted upgrade has started a server on the data.
  */
-export const oldDataScript = `old=$(realpath -m -- "$1") programs=$2 config=$3 bindir=$4; shift 4
+export const oldDataScript = `old=$(realpath -m -- "$1") programs=$2 config=$3
+# shellcheck disable=SC2034
+bindir=$4; shift 4
 fail() { printf '%s\\n' "$*" >&2; exit 1; }
 [ -f "$old/PG_VERSION" ] || fail "$old is not a data directory that $(id -un) can read"
 version=$(head -c 10 -- "$old/PG_VERSION" | head -n 1); major=\${version%%.*}
-case $version in '' | *[!0-9.]*) fail "$old/PG_VERSION does not contain a version" ;; esac
+case $major:$version in :* | *:*[!0-9.]*) fail "$old/PG_VERSION does not contain a version" ;; esac
 for at in "$programs" ${versionedBindirs.join(' ')} "/usr/lib64/pgsql/postgresql-$version/bin"; do
   if [ -x "$at/postgres" ] && [ -x "$at/pg_ctl" ]; then break; fi
   [ -z "$programs" ] || fail "$programs has no programs of PostgreSQL $version"

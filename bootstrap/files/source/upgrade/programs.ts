@@ -2,7 +2,7 @@
 import { quoted } from '../../../../lib/host/processes/shell.ts';
 import { comparisonFunctions } from '../comparison.ts';
 import { oldDataScript } from './old-data.ts';
-import { serverFunctions } from './servers.ts';
+import { originLimitFunction, serverFunctions } from './servers.ts';
 
 // $added: the administrator's settings as lines of a configuration file. The old server gets those that it knows and that have a plain
 // value. These must be on its command line, and pg_upgrade passes that through two shells.
@@ -88,7 +88,7 @@ export const upgradePrograms = {
 read_old "host=$(socket_of "$old") port=$port"; check -p "$port"`,
 
   /** Runs `pg_upgrade --check` on stopped data. */
-  checkStopped: `${start}${checkFunction}start_old; read_old "$here"; stop_server "$at" "$old"; check`,
+  checkStopped: `${start}${checkFunction}start_old; read_old "$here"; stop_server "$at" "$old"; check -p 50432`,
 
   /**
    * Upgrades the data into an empty directory with hard links, which makes the old data unusable, and compares the two. Further arguments:
@@ -128,5 +128,5 @@ start_server "$at" "$old" "-c 'config_file=$config' -c 'data_directory=$old'$(is
 run_sql "$here" postgres 'SELECT 1' >/dev/null; stop_server "$at" "$old"`,
 
   /** Prints the limit of replication origins. */
-  originLimit: `${oldDataScript}${serverFunctions}origin_limit`,
+  originLimit: `${oldDataScript}${originLimitFunction}origin_limit`,
 } as const;

@@ -15,6 +15,12 @@ sh -c "$stopper" stop "$@"; sleep 2; sh -c "$stopper" stop "$@"; rm -rf -- "$1"`
 const inheritedSql = `SELECT name || ' = ''' || replace(replace(replace(setting, chr(92), repeat(chr(92), 2)), '''', ''''''), chr(10), chr(92) || 'n') || ''''
 FROM pg_settings WHERE source = 'configuration file' AND (name LIKE '%.%' OR name IN ('${inheritedNames.join("', '")}')) ORDER BY name`;
 
+/** The shell function `origin_limit` prints how many replication origins the old server admits. */
+export const originLimitFunction = `origin_limit() {
+  if [ "$major" -lt 10 ]; then echo 0; elif [ "$major" -lt 18 ]; then configured max_replication_slots; else configured max_active_replication_origins; fi
+}
+`;
+
 /**
  * Shell functions for a program that starts with `oldDataScript`, and has `clientFunctions`.
  *
@@ -25,9 +31,12 @@ FROM pg_settings WHERE source = 'configuration file' AND (name LIKE '%.%' OR nam
  * - `print_origins MAJOR SLOTS` prints the setting that keeps room for the subscriptions of an old server with that max_replication_slots.
  */
 export const serverFunctions = `begin_work() {
-  umask 077; work=$(mktemp -d /dev/shm/cfha-upgrade.XXXXXX); here="host=$work port=50432"
+  umask 077; work=$(mktemp -d /dev/shm/cfha-upgrade.XXXXXX)
+  # shellcheck disable=SC2034
+  here="host=$work port=50432"
   export PGCTLTIMEOUT=604800 HOME="$work"
 }
+# shellcheck disable=SC2089,SC2090
 watch_servers() {
   stopper=${quoted(stopServersProgram)} watched_a=$1 watched_b=\${2:-$1}
   setsid sh -c ${quoted(watcherProgram)} watch "$stopper" $$ "$work" "$bindir" "$watched_a" "$watched_b" </dev/null >/dev/null 2>&1 &
@@ -61,7 +70,4 @@ print_slots() (
   [ "$1" -lt 18 ] || echo "max_active_replication_origins = $slots"
 )
 print_origins() { [ "$1" -lt 18 ] || [ "$2" -le 10 ] || echo "max_active_replication_origins = $2"; }
-origin_limit() {
-  if [ "$major" -lt 10 ]; then echo 0; elif [ "$major" -lt 18 ]; then configured max_replication_slots; else configured max_active_replication_origins; fi
-}
-`;
+${originLimitFunction}`;
