@@ -43,18 +43,12 @@ const requireSettingsFileFunction = `require_settings_file() {
 }
 `;
 
-// Adapts a data directory that comes from another server: removes its recovery files, and keeps its settings. Debian has postgresql.conf in
-// /etc/postgresql, so the program copies that file into the data directory.
+// Adapts a data directory that comes from another server: removes its recovery files, and keeps its settings.
 const adaptImportedDataProgram = `umask 077
 cd "$1" || exit 1
 rm -f -- postmaster.pid standby.signal recovery.signal recovery.conf
-if [ ! -e postgresql.conf ]; then
-  theirs=/etc/postgresql/$2/main/postgresql.conf
-  if [ -f "$theirs" ]; then
-    require_settings_file "$theirs"
-    sed -E '/^ *(data_directory|hba_file|ident_file|external_pid_file|include_dir|stats_temp_directory|cluster_name) *=/d; /^ *include_dir/d' "$theirs" >postgresql.conf
-  else : >postgresql.conf; fi
-fi
+[ ! -f PG_VERSION ] || [ "$(head -c 8 PG_VERSION)" = "$2" ] || { echo "$1 does not have the data of PostgreSQL $2" >&2; exit 1; }
+[ -e postgresql.conf ] || : >postgresql.conf
 # an existing log file may have the name of our log directory
 [ ! -f log ] || mv -- log log.before-cfha
 [ -e pg_ident.conf ] || : >pg_ident.conf

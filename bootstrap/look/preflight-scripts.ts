@@ -25,6 +25,9 @@ import { parseSchedulingDelay, schedulingDelayProgram } from './scheduling-delay
 import { parseSettingCheck, formatSettingTest } from './setting-test.ts';
 import { parseNodeSourceSupport, parseSourceFacts } from './source-facts.ts';
 import { formatSourceSupportScript, formatSourceScript } from './source-script.ts';
+import { parsePlaces, parseSourcePlacement } from './source/placement-facts.ts';
+import { findPlacedWay, formatPlacementScript, formatPlacesScript } from './source/placement-script.ts';
+import type { PlacementInspection } from '../preflight/findings/source/placement.ts';
 import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
 import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
@@ -85,7 +88,22 @@ export async function inspectSource(context: RegionContext, hosts: Hosts, names:
     source,
     offers: await onEachNode(names, async (name) => parseNodeSourceSupport(await runScript(hosts, name, script))),
     checks: await testSettings({ ...context, spec: { ...spec, postgres } }, hosts, names),
+    placement: findPlacedWay(context) === undefined ? undefined : await inspectPlacement(context, hosts, names),
   };
+}
+
+async function inspectPlacement(context: RegionContext, hosts: Hosts, names: HostNames): Promise<PlacementInspection> {
+  const source = parseSourcePlacement(
+    await runScript(hosts, context.layout.first.name, formatPlacementScript(context)),
+  );
+  const isInPlace = findPlacedWay(context) === 'in_place';
+  const tablespaces = source.tablespaces.map((one) => (isInPlace ? { ...one, chosen: one.location } : one));
+  const script = formatPlacesScript(
+    context,
+    tablespaces.map(({ chosen }) => chosen),
+  );
+  const places = await onEachNode(names, async (name) => parsePlaces(await runScript(hosts, name, script)));
+  return { source: { ...source, tablespaces }, places };
 }
 
 export function measureCapacities(spec: RegionSpec, hosts: Hosts, names: HostNames): Promise<Record<string, Capacity>> {

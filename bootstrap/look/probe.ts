@@ -8,7 +8,7 @@ import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { tarFunctions, tarVariables } from '../files/source/tar.ts';
+import { tarFunctions, tarInspectionFunction, tarInspectionVariables, tarVariables } from '../files/source/tar.ts';
 import { formatUpgradeProbe } from '../files/source/upgrade/probe.ts';
 import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
@@ -67,10 +67,7 @@ case ",$mount," in *,ro,*) access=ro ;; *) access=rw ;; esac
 echo "room $(df -B1 --output=avail,fstype "$at" 2>/dev/null | tail -n 1 | tr -s ' ' | sed 's/^ //') $access $at"
 errors=$(mktemp)
 if [ -n "$tar" ]; then
-  version=$(open_tar "$tar" "$user" tar --list COMPRESSION --file=- 2>"$errors" | grep -E '(^|/)PG_VERSION$' | awk '{ print length, $0 }' | sort -n | head -n 1 | cut -d ' ' -f 2-)
-  found=$([ -n "$version" ] && open_tar "$tar" "$user" tar --extract --to-stdout COMPRESSION --file=- -- "$version" 2>/dev/null | head -c 100 | head -n 1)
-  if [ -z "$version" ]; then echo "source $(tail -n 1 "$errors" | grep . || echo 'the tar contains no data directory')"
-  elif [ "$found" != "$wanted" ]; then echo "source its version is PostgreSQL $found"; fi
+  inspect_tar "$tar" "$user" "$wanted" >/dev/null 2>"$errors" || echo "source $(tail -n 1 "$errors" | head -c 1000)"
 fi
 if [ -n "$clone" ]; then
   if ! found=$(printf '%s\\n' "$clonepass" | feed_user "$user" sh -c 'IFS= read -r PGPASSWORD; PGREQUIREAUTH="!password"; export PGPASSWORD PGREQUIREAUTH; exec "$@" </dev/null' clone "$bindir/psql" -XAtqw "$clone replication=1" -c 'SHOW server_version_num' 2>"$errors"); then echo "source $(tail -n 1 "$errors" | head -c 1000)"
@@ -133,6 +130,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     wanted: String(layout.version),
     user: serviceUser,
     ...tarVariables,
+    ...tarInspectionVariables,
     ...starterVariables,
     ...listSourceVariables(spec, passwords),
   };
@@ -140,6 +138,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     formatAssignments(variables) +
     ownerShellFunctions +
     tarFunctions +
+    tarInspectionFunction +
     probeProgram +
     formatUpgradeProbe({ spec, layout }) +
     // The script does not test sbd, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.

@@ -46,6 +46,10 @@ function formatActualVersionSql(regionVersion: number | undefined): string {
 const settingsSql = `SELECT pg_catalog.row_to_json(r) FROM (SELECT name, pg_catalog.current_setting(name) AS value
 FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'configuration file') r`;
 
+// A closed database cannot be asked, but its locale is known.
+const closedDatabasesSql = `SELECT row_to_json(r) FROM (SELECT row_to_json(d) AS entry, '{}'::text[] AS extensions, NULL::text AS initial,
+  '{}'::text[] AS collations FROM pg_database d WHERE NOT datallowconn AND datconnlimit <> -2 AND datname <> 'template0') r`;
+
 // Prints a line `database BASE64` for each database, with the answer or the error. A password comes on standard input. The name of the
 // database is passed in PGDATABASE, because the option -d would take a name with `=` for a connection string.
 const askServerProgram = `bindir=$1 target=$2 sql=$3 settings=$4
@@ -53,10 +57,16 @@ IFS= read -r PGPASSWORD || :
 export PGPASSWORD PGREQUIREAUTH='!password' PGCLIENTENCODING=UTF8 PGOPTIONS='-c statement_timeout=60s -c search_path=pg_catalog'
 ask() { PGDATABASE=$1 timeout 70 "$bindir/psql" -XAtqw -d "$target" -c "$2" 2>&1 </dev/null | head -c ${maxAnswerBytes}; }
 echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
-answer=$(ask postgres "SELECT 'name ' || datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY 1")
+answer=$(ask postgres "SELECT 'name ' || translate(encode(textsend(datname::text), 'base64'), chr(10), '') FROM pg_database
+  WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template0' ORDER BY datname")
 names=$(printf '%s\\n' "$answer" | sed -n 's/^name //p')
 [ -n "$names" ] || { echo "database $(printf '%s' "$answer" | base64 -w0)"; exit 0; }
-printf '%s\\n' "$names" | while IFS= read -r name; do echo "database $(ask "$name" "$sql" | base64 -w0)"; done
+for name in $names; do
+  name=$(printf '%s' "$name" | base64 -d; echo .)
+  echo "database $(ask "\${name%.}" "$sql" | base64 -w0)"
+done
+answer=$(ask postgres "${closedDatabasesSql}")
+[ -z "$answer" ] || echo "database $(printf '%s' "$answer" | base64 -w0)"
 [ -z "$settings" ] || echo "settings $(PGOPTIONS=''; ask postgres "$settings" | base64 -w0)"`;
 
 // Prints the configuration files of a data directory and their includes, in the order in which PostgreSQL reads them. Debian has the files

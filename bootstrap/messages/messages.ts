@@ -244,6 +244,10 @@ export const preflightErrors = {
     `the source of the database, ${r.what}, cannot be used: ${r.because}`,
     'Correct postgres.source, or prepare the source: a data directory needs a clean shutdown, and a running server must allow the connection.',
   ],
+  SOURCE_TABLESPACE_MISSING: (r: HostDetails & { location: string }): MessageText => [
+    `the source has a tablespace that needs the directory ${r.location}, which the user postgres neither owns nor can create`,
+    'On all nodes, mount its volume, and run install -d -o postgres -m 700 with that directory.',
+  ],
   SOURCE_EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
     `extensions of the source are not installed: ${r.extensions}`,
     'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib). If no package exists, run DROP EXTENSION in the source.',
@@ -381,6 +385,14 @@ export const preflightWarnings = {
   SPACE_SHORT: (r: HostDetails & { at: string; free: string; wanted: string }): MessageText => [
     `${r.at} has ${r.free} free, but the data need ${r.wanted}`,
     'Enlarge the volume, or correct postgres.space.',
+  ],
+  SOURCE_SPACE_SHORT: (r: HostDetails & { at: string; free: string; wanted: string }): MessageText => [
+    `${r.at} has ${r.free} free, but the data of the source need ${r.wanted} there`,
+    'Enlarge the volume. A dump of bloated tables may need less.',
+  ],
+  SOURCE_LOCKS_SHORT: (r: { database: string; tables: string; locks: string }): MessageText => [
+    `pg_dump must lock the ${r.tables} tables of the database ${r.database}, but the source has room for only ${r.locks} locks`,
+    'Raise max_locks_per_transaction at the source, and restart it.',
   ],
   ARCHIVE_SPACE_SHORT: (r: HostDetails & { at: string; room: string; wanted: string }): MessageText => [
     `the WAL archive ${r.at} can grow to ${r.room}, but needs ${r.wanted}: if the archive is full, WAL fills the disk of the primary`,

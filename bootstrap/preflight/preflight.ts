@@ -83,7 +83,8 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
 const listStandbySiteFindings = (facts: Facts): Message[] =>
   findClusterFacts(facts)?.configuration.followsSite === true ? [{ code: 'REGION_FOLLOWS_SITE' }] : [];
 
-const isStorageUnmounted = ({ storage }: HostFacts): boolean => storage !== undefined && storage.mounted !== true;
+export const isStorageUnmounted = ({ storage }: HostFacts): boolean =>
+  storage !== undefined && storage.mounted !== true;
 
 /**
  * Returns a warning for each unit or cron line that starts PostgreSQL outside the cluster. The distribution's own unit and start.conf are

@@ -8,7 +8,7 @@ import type { Message } from '../messages/messages.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
 import { listSourceContentFindings } from './findings/source/source.ts';
-import { isRegionBuilt, type PreflightInput } from './preflight.ts';
+import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
 
 /**
  * Runs the slow tests of look/probe.ts on a running cluster, but only in two cases. `cfha adopt` needs them because it changes the fence
@@ -62,5 +62,9 @@ export async function collectSourceFindings(context: RegionContext, hosts: Hosts
   const first = facts.hosts[context.layout.first.name];
   if (context.spec.postgres.source === undefined || first === undefined) return [];
   if (first.data.state === 'ours' || isRegionBuilt(context, facts)) return [];
-  return listSourceContentFindings(context, await inspectSource(context, hosts, Object.keys(facts.hosts)));
+  const findings = listSourceContentFindings(context, await inspectSource(context, hosts, Object.keys(facts.hosts)));
+  // The free space is not checked before bootstrap has created and mounted the storage.
+  return findings.filter(
+    (one) => one.code !== 'SOURCE_SPACE_SHORT' || !isStorageUnmounted(getHostFacts(facts, one.host)),
+  );
 }

@@ -11,6 +11,7 @@ import { expect } from '../scenarios/waiting.ts';
 import { passwords } from '../unit/bootstrap/pretend-hosts.ts';
 import { expectContent, type Content } from './fixture/content.ts';
 import { runScript, startProduction, type Production } from './fixture/database.ts';
+import { expectOnlyChanges } from './fixture/guard.ts';
 import type { Stage } from './fixture/stage.ts';
 
 /** `login`: the value of `postgres.source.dump` or `clone`. */
@@ -34,6 +35,10 @@ export type Move = Readonly<{
   preflight: () => Promise<readonly string[]>;
   /** Runs all commands, and returns their summaries and notes. `interfere` gets each summary before the command runs. */
   run: (interfere?: (summary: string) => Promise<unknown>) => Promise<readonly string[]>;
+  /** Like `run`, and throws if a file has changed outside the region's folder and its directories in the first server's tablespaces. */
+  runGuarded: () => Promise<readonly string[]>;
+  /** Returns the error of a run. */
+  fail: () => Promise<string>;
   /** Ends a run before the command with this summary. */
   endBefore: (summary: RegExp) => Promise<void>;
   start: () => Promise<void>;
@@ -51,6 +56,7 @@ export function makeMove(stage: Stage, source: Source): Move {
   const to = { root: folder, port: 5432, bindir: stage.rig.programs };
   const move = { from: to, to };
   const run: Move['run'] = (interfere) => bring(move, source, async ({ summary }) => interfere?.(summary));
+  const own = ['fast', 'late comer'].map((name) => join(stage.root, 's0/volumes', name, 'region-dc1'));
   const start = async (): Promise<void> => {
     writeFileSync(join(folder, 'trust.conf'), 'local all all trust\n');
     const options = [`unix_socket_directories=${folder}`, 'listen_addresses=', `hba_file=${folder}/trust.conf`];
@@ -59,6 +65,8 @@ export function makeMove(stage: Stage, source: Source): Move {
   return {
     region,
     run,
+    runGuarded: () => expectOnlyChanges(stage, [folder, ...own], run),
+    fail: () => run().then(() => 'the run has succeeded', String),
     start,
     preflight: async () => [(await refusal(move, source)) ?? [], await inspect(move, source)].flat(),
     endBefore: async (last) => {

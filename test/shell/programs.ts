@@ -5,6 +5,11 @@ import { holdLockScript } from '../../bootstrap/hosts/nodes-lock.ts';
 import { formatHostFactsScript } from '../../bootstrap/look/look-script.ts';
 import { serviceUserPrograms, formatSettingTest } from '../../bootstrap/look/setting-test.ts';
 import { formatSourceSupportScript, formatSourceScript, sourcePrograms } from '../../bootstrap/look/source-script.ts';
+import {
+  formatPlacementScript,
+  formatPlacesScript,
+  placementPrograms,
+} from '../../bootstrap/look/source/placement-script.ts';
 import { measureArchiveSpaceProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
 import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
@@ -77,6 +82,8 @@ function scriptsOf(spec: (typeof specs)[number], index: number): Programs {
     [`settings-${index}`]: formatSettingTest(context),
     capacity: formatCapacityScript(spec),
     source: formatSourceScript(context),
+    placement: formatPlacementScript(context),
+    places: formatPlacesScript(context, ['/srv/fast']),
     requirements: formatSourceSupportScript(context, ['pg_trgm']),
     ...(storage === undefined ? {} : { storage: formatStorageScript(storage) }),
   };
@@ -185,6 +192,7 @@ export async function shellPrograms(): Promise<Programs> {
     { 'data-unused': requireUnusedScript },
     serviceUserPrograms,
     sourcePrograms,
+    placementPrograms,
     authorityPrograms,
     sbdPrograms,
   ];

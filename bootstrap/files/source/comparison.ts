@@ -45,8 +45,9 @@ FILENAME == ARGV[1] { print "remark kept " $2 "\\t" $3; next }
  * - `require_no_loss SOURCE RESULT REMEDY` fails with the first losses, or else prints the remarks.
  */
 export const comparisonFunctions = `${clientFunctions}print_database() { run_script "$1" "$3" ${quoted(databaseSql)} "$2"; }
+print_server() { run_script "$1" postgres ${quoted(serverSql)} "$2"; }
 print_inventory() {
-  run_script "$1" postgres ${quoted(serverSql)} "$2"
+  print_server "$1" "$2"
   each_database "$1" print_database "$1" "$2"
 }
 print_inventories() {

@@ -18,9 +18,8 @@ export const listDestinationWords = ({ region, version, data }: Destination): re
  * - `choose_location OID LOCATION` prints the location in the region. That is the source's, or a directory below it if the source's holds
  *   files of the same version. An unknown location, or one inside a data directory, is replaced by one beside the data directory.
  * - `can_hold_tablespace LOCATION` succeeds if the user owns the directory, or can create it.
- * - `stage_location OID LOCATION` creates the empty directory of a staged copy, and sets the variable `staged` to it. Needs `remark`.
  */
-export const tablespaceFunctions = `region=$1 major=$2 final=$3; shift 3
+export const locationFunctions = `region=$1 major=$2 final=$3; shift 3
 ${volumeFunctions}choose_location() (
   case $2/ in "$final"/* | / | [!/]*) printf '%s\\n' "$final.tablespaces/$1"; exit ;; esac
   above=$2
@@ -35,7 +34,13 @@ ${volumeFunctions}choose_location() (
 has_files() { set -- "$1/PG_$major"_*; [ -e "$1" ]; }
 nearest_directory() (at=$1; while [ ! -d "$at" ]; do at=$(dirname -- "$at"); done; printf '%s\\n' "$at")
 can_hold_tablespace() { if [ -e "$1" ]; then [ -d "$1" ] && [ -O "$1" ] && [ -w "$1" ]; else [ -w "$(nearest_directory "$1")" ]; fi; }
-stage_location() {
+`;
+
+/**
+ * `locationFunctions`, and `stage_location OID LOCATION`. That function creates the empty directory of a staged copy, and sets the variable
+ * `staged` to it. Needs `remark`.
+ */
+export const tablespaceFunctions = `${locationFunctions}stage_location() {
   chosen=$(choose_location "$1" "$2")
   [ "$chosen" = "$2" ] || remark 'kept moved tablespace' "\${2:-$1} is now $chosen"
   stage_tablespace "$chosen" cfha-next

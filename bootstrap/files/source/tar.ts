@@ -3,6 +3,7 @@
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../../lib/host/files/owner-script.ts';
 import { serviceUser } from '../data-directory.ts';
+import { assembleTarProgram, inspectTarProgram } from './physical/tar-contents.ts';
 
 // Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the file as standard
 // input. The program passes the compression type as an option, because tar cannot detect the type on standard input.
@@ -26,12 +27,14 @@ os.dup2(fd, 0)
 os.execvp(argv[0], [kind if word == "COMPRESSION" else word for word in argv])
 `;
 
+/** The shell function `python` prints the path of the node's Python. */
+export const pythonFunction = 'python() { command -v python3 || echo /usr/libexec/platform-python; }\n';
+
 /**
  * Shell functions. `open_tar TAR USER PROGRAM …` starts a program as USER, with the tar file as standard input. The function replaces an
  * argument COMPRESSION by tar's option for the detected compression. The script must also contain the shell functions of owner-script.ts.
  */
-export const tarFunctions = `python() { command -v python3 || echo /usr/libexec/platform-python; }
-open_tar() {
+export const tarFunctions = `${pythonFunction}open_tar() {
   tar=$1; user=$2; shift 2
   if [ "$(id -u)" = 0 ] && roots_alone "$tar"; then set -- runuser -u "$user" -- "$@"; fi
   as_owner "$tar" "$user" "$(python)" -c "$opener" "$tar" "$user" "$@" </dev/null
@@ -41,28 +44,33 @@ open_tar() {
 /** The shell variable `opener`, which the functions in `tarFunctions` need. The value is the Python program that opens the tar file. */
 export const tarVariables = { opener: openTarProgram } as const;
 
-// Unpacks the tar file as the service user, who can create neither devices nor files of other owners. The data directory is the topmost
-// directory that contains PG_VERSION, at any depth in the tar file.
+/** The shell function `inspect_tar TAR USER VERSION` runs `inspectTarProgram`. Needs `tarFunctions` and `tarInspectionVariables`. */
+export const tarInspectionFunction = `inspect_tar() (
+  inspected=$1 reader=$2
+  set -- "$3"
+  for part in "\${inspected%/*}"/pg_wal.tar* "\${inspected%/*}"/[0-9]*.tar*; do
+    [ ! -f "$part" ] || set -- "$@" "\${part##*/}:$(stat -Lc %s -- "$part")"
+  done
+  open_tar "$inspected" "$reader" "$(python)" -c "$inspector" COMPRESSION "$@"
+)
+`;
+
+export const tarInspectionVariables = { inspector: inspectTarProgram } as const;
+
+// Unpacks the tar file as the service user, who can create neither devices nor files of other owners.
 const unpackProgram = `umask 077
 cd "$1" || exit 1
 rm -rf -- .cfha-unpacking
 mkdir .cfha-unpacking
 tar --extract "$2" --file=- --no-same-owner --no-same-permissions --directory=.cfha-unpacking
-odd=$(find .cfha-unpacking ! -type f ! -type d ! -type l -print -quit)
-[ -z "$odd" ] || { echo "the tar contains $odd, which is neither a file nor a directory" >&2; exit 1; }
-# a tablespace or pg_wal of the server that it was taken from: those files may be in use, and are not in the tar
-out=$(find .cfha-unpacking -type l \\( -lname '/*' -o -lname '..' -o -lname '../*' -o -lname '*/..' -o -lname '*/../*' \\) -printf '%p -> %l' -quit)
-[ -z "$out" ] || { echo "the tar contains a link that points outside: $out" >&2; exit 1; }
 find .cfha-unpacking ! -type l -perm /7000 -exec chmod ug-s,-t -- {} +
-found=$(find .cfha-unpacking -type f -name PG_VERSION -printf '%d %h\\n' | sort -n | head -n 1)
-[ -n "$found" ] || { echo 'the tar contains no data directory' >&2; exit 1; }
-find "\${found#* }" -mindepth 1 -maxdepth 1 -exec mv -t . -- {} +
+"$3" -c "$4"
 rm -rf -- .cfha-unpacking
 chmod 0700 .`;
 
 /** Returns the command that unpacks a tar file into an empty directory, as the service user. */
 export function unpackTarArgv(tar: string, directory: string, user = serviceUser): Argv {
   const program = `${tarFunctions}opener=$1; unpack=$2; tar=$3; directory=$4; user=$5
-open_tar "$tar" "$user" sh -euc "$unpack" unpack "$directory" COMPRESSION`;
-  return rootScriptArgv(program, ['unpack', openTarProgram, unpackProgram, tar, directory, user]);
+open_tar "$tar" "$user" sh -euc "$unpack" unpack "$directory" COMPRESSION "$(python)" "$6"`;
+  return rootScriptArgv(program, ['unpack', openTarProgram, unpackProgram, tar, directory, user, assembleTarProgram]);
 }

@@ -260,11 +260,11 @@ export const ofUpgrade = [
   'UPGRADE_UNHEALTHY',
 ] as const;
 
-/** Findings about the content of `postgres.source`: provoked in test/bring/findings.ts. */
+/** Findings about the content of `postgres.source`: provoked in test/bring/findings.ts and test/production/source-cases.ts. */
 export const ofSources = [
   ...['SOURCE_EXTENSION_MISSING', 'SOURCE_LOCALE_MISSING', 'SOURCE_LIBRARY_MISSING', 'SOURCE_UNREAD'],
   ...['SOURCE_SETTINGS', 'SOURCE_SETTINGS_REFUSED', 'SOURCE_SETTINGS_OWNED', 'SOURCE_COLLATION'],
-  ...['SOURCE_LEFT_BEHIND', 'SOURCE_TO_CHECK'],
+  ...['SOURCE_LEFT_BEHIND', 'SOURCE_TO_CHECK', 'SOURCE_TABLESPACE_MISSING', 'SOURCE_SPACE_SHORT', 'SOURCE_LOCKS_SHORT'],
 ] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

@@ -19,6 +19,7 @@ import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 import { recordedRegion } from '../../record/region.ts';
 import { edit, nodesOfSetup, withTotem, pairs } from './pretend-pcs.ts';
+import { sourceEffects } from './pretend-sources.ts';
 
 /** The recorded region, with the default profile. */
 export const aFile = { ...recordedRegion, cluster: {} };
@@ -113,8 +114,6 @@ function bareHost({ nodes }: RegionSpec, address: string): Host {
 }
 
 const succeeds: Effect = () => undefined;
-const needsNewServer: Effect = ({ host }) => (host.unfinished ? undefined : 'no server');
-const needsSource: Effect = ({ host, sent }) => (host.unfinished && sent === 'source-secret\n' ? undefined : 'no');
 
 /** Simulated hosts. A command that would fail on real hosts fails here. */
 export class PretendHosts implements SideEffects {
@@ -289,11 +288,8 @@ export class PretendHosts implements SideEffects {
     unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     clone: ({ host, sent }) => (host.unfinished || sent !== 'source-secret\n' ? 'no' : void (host.unfinished = true)),
     'copy-old': ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
-    ...{ 'check-upgrade': succeeds, upgrade: needsNewServer, 'unpack-upgrade': needsNewServer },
-    ...{ restore: needsNewServer, analyze: needsNewServer, 'rebuild-hash': needsNewServer },
     describe: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no server'),
-    ...{ 'dump-roles': needsSource, 'dump-databases': needsSource, 'dump-compare': needsSource },
-    ...{ 'dump-preload': needsSource, 'discard-tablespaces': succeeds, 'attach-tablespaces': needsNewServer },
+    ...sourceEffects,
     settle: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such directory'),
     include: ({ host }) => (host.unfinished || host.data.state === 'foreign' ? undefined : 'no such file'),
     start: ({ host, args: [, data] }) => {

@@ -1,11 +1,9 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, unpacked from a tar file, copied from a
 // running server or a dump, upgraded, or taken over in place.
-import { cloneLabel } from '../../../../lib/postgres/data/base-backup.ts';
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { formatConnectionString } from '../../../look/probe.ts';
 import { parseSourceFacts } from '../../../look/source-facts.ts';
 import { describeDatabasesArgv } from '../../../look/source-script.ts';
 import { listCollationFindings } from '../../../preflight/findings/source/collations.ts';
@@ -24,13 +22,9 @@ import { formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
 import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
-import { buildCopyCommands } from './source-copies.ts';
-import { unpackTarArgv } from '../../../files/source/tar.ts';
+import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
 import { rebuildHashIndexesArgv } from '../../../files/source/upgrade.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
-
-// Reads a password from standard input and passes it to pg_basebackup as PGPASSWORD, so that no command line contains it.
-const passwordFromStdinScript = `IFS= read -r PGPASSWORD; PGREQUIREAUTH='!password'; export PGPASSWORD PGREQUIREAUTH; exec "$@"`;
 
 function listFirstInstanceCommands(context: RegionContext): Command[] {
   const { source } = context.spec.postgres;
@@ -56,7 +50,7 @@ function buildCollationCommand(context: RegionContext, summary: string, run: Com
 function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
-  const { discard, fill, attach, finish } = buildCopyCommands(context);
+  const { discard, fill, recover, attach, finish } = buildCopyCommands(context);
   return [
     ...discard,
     prepareDirectoryCommand(context, first.name),
@@ -66,6 +60,7 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
       writeFileCommand(first.name, { ...file, path: file.path.replace(data, building) }),
     ),
     buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(building)),
+    ...recover,
     ...listDatabaseCommands(context, building),
     ...attach,
     renameDirectoryCommand(context, first.name),
@@ -84,6 +79,7 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
   const mark = serverFiles.filter(({ path }) => path.endsWith('/cfha.conf'));
   const others = serverFiles.filter(({ path }) => !path.endsWith('/cfha.conf'));
   return [
+    buildCarrySettingsCommand(context, data),
     buildFirstNodeCommand(
       context,
       'save the present pg_hba.conf, and adapt the settings',
@@ -97,28 +93,10 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
 }
 
 function listFillDataDirectoryCommands(context: RegionContext): Command[] {
-  const { spec, layout, passwords } = context;
-  const { building, bindir, version } = layout;
+  const { spec, layout } = context;
+  const { building, bindir } = layout;
   const { source, locale } = spec.postgres;
-  const adaptSettings = buildFirstNodeCommand(
-    context,
-    'adapt the settings of the copied instance',
-    adaptImportedDataArgv(building, version),
-  );
-  if (source?.tar !== undefined)
-    return [buildFirstNodeCommand(context, `unpack ${source.tar}`, unpackTarArgv(source.tar, building)), adaptSettings];
-  if (source?.clone !== undefined) {
-    const from = formatConnectionString(source.clone);
-    const copy = [`${bindir}/pg_basebackup`, '-D', building, '-d', from, '-X', 'stream', '-c', 'fast', '-w'] as const;
-    const argv = asServiceUserArgv('sh', '-euc', passwordFromStdinScript, 'clone', ...copy, `--label=${cloneLabel}`);
-    return [
-      {
-        ...buildFirstNodeCommand(context, `copy the server at ${source.clone.address}`, argv),
-        input: `${passwords.source}\n`,
-      },
-      adaptSettings,
-    ];
-  }
+  if ((source?.tar ?? source?.clone) !== undefined) return [];
   if (source?.upgrade !== undefined) return [...listUpgradeCommands(context, source.upgrade)];
   const initdb = [
     `${bindir}/initdb`,
@@ -143,7 +121,9 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     'archive_mode=off',
     `port=${spec.postgres.port}`,
     // No commit waits for a standby of the source, and no subscription or job of an extension changes the copy.
-    ...(spec.postgres.source === undefined ? [] : ['synchronous_standby_names=', 'max_worker_processes=0']),
+    ...(spec.postgres.source === undefined
+      ? []
+      : ['synchronous_standby_names=', 'max_worker_processes=0', 'max_logical_replication_workers=0']),
   ];
   const { before, after } = listSourceCommands(context, folder);
   const psql = [
@@ -204,7 +184,8 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   }
   if (source.upgrade === undefined) {
     const argv = describeDatabasesArgv(layout.bindir, { data, port, version: layout.version });
-    return { before: [buildCollationCommand(context, 'compare the versions of the collations', argv)], after: [] };
+    const collations = buildCollationCommand(context, 'compare the versions of the collations', argv);
+    return { before: [...buildCopyCommands(context).load, collations], after: [] };
   }
   const rebuild = asServiceUserArgv(...rebuildHashIndexesArgv(server));
   return {

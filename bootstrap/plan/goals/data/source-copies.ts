@@ -1,8 +1,15 @@
-// The commands that copy `postgres.source.dump` into the first node's instance, by their place in first-instance.ts.
+// The commands that copy `postgres.source` into the first node's instance, by their place in first-instance.ts.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../../../context.ts';
+import { adaptImportedDataArgv } from '../../../files/data-directory.ts';
+import { cloneArgv } from '../../../files/source/physical/clone.ts';
+import { compareCopyArgv, recoverArgv } from '../../../files/source/physical/recovery.ts';
+import { carrySettingsArgv } from '../../../files/source/physical/settings.ts';
+import { completeTarArgv } from '../../../files/source/physical/tar-completion.ts';
+import { unpackTarArgv } from '../../../files/source/tar.ts';
 import { buildDumpArgvs } from '../../../files/source/dump.ts';
-import { buildTablespaceArgvs } from '../../../files/source/tablespaces.ts';
+import type { PrivateServer } from '../../../files/source/clients.ts';
+import { buildTablespaceArgvs, type Destination } from '../../../files/source/tablespaces.ts';
 import { formatConnectionString } from '../../../look/probe.ts';
 import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
 import type { Command } from '../../goal.ts';
@@ -11,15 +18,30 @@ import { asServiceUserArgv } from './standby-data.ts';
 type Server = Parameters<typeof formatConnectionString>[0];
 
 /**
- * `discard` runs before the directory is prepared, `fill` before the instance starts, and `load` while it runs. `attach` and `finish` run
- * before and after the rename.
+ * `discard` runs before the directory is prepared, and `fill` before the region's files are written. `recover` runs before the instance
+ * starts, and `load` while it runs. `attach` and `finish` run before and after the rename.
  */
-type CopyCommands = Readonly<Record<'discard' | 'fill' | 'load' | 'attach' | 'finish', readonly Command[]>>;
+type CopyCommands = Readonly<Record<'discard' | 'fill' | 'recover' | 'load' | 'attach' | 'finish', readonly Command[]>>;
 
-const none: CopyCommands = { discard: [], fill: [], load: [], attach: [], finish: [] };
+const none: CopyCommands = { discard: [], fill: [], recover: [], load: [], attach: [], finish: [] };
 
-function buildCommand({ layout }: RegionContext, summary: string, argv: Argv): Command {
-  return { on: layout.first.name, summary, run: asServiceUserArgv(...argv), readNotes: listMoveNotes };
+const describeServer = ({ spec, layout }: RegionContext): PrivateServer => ({
+  bindir: layout.bindir,
+  data: layout.building,
+  port: spec.postgres.port,
+});
+const describeDestination = ({ spec, layout }: RegionContext): Destination => ({
+  region: spec.region,
+  version: layout.version,
+  data: layout.data,
+});
+
+function buildRootCommand({ layout }: RegionContext, summary: string, run: Argv): Command {
+  return { on: layout.first.name, summary, run, readNotes: listMoveNotes };
+}
+
+function buildCommand(context: RegionContext, summary: string, argv: Argv): Command {
+  return buildRootCommand(context, summary, asServiceUserArgv(...argv));
 }
 
 /** Returns a command that connects to the source server. */
@@ -27,9 +49,10 @@ function buildClientCommand(context: RegionContext, summary: string, argv: Argv)
   return { ...buildCommand(context, summary, argv), input: `${context.passwords.source}\n` };
 }
 
-function buildTablespaceCommands(context: RegionContext): Omit<CopyCommands, 'fill' | 'load'> {
+function buildTablespaceCommands(context: RegionContext): CopyCommands {
   const { discard, attach, finish } = buildTablespaceArgvs(context.layout);
   return {
+    ...none,
     discard: [buildCommand(context, 'remove the tablespaces of an interrupted run', discard)],
     attach: [buildCommand(context, 'move the copied tablespaces into their places', attach)],
     finish: [buildCommand(context, 'mark the tablespaces as complete', finish)],
@@ -37,11 +60,10 @@ function buildTablespaceCommands(context: RegionContext): Omit<CopyCommands, 'fi
 }
 
 function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
-  const { spec, layout } = context;
   const { preload, globals, databases, comparison } = buildDumpArgvs({
-    server: { bindir: layout.bindir, data: layout.building, port: spec.postgres.port },
+    server: describeServer(context),
     source: formatConnectionString(from),
-    destination: { region: spec.region, version: layout.version, data: layout.data },
+    destination: describeDestination(context),
   });
   return {
     ...buildTablespaceCommands(context),
@@ -54,8 +76,53 @@ function buildDumpCommands(context: RegionContext, from: Server): CopyCommands {
   };
 }
 
+/** Returns the command that makes the source's settings those of the region's instance in `data`. */
+export function buildCarrySettingsCommand(context: RegionContext, data: string): Command {
+  return buildCommand(context, 'carry over the settings of the source', carrySettingsArgv(context, data));
+}
+
+/** `copy` fills the directory, and `check` reads the running instance. */
+function buildPhysicalCommands(context: RegionContext, copy: readonly Command[], check: Command): CopyCommands {
+  const { building, bindir, version } = context.layout;
+  return {
+    ...buildTablespaceCommands(context),
+    fill: [
+      ...copy,
+      buildCarrySettingsCommand(context, building),
+      buildRootCommand(context, 'adapt the settings of the copied instance', adaptImportedDataArgv(building, version)),
+    ],
+    recover: [buildRootCommand(context, 'replay the WAL of a base backup', recoverArgv(bindir, building))],
+    load: [check],
+  };
+}
+
+function buildCloneCommands(context: RegionContext, from: Server): CopyCommands {
+  const [server, source] = [describeServer(context), formatConnectionString(from)];
+  const copy = cloneArgv({ ...server, source, destination: describeDestination(context) });
+  return buildPhysicalCommands(
+    context,
+    [buildClientCommand(context, `copy the server at ${from.address}`, copy)],
+    buildClientCommand(context, `compare the copy with ${from.address}`, compareCopyArgv(server, source)),
+  );
+}
+
+function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
+  const server = describeServer(context);
+  const completion = completeTarArgv({ ...server, tar, destination: describeDestination(context) });
+  return buildPhysicalCommands(
+    context,
+    [
+      buildRootCommand(context, `unpack ${tar}`, unpackTarArgv(tar, server.data)),
+      buildRootCommand(context, 'place the tablespaces, and verify the unpacked files', completion),
+    ],
+    { ...buildCommand(context, 'read each database of the copy', compareCopyArgv(server, '')), input: '\n' },
+  );
+}
+
 export function buildCopyCommands(context: RegionContext): CopyCommands {
-  const { dump, upgrade } = context.spec.postgres.source ?? {};
-  if (upgrade !== undefined) return { ...none, ...buildTablespaceCommands(context) };
-  return dump === undefined ? none : buildDumpCommands(context, dump);
+  const { dump, clone, tar, upgrade } = context.spec.postgres.source ?? {};
+  if (dump !== undefined) return buildDumpCommands(context, dump);
+  if (clone !== undefined) return buildCloneCommands(context, clone);
+  if (tar !== undefined) return buildTarCommands(context, tar);
+  return upgrade === undefined ? none : buildTablespaceCommands(context);
 }

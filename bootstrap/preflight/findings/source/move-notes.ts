@@ -28,11 +28,14 @@ const wordingByRemark: Readonly<Record<string, Wording>> = {
   'lost WAL volume': ['the source’s place for the WAL, and keeps it in the data directory', 'To use another volume, move pg_wal of a stopped standby there, and link to it.'],
   'kept prepared transaction': ['prepared transactions, which hold their locks', 'Commit them or roll them back on the region’s primary.'],
   'kept subscription': ['enabled subscriptions, which use the same slots as the source’s', 'Keep the source stopped, or disable its subscriptions: each change reaches only one of the two.'],
+  'kept slot': ['replication slots, which keep WAL on the first node', 'Point their consumers to the region, or drop the slots with pg_drop_replication_slot.'],
   'kept read-only': ['default_transaction_read_only = on for', 'If that was only meant to stop the source’s writers, reset the setting in the region.'],
   'kept missing extension': ['extensions that the first node lacks', 'Install their packages on all nodes.'],
   'kept idle publication': ['publications that need wal_level = logical', 'If they have subscribers, write wal_level: logical into postgres.settings.'],
   'kept moved tablespace': ['tablespaces in other directories', 'Keep these directories when you remove the old data.'],
   'kept uncompared': ['parts that could not be read and compared', 'Check them by hand. With a superuser in postgres.source.clone, cfha also compares the rows.'],
+  'kept unchecked': ['databases that the preflight could not read', 'Admit the user to these databases, and check that no session holds an exclusive lock.'],
+  'kept closed database': ['closed databases, whose extensions the preflight cannot check', 'During the dump, cfha opens these databases at the source for superusers only, and then closes them again.'],
   'kept warning': ['warnings of pg_dump or pg_restore', 'Check the named objects in the region.'],
 };
 

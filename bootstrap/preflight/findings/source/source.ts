@@ -6,6 +6,7 @@ import type { Message } from '../../../messages/messages.ts';
 import { isSameLocale } from '../hosts.ts';
 import type { SettingChecksByHost } from '../settings/settings.ts';
 import { listCollationFindings } from './collations.ts';
+import { listPlacementFindings, type PlacementInspection } from './placement.ts';
 import { listSourceSettingNotes } from './settings.ts';
 
 export type SourceInspection = {
@@ -14,6 +15,7 @@ export type SourceInspection = {
   readonly offers: Readonly<Record<string, NodeSourceSupport>>;
   /** The results of the test of the source's settings. */
   readonly checks: SettingChecksByHost;
+  readonly placement?: PlacementInspection | undefined;
 };
 
 /** Whether an extension's name is safe to pass to a shell script on a node. An extension with any other name counts as missing. */
@@ -22,20 +24,29 @@ export const isSafeExtensionName = (name: string): boolean => /^\w[\w.-]*$/.test
 /** Returns what the nodes lack for the source, and the notes about its settings and collations. */
 export function listSourceContentFindings(
   context: RegionContext,
-  { source, offers, checks }: SourceInspection,
+  { source, offers, checks, placement }: SourceInspection,
 ): Message[] {
-  const { dump, upgrade } = context.spec.postgres.source ?? {};
-  const dropsSettings = (dump ?? upgrade) !== undefined;
+  const { dump } = context.spec.postgres.source ?? {};
   return [
     ...listUnreadableSourceNotes(source),
+    ...(placement === undefined ? [] : listPlacementFindings(context, placement)),
     ...Object.entries(offers).flatMap(([host, offer]) => listMissingExtensionAndLocaleFindings(host, source, offer)),
     ...Object.entries(checks).flatMap(([host, { missingLibraries }]) =>
       missingLibraries.map((library) => ({ code: 'SOURCE_LIBRARY_MISSING', host, library }) as const),
     ),
-    ...(dropsSettings ? listSourceSettingNotes(context, source.settings, Object.values(checks)) : []),
+    ...listSourceSettingNotes(context, selectUncopiedSettings(context, source), Object.values(checks)),
     // Collation versions do not matter for a dump, because pg_restore builds all indexes again.
     ...(dump === undefined ? listCollationFindings(context, source) : []),
   ];
+}
+
+/** A dump carries the settings of preloaded libraries. A physical copy carries all, and names the exceptions itself. */
+function selectUncopiedSettings({ spec }: RegionContext, { settings }: SourceFacts): SourceFacts['settings'] {
+  const { dump, upgrade } = spec.postgres.source ?? {};
+  if (dump === undefined) return upgrade === undefined ? {} : settings;
+  return Object.fromEntries(
+    Object.entries(settings).filter(([name]) => name !== 'shared_preload_libraries' && !name.includes('.')),
+  );
 }
 
 /** Returns a note with the first error if the source, or one of its databases, returned no answer. */

@@ -14,6 +14,7 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/plan/goals/data/databases.ts': 'asOwner() has them',
   'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
+  'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/files/source/dump-file.ts': 'role() has them',
   'bootstrap/files/source/upgrade.ts': 'its PGOPTIONS have them, for a private server',
   'bootstrap/look/source-script.ts':

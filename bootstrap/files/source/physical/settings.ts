@@ -1,0 +1,45 @@
+// Carries the settings of a `clone`, a `tar` or an `in_place` source into the region, and names those that the region does not get.
+import type { Argv } from '../../../../lib/host/processes/exec.ts';
+import { layoutScript } from '../../../../lib/postgres/data/layout-script.ts';
+import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
+import type { RegionContext } from '../../../context.ts';
+import { reservedSettings } from '../../../region-file/schema/settings.ts';
+import { formatServerSettings } from '../../server-settings.ts';
+import { pythonFunction } from '../tar.ts';
+import { carrySettingsProgram } from './settings-program.ts';
+
+/** The places of the source's files, which mean nothing in the region. */
+const paths = ['data_directory', 'config_file', 'hba_file', 'ident_file', 'external_pid_file', 'stats_temp_directory'];
+
+/** A server that is taken over in place continues to archive as before. A copy would write its own WAL into the source's archive. */
+const keptInPlace = /^(archive_(mode|command|library)|restore_command|unix_socket_directories)$/;
+
+/** Returns the command of the service user that rewrites the configuration in `data`. The output is for `listMoveNotes`. */
+export function carrySettingsArgv({ spec, layout }: Pick<RegionContext, 'spec' | 'layout'>, data: string): Argv {
+  const { source = {}, settings } = spec.postgres;
+  const isCopy = source.in_place !== true;
+  const own = parseConfigText(formatServerSettings({ ...spec, postgres: { ...spec.postgres, settings: {} } }, layout));
+  const isOwn = (name: string): boolean => own.some((line) => line.name === name);
+  const reserved = Object.keys(reservedSettings).filter((name) => isCopy || isOwn(name) || !keptInPlace.test(name));
+  const rules = {
+    isCopy,
+    paths,
+    version: layout.version,
+    role: source.clone?.user,
+    reserved: [...reserved, ...paths, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],
+    chosen: Object.keys(settings),
+    defaults: Object.fromEntries(own.map(({ name, value }) => [name, value])),
+  };
+  const program = `${pythonFunction}exec "$(python)" -c "$@"`;
+  return [
+    'sh',
+    '-euc',
+    program,
+    'carry-settings',
+    carrySettingsProgram,
+    data,
+    layout.bindir,
+    layoutScript,
+    JSON.stringify(rules),
+  ];
+}

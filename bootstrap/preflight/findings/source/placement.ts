@@ -1,0 +1,95 @@
+// Findings about the places that the data of `postgres.source` need on the nodes, and about what the move will leave behind.
+import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
+import type { RegionContext } from '../../../context.ts';
+import type { Place, SourcePlacement } from '../../../look/source/placement-facts.ts';
+import { findPlacedWay, type PlacedWay } from '../../../look/source/placement-script.ts';
+import type { Message } from '../../../messages/messages.ts';
+import { findSourceLocation, formatSize } from '../../../region-file/schema.ts';
+import { listMoveNotes } from './move-notes.ts';
+
+/** `places`: for each node, the result of `parsePlaces`. */
+export type PlacementInspection = {
+  readonly source: SourcePlacement;
+  readonly places: Readonly<Record<string, readonly Place[]>>;
+};
+
+/** The kinds of an inventory's `may` lines that each way never carries. */
+const lostKinds: Readonly<Record<PlacedWay, readonly string[]>> = {
+  dump: [
+    'prepared transaction',
+    'invalid database',
+    'superuser password',
+    'slot',
+    'subscription',
+    'invalid index',
+    'row OIDs',
+  ],
+  clone: ['slot', 'unlogged table'],
+  tar: [],
+  in_place: [],
+};
+
+export function listPlacementFindings(context: RegionContext, { source, places }: PlacementInspection): Message[] {
+  const way = findPlacedWay(context);
+  if (way === undefined) return [];
+  const { first, data } = context.layout;
+  // A dump can do without tablespaces, as dump.ts does if the first node has no place for one.
+  const isFlat = way === 'dump' && places[first.name]?.some(({ canHold }) => !canHold) === true;
+  const lost = [...lostKinds[way], ...(isFlat ? ['tablespace'] : [])];
+  const stdout = source.stdout.replaceAll(/^may\t([^\t\n]*)\t([^\t\n]*)\t.*/gm, (_, kind: string, name: string) =>
+    lost.includes(kind) ? `remark lost ${kind}\t${name}` : '',
+  );
+  const what = findSourceLocation(context.spec.postgres.source ?? {}) ?? data;
+  // An in_place source is on the first node already.
+  const receivers = Object.entries(places).filter(([host]) => way !== 'in_place' || host !== first.name);
+  return [
+    ...listObstacles(way, source, data).map(
+      (because) => ({ code: 'SOURCE_UNUSABLE', host: first.name, what, because }) as const,
+    ),
+    ...receivers.flatMap(([host, found]) =>
+      listPlaceFindings(host, source, isFlat ? found.map(() => found[0]) : found),
+    ),
+    ...(way === 'dump' ? listLockFindings(source) : []),
+    ...listMoveNotes({ stdout }),
+  ];
+}
+
+/** A base backup cannot move a tablespace that has no link, and no standby can have one inside the region's data directory. */
+function listObstacles(way: PlacedWay, { obstacles, tablespaces }: SourcePlacement, data: string): readonly string[] {
+  const unmoved = tablespaces.filter(
+    ({ location }) => way === 'in_place' || (way === 'clone' && !location.startsWith('/')),
+  );
+  return [...obstacles, findInnerTablespace(data, unmoved) ?? []].flat();
+}
+
+function listPlaceFindings(
+  host: string,
+  { bytes, tablespaces }: SourcePlacement,
+  places: readonly (Place | undefined)[],
+): Message[] {
+  const sizes = [bytes, ...tablespaces.map((one) => one.bytes)];
+  const volumes = new Map(
+    places
+      .flatMap((place) => (place === undefined ? [] : [[place.at, place.free] as const]))
+      .toSorted((a, b) => a[1] - b[1]),
+  );
+  return [
+    ...tablespaces.flatMap(({ chosen }, n): Message[] =>
+      places[n + 1]?.canHold === false ? [{ code: 'SOURCE_TABLESPACE_MISSING', host, location: chosen }] : [],
+    ),
+    ...[...volumes].flatMap(([at, free]): Message[] => {
+      const wanted = sizes.reduce((sum, size, n) => sum + (places[n]?.at === at ? size : 0), 0);
+      return wanted > free
+        ? [{ code: 'SOURCE_SPACE_SHORT', host, at, free: formatSize(free), wanted: formatSize(wanted) }]
+        : [];
+    }),
+  ];
+}
+
+function listLockFindings({ locks }: SourcePlacement): Message[] {
+  return locks.flatMap(({ tables, capacity, database }): Message[] =>
+    tables > capacity
+      ? [{ code: 'SOURCE_LOCKS_SHORT', database, tables: String(tables), locks: String(capacity) }]
+      : [],
+  );
+}
