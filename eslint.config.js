@@ -6,7 +6,10 @@ const programs = 'agent backup bootstrap cli feed health lib maintenance meta op
   .map((folder) => `${folder}/**`);
 
 /** The code that copies, moves, removes or vouches for data. */
-const dataPaths = ['backup/tools', 'wal', 'maintenance'].map((folder) => `${folder}/**`);
+const dataPaths = [
+  ...['backup', 'wal', 'maintenance', 'update', 'lib/jobs', 'bootstrap/files/source', 'bootstrap/plan/goals/data'],
+  ...['lib/postgres/data', 'lib/postgres/second-server', 'lib/postgres/wal'],
+].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
 

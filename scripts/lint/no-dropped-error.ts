@@ -12,7 +12,8 @@ const messages = {
 
 /** The functions that return a failure instead of throwing it. */
 const returnsFailurePattern = /^(allSettled|exec|try[A-Z]\w*)$/;
-const hiddenFailurePattern = /\|\|\s*(true|:)(?=$|[\s;)}"'`])/;
+/** `|| : >FILE` records the failure, and does not match. */
+const hiddenFailurePattern = /\|\|\s*(true|:(?!\s*>))(?=$|[\s;)}"'`])/;
 
 function getCalleeName({ callee }: Call): string {
   const named = callee.type === 'MemberExpression' ? callee.property : callee;

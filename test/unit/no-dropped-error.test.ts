@@ -38,4 +38,5 @@ it.each([
   'const results = await Promise.allSettled([a()])',
   'if ((await tryProgram(job, argv)).code !== 0) fail()',
   "const script = 'a || truncate b'",
+  "const script = 'a || : >failed'",
 ])('accepts %s', (code) => expect(lint(code)).toEqual([]));

@@ -39,7 +39,8 @@ export function buildDataPaths(pgdata: string): DataPaths {
 function resolveTarget(path: string): string {
   try {
     return resolve(dirname(path), readlinkSync(path));
-  } catch {
+  } catch (error) {
+    if (!isFileSystemError(error)) throw error;
     return path;
   }
 }
@@ -61,10 +62,14 @@ export function classifyMissingData(pgdata: string): 'empty' | 'incomplete' | un
 function listNames(directory: string): readonly string[] | undefined {
   try {
     return readdirSync(directory);
-  } catch {
+  } catch (error) {
+    if (!isFileSystemError(error)) throw error;
     return undefined;
   }
 }
+
+/** The agent's monitor must get a result on a failing disk too. An unreadable directory never counts as empty, so no clone replaces it. */
+const isFileSystemError = (error: unknown): boolean => (error as NodeJS.ErrnoException).syscall !== undefined;
 
 /**
  * Returns the free space in the parent of the data directory. `obstacle`: why a rename cannot replace the data directory; undefined if a

@@ -57,7 +57,7 @@ run_upgrade() (
     "$bindir/pg_upgrade" -b "$at" -B "$bindir" -d "$old" -D "$new" -s "$work" -o "$options" -j "$jobs" "$@" >"$work/output" 2>&1 && exit
   reason=$(awk '/ ok$/ { text = ""; next } /^(-+|Failure, exiting|.failure.|)$/ { next } { text = text " " $0 } END { print text }' "$work/output" | tr -s ' ' | head -c 450)
   details=$({ find "$new" -maxdepth 3 -name '*.txt' -exec head -q -n 4 -- {} +
-    find "$new" -maxdepth 4 -name 'pg_upgrade_*.log' -exec grep -a -h -m 1 -B 1 -E '^pg_[a-z]*: error|FATAL: ' -- {} + || :; } | tr '\\n' ' ' | head -c 450)
+    find "$new" -maxdepth 4 -name 'pg_upgrade_*.log' -exec grep -a -h -m 1 -B 1 -E '^pg_[a-z]*: error|FATAL: ' -- {} + || echo 'No log names an error.'; } | tr '\\n' ' ' | head -c 450)
   fail "pg_upgrade has failed:$reason $details"
 )
 `;
