@@ -14,7 +14,7 @@ import {
   unfinishedSuffix,
   type FileSystem,
 } from './disk.ts';
-import { readArchiveMark } from './archive-contents/mark.ts';
+import { readArchiveMark, readSystemIdentifier } from './archive-contents/mark.ts';
 import { queueInheritedSegments } from './inherited-segments.ts';
 import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
@@ -59,17 +59,28 @@ function readAndVerifyHeader(
   disk: FileSystem,
 ): WalHeader | undefined {
   const mark = readArchiveMark(disk, directory);
-  if (kind !== 'segment' && kind !== 'partial') return undefined;
+  const refuse = (systemId: string): ExpectedError =>
+    new ExpectedError(
+      `${directory} is the archive of system ${mark.systemId}, but this file is WAL of system ${systemId}: give each database cluster its own archive directory`,
+    );
+  if (kind !== 'segment' && kind !== 'partial') {
+    const systemId = findSystemOfWalFile(path, disk) ?? mark.systemId;
+    if (systemId !== mark.systemId) throw refuse(systemId);
+    return undefined;
+  }
   const header = parseWalHeader(readFirstBytes(disk, path, walHeaderBytes));
   if (header === undefined) throw new ExpectedError(`${path} has no header of a WAL segment`);
-  if (header.systemId !== mark.systemId)
-    throw new ExpectedError(
-      `${directory} is the archive of system ${mark.systemId}, but this file is WAL of system ${header.systemId}: give each database cluster its own archive directory`,
-    );
+  if (header.systemId !== mark.systemId) throw refuse(header.systemId);
   const bytes = readFileSize(disk, path);
   if (bytes !== header.segmentBytes)
     throw new ExpectedError(`${path} has ${bytes} bytes instead of the ${header.segmentBytes} of a WAL segment`);
   return header;
+}
+
+/** A history file has no header, so its data directory tells. Returns undefined for a file outside a data directory. */
+function findSystemOfWalFile(path: string, disk: FileSystem): string | undefined {
+  const data = join(path, '../..');
+  return disk.existsSync(join(data, 'global/pg_control')) ? readSystemIdentifier(disk, data) : undefined;
 }
 
 /** Copies the file under a temporary name, then links the copy to its final name. If the archive has the file already, only flushes it. */
