@@ -32,7 +32,7 @@ export async function printRestorePlan(job: Job, request: RestoreRequest): Promi
   return 0;
 }
 
-type Destination = { readonly into: string; readonly purpose: 'keep' | 'stage' };
+type Destination = { readonly into: string; readonly purpose: 'keep' | 'stage' | 'stage-free' };
 
 /**
  * Restores into the new directory `into`. The data get that name only if the recovery has reached the target, and every database can be

@@ -14,9 +14,10 @@ export type RecoveryPlan = {
   readonly work: string;
   /**
    * `trial` and `temporary`: the data are removed afterwards, and a trial runs at idle priority. `keep`: the data outlive the command.
-   * `stage`: as well, and each tablespace is restored within its own location.
+   * `stage`: as well, and each tablespace is restored within its own location. `stage-free`: like `stage` for a tablespace whose location is
+   * free, and like `keep` for any other.
    */
-  readonly purpose: 'trial' | 'temporary' | 'keep' | 'stage';
+  readonly purpose: 'trial' | 'temporary' | 'keep' | 'stage' | 'stage-free';
   /** A row that the restored data must contain, to show that no archived WAL is missing (markers.ts). */
   readonly marker: Marker | undefined;
   /** The settings that an administrator has added. */

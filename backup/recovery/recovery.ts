@@ -50,7 +50,7 @@ type RecoveryUse<T, U> = {
 
 /** Restores a backup. Throws if the recovery fails, or ends before its target. */
 export async function recover<T, U>(job: Job, plan: RecoveryPlan, use: RecoveryUse<T, U>): Promise<U> {
-  const tablespaces = createPrivateTablespaces(plan);
+  const tablespaces = createPrivateTablespaces(plan, job.settings.data);
   type Stop = { readonly settings: ServerSettings; readonly first?: RecoveryEnd };
   const replay = async ({ settings, first }: Stop): Promise<U> => {
     const copy = await copyBackup(job, plan, tablespaces);

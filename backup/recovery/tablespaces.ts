@@ -7,6 +7,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
 import type { MovedDirectory } from '../../lib/postgres/second-server/confinement.ts';
 import { makePrivateDirectory, removeTree } from '../work-directory.ts';
+import { isFreeLocation } from './free-location.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 /** The name of a staged tablespace within its location: while the restore runs, and afterwards. */
@@ -32,7 +33,11 @@ export type PrivateTablespaces = {
 /** `link`: the new target of pg_tblspc/OID, relative to pg_tblspc or absolute. */
 export type KeptTablespace = { readonly oid: string; readonly location: string; readonly link: string };
 
-export function createPrivateTablespaces(plan: Pick<RecoveryPlan, 'work' | 'purpose'>): PrivateTablespaces {
+/** `nodeData`: the data directory of this node's server. */
+export function createPrivateTablespaces(
+  plan: Pick<RecoveryPlan, 'work' | 'purpose'>,
+  nodeData: string,
+): PrivateTablespaces {
   const directories = new Map<string, string>();
   const data = locateRestoredData(plan);
   return {
@@ -41,7 +46,7 @@ export function createPrivateTablespaces(plan: Pick<RecoveryPlan, 'work' | 'purp
     provide: async (location) => {
       const directory =
         directories.get(location) ??
-        (plan.purpose === 'stage'
+        (plan.purpose === 'stage' || (plan.purpose === 'stage-free' && isFreeLocation(location, nodeData))
           ? await createStagingDirectory(location)
           : makePrivateDirectory(join(plan.work, 'tablespaces', String(directories.size))));
       directories.set(location, directory);
@@ -125,7 +130,7 @@ async function moveTablespace(
   if (directory === undefined)
     throw new OperationalError(`the restored tablespace ${oid} at ${location} has no directory`);
   for (const name of readdirSync(directory)) if (!name.startsWith('PG_')) await removeTree(join(directory, name));
-  if (plan.purpose === 'stage') {
+  if (directory === join(location, unfinishedName)) {
     renameFile(directory, join(location, stagedName));
     return join(location, stagedName);
   }

@@ -38,6 +38,13 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
           describe:
             'Restore each tablespace on its own volume, into LOCATION/cfha-next; default: into the new data directory',
         })
+        .option('stage-free-tablespaces', {
+          type: 'boolean',
+          implies: 'into',
+          conflicts: 'stage-tablespaces',
+          describe:
+            'Like --stage-tablespaces, but only for the locations that postgres can use, and that have no other data',
+        })
         .option('plan', { type: 'boolean', describe: 'Only show the backup, its size and its tablespaces' })
         .options({ ...backupAndTimelineOptions, ...addedSettingsOption, ...jobOptions })
         .check(
@@ -57,12 +64,13 @@ export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
     async ({ to: target, into, from, timeline, set: settings = {}, stageTablespaces, plan, ...options }) => {
       const { printRestorePlan, restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
       const request = { target, from, timeline, settings };
+      const staging = options.stageFreeTablespaces === true ? 'stage-free' : 'keep';
       const call = { ...options, name: 'backup restore' };
       if (plan === true) return runBackupCommand(context, call, (job) => printRestorePlan(job, request));
       return runBackupCommand(context, { ...call, lock: 'restore', confines: true }, (job) =>
         into === undefined
           ? restoreTemporarily(job, request)
-          : restoreIntoDirectory(job, request, { into, purpose: stageTablespaces === true ? 'stage' : 'keep' }),
+          : restoreIntoDirectory(job, request, { into, purpose: stageTablespaces === true ? 'stage' : staging }),
       );
     },
   );
