@@ -49,6 +49,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
+import { collectArchiveFindings } from './restore/preflight.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 
 /** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
@@ -285,5 +286,6 @@ export async function collectFindings(
     ...listRegionFindings(context, { facts, ...evidence }),
     ...(mode === 'check' ? [] : await probeNewVirtualIps(context, hosts, facts)),
     ...(mode === 'check' ? [] : await collectSourceFindings(context, hosts, facts)),
+    ...(mode === 'check' ? [] : await collectArchiveFindings({ context, hosts }, facts)),
   ];
 }

@@ -31,7 +31,7 @@ const nfsLabelOption = 'context=system_u:object_r:postgresql_db_t:s0';
  */
 const defaultNfsOptions = `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,${nfsLabelOption}`;
 
-function buildArchiveMount(at: string, mount: MountKeys, isReadOnly = false): Mount {
+export function buildArchiveMount(at: string, mount: MountKeys, isReadOnly = false): Mount {
   const type = mount.type ?? (mount.from.includes(':/') ? 'nfs' : 'auto');
   const options = mount.options ?? (type.startsWith('nfs') ? defaultNfsOptions : 'nofail');
   const access = isReadOnly ? { options: `${options},ro`, mode: undefined } : { options, mode: '0700' };

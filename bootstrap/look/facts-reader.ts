@@ -66,6 +66,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     logDirectory: answer.one('log-directory'),
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
+    ...(answer.one('backup') === undefined ? {} : { hasBackup: true }),
     runnablePrograms: answer.all('runs'),
     cluster: parseClusterFacts(decodeBase64(answer.one('cib')), resource),
   };
@@ -211,7 +212,7 @@ function parseServerFacts(answer: ScriptOutput): ServerFacts {
   };
 }
 
-function parseArchiveIdentity(json: string | undefined): HostFacts['archive'] {
+export function parseArchiveIdentity(json: string | undefined): HostFacts['archive'] {
   const [, systemId, id] = /^\{"systemId":"(\d+)","id":"(\w+)"\}\n$/.exec(json ?? '') ?? [];
   return systemId === undefined || id === undefined ? undefined : { systemId, id };
 }

@@ -157,6 +157,8 @@ export type HostFacts = {
   readonly vipAnswers: boolean;
   /** The content of cfha-archive.json, which identifies the WAL archive; undefined if the service user cannot read that file. */
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
+  /** Set if that archive has a backup of `cfha backup`. */
+  readonly hasBackup?: true;
   /** The programs in archive_command and restore_command that the service user can run. */
   readonly runnablePrograms?: readonly string[];
   readonly cluster:

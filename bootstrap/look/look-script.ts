@@ -65,6 +65,7 @@ if [ -e /var/lib/pcsd/known-hosts ]; then
 fi
 
 ${logDirectoryScript}${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
+[ -n "$archive" ] && as_user "$user" timeout 20 sh -c 'set -- "$1"/backups/[0-9]*/backup.json; [ -f "$1" ]' backups "$archive" && echo 'backup yes'
 for program in $programs; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done

@@ -248,6 +248,30 @@ export const preflightErrors = {
     `the source has a tablespace that needs the directory ${r.location}, which the user postgres neither owns nor can create`,
     'On all nodes, mount its volume, and run install -d -o postgres -m 700 with that directory.',
   ],
+  BACKUP_MISSING: (r: HostDetails & { place: string; because: string }): MessageText => [
+    `no backup can be restored from ${r.place}: ${r.because}`,
+    'Mount the archive, or configure the backup tool, on this node. If the backups are elsewhere, name the place in postgres.source.backup.',
+  ],
+  BACKUP_OUT_OF_REACH: (r: { to: string; place: string; reach: string }): MessageText => [
+    `no restore from ${r.place} reaches ${r.to}: ${r.reach}`,
+    'Correct postgres.source.backup.to. Without that key, all archived commits are restored.',
+  ],
+  BACKUP_VERSION: (r: { place: string; found: string; wanted: number }): MessageText => [
+    `the backups in ${r.place} are from PostgreSQL ${r.found}, but the region would run ${String(r.wanted)}`,
+    `Install PostgreSQL ${r.found} on all nodes, and set postgres.version to it. cfha update can upgrade the region afterwards.`,
+  ],
+  ARCHIVE_UID: (r: HostDetails & { place: string; found: string; wanted: string }): MessageText => [
+    `the user postgres, with uid ${r.wanted}, cannot read ${r.place}, whose files belong to uid ${r.found}`,
+    `On all nodes, give postgres that uid (usermod --uid ${r.found} postgres), and change the owner of its present files.`,
+  ],
+  ARCHIVE_OF_OTHER: (r: { place: string }): MessageText => [
+    `${r.place}, where the region would archive its WAL, belongs to another database`,
+    'To bring that database back from its backup, set postgres.source.backup: true (docs/disaster-recovery.md). Otherwise give the region an empty archive of its own.',
+  ],
+  COPY_SHARES_ARCHIVE: (r: { place: string; region: string; original: string }): MessageText => [
+    `the region ${r.region} would write into ${r.place}, the archive of ${r.original === '' ? 'a database without a region' : `the region ${r.original}`}`,
+    'For a test copy, name that archive in postgres.source.backup (directory and mount, pgbackrest or barman), and change or remove postgres.archive and backup. To bring back a lost region, keep its name.',
+  ],
   SOURCE_EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
     `extensions of the source are not installed: ${r.extensions}`,
     'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib). If no package exists, run DROP EXTENSION in the source.',
@@ -382,6 +406,10 @@ export const preflightWarnings = {
     `${r.nodes} have the same /etc/machine-id: one is a copy of the other`,
     'On the copy, run rm /etc/machine-id /var/lib/dbus/machine-id; systemd-machine-id-setup. Then create new ssh host keys.',
   ],
+  ORIGINAL_RUNS: (r: { addresses: string }): MessageText => [
+    `PostgreSQL still answers at ${r.addresses}, where the region of the backup ran: two regions would share its archive and its subscriptions`,
+    'Power the former nodes off. For a test copy, give the region another name and an archive of its own.',
+  ],
   SPACE_SHORT: (r: HostDetails & { at: string; free: string; wanted: string }): MessageText => [
     `${r.at} has ${r.free} free, but the data need ${r.wanted}`,
     'Enlarge the volume, or correct postgres.space.',
@@ -511,6 +539,26 @@ export const preflightNotes = {
   SETTINGS_BY_HAND: (r: HostDetails & { file: string; settings: string }): MessageText => [
     `${r.file} has settings that are not in the region file: ${r.settings}`,
     'These settings stay in effect. To have them on all nodes, move them to postgres.settings.',
+  ],
+  BACKUP_PLANNED: (r: { place: string; to: string; backup: string; timeline: number }): MessageText => [
+    `the region is restored from the backup ${r.backup} in ${r.place}, up to ${r.to} on timeline ${String(r.timeline)}`,
+    'For another point, set postgres.source.backup.to.',
+  ],
+  BACKUP_TABLESPACE_MOVES: (r: HostDetails & { location: string; chosen: string }): MessageText => [
+    `the tablespace of ${r.location} is restored into ${r.chosen}, because postgres cannot use its directory, or other data are there`,
+    'To keep its place, mount its volume on all nodes, and create the empty directory for the user postgres.',
+  ],
+  BACKUP_UNREAD: (r: HostDetails & { because: string }): MessageText => [
+    `the backups cannot be checked before the node has its routes: ${r.because}`,
+    'If the restore fails, run the same command again: the preflight then names the cause.',
+  ],
+  BACKUP_RESTORED: (r: { backup: string; lsn: string; commit: string }): MessageText => [
+    `the data are restored up to LSN ${r.lsn}; the last commit is ${r.commit === '' ? `in the backup ${r.backup}` : `from ${r.commit}`}`,
+    'The region does not have later commits. When it runs, you can remove postgres.source.',
+  ],
+  REGION_IS_COPY: (r: { original: string }): MessageText => [
+    `the data are a copy${r.original === '' ? '' : ` of the region ${r.original}`}, so they have a new system identifier, and their subscriptions are disabled`,
+    'Foreign servers and the jobs of extensions still lead to the systems that the original uses: check them.',
   ],
   SOURCE_UNREAD: (r: { because: string }): MessageText => [
     `the extensions, locales and collations of the source could not all be read: ${r.because}`,

@@ -13,6 +13,7 @@ import * as cluster from './goals/cluster.ts';
 import * as configuration from './goals/configuration.ts';
 import { buildFirewallConfiguredGoal } from './goals/firewall.ts';
 import { buildDatabasesPresentGoal } from './goals/data/databases.ts';
+import { buildBackupTakenGoals } from './goals/data/first-backup.ts';
 import * as nodes from './goals/nodes.ts';
 import { buildInstanceInitialisedGoal } from './goals/data/first-instance.ts';
 import * as postgres from './goals/data/standby-data.ts';
@@ -69,6 +70,7 @@ export function listGoals(context: RegionContext): Goal[] {
     server.buildNoPendingRestartGoal,
     buildMonitoringRunningGoals,
     buildJobsInstalledGoal,
+    buildBackupTakenGoals,
   ];
   return goals.flatMap((goal) => goal(context));
 }

@@ -15,6 +15,7 @@ import {
   type UntypedMapping,
   type UnvalidatedNode,
 } from './consistency/untyped-values.ts';
+import { findBackupSourceProblems } from './consistency/backup-source.ts';
 import { findResourceIdProblems } from './consistency/resource-ids.ts';
 import { findRoleProblems } from './consistency/roles.ts';
 import { findSecretProblems } from './consistency/secrets.ts';
@@ -40,6 +41,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findResourceIdProblems(top),
     ...findSecretProblems(top),
     ...findSourceProblems(toMapping(top['postgres'])['source']),
+    ...findBackupSourceProblems(top),
     ...findRoleProblems(toMapping(top['postgres'])),
     ...findAccessProblems(toMapping(top['postgres']), {
       hasFirewall: top['firewall'] !== undefined,
@@ -182,12 +184,14 @@ function findSynchronousStandbyProblems(replication: UntypedMapping, nodes: numb
   return nodes > 0 && given >= nodes ? problem(`at most the number of standbys, ${String(nodes - 1)}`) : [];
 }
 
-const sourceKeys = ['in_place', 'tar', 'clone', 'dump', 'dump_file', 'upgrade'];
+const sourceKeys = ['in_place', 'tar', 'clone', 'dump', 'dump_file', 'upgrade', 'backup'];
 
 /** Checks that `postgres.source` names exactly one way to take over an existing database. */
 function findSourceProblems(source: unknown): Problem[] {
   const ways = Object.keys(toMapping(source)).filter((way) => sourceKeys.includes(way));
   if (source === undefined || ways.length === 1) return [];
   const given = ways.length === 0 ? 'none of them' : ways.join(' and ');
-  return [{ path: 'postgres.source', given, expected: 'one of in_place, tar, clone, dump, dump_file and upgrade' }];
+  return [
+    { path: 'postgres.source', given, expected: 'one of in_place, tar, clone, dump, dump_file, upgrade and backup' },
+  ];
 }

@@ -13,6 +13,7 @@ export function listFileKeys(schema: z.ZodType): readonly FileKey[] {
 function listInnerKeys(type: z.ZodType, path: string): readonly FileKey[] {
   const bare = unwrapType(type);
   if (bare instanceof z.ZodArray) return listInnerKeys(bare.element as z.ZodType, `${path}[]`);
+  if (bare instanceof z.ZodUnion) return listInnerKeys(bare.options[0] as z.ZodType, path);
   if (!(bare instanceof z.ZodObject)) return [];
   return Object.entries(bare.shape as Record<string, z.ZodType>).flatMap(([name, inner]) => {
     const here = path === '' ? name : `${path}.${name}`;

@@ -69,6 +69,11 @@ export function mapping<S extends z.ZodRawShape>(shape: S) {
   return registerExpectedValue(z.strictObject(shape, { error }), 'a mapping');
 }
 
+/** Returns the Zod type of a mapping that also has short forms, each of which is transformed into such a mapping. */
+export function mappingOrShortForm<T>(keys: z.ZodType<T>, shortForms: readonly z.ZodType<T>[], must: string) {
+  return registerExpectedValue(z.union([keys, ...shortForms], { error: must }), must);
+}
+
 function describeUnknownKey(given: unknown, known: readonly string[]): string {
   const meant = (Array.isArray(given) ? given : []).map(String).flatMap((one) => findClosestWord(one, known) ?? []);
   return `no such key${formatSuggestion(meant.length === 0 ? undefined : meant.join(', '))}; the keys here are ${known.join(', ')}`;

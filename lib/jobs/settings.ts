@@ -9,7 +9,7 @@ import { parseJson } from '../json.ts';
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
 /** The name of a pgBackRest stanza or of a Barman server. */
-const stanzaOrServerName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
+export const stanzaOrServerName = text('a name of letters, digits, - and _', /^\w[\w-]{0,62}$/);
 
 export const backupSchema = mapping({
   hour: key(integer(0, 23).default(1), 'hour of the daily backup, in the time zone of the nodes', '1'),

@@ -2,7 +2,8 @@
 import { onTestbed } from '../suite/on-testbed.ts';
 import { runSuite } from '../suite/suite.ts';
 import { backupCase } from './backups.ts';
+import { disasterCase } from './disaster.ts';
 import { poolerCase } from './poolers.ts';
 import { plugCase } from './plug.ts';
 
-await runSuite({ cases: [backupCase, poolerCase, plugCase], play: onTestbed() });
+await runSuite({ cases: [backupCase, disasterCase, poolerCase, plugCase], play: onTestbed() });

@@ -13,6 +13,8 @@ import {
 import { measureArchiveSpaceProgram, formatCapacityScript } from '../../bootstrap/inventory/capacity.ts';
 import { installScripts } from '../../bootstrap/inventory/packages.ts';
 import { authorityPrograms } from '../../bootstrap/certificates/authority.ts';
+import { buildCopyCommands } from '../../bootstrap/plan/goals/data/source-copies.ts';
+import { inspectBackupsCommand } from '../../bootstrap/restore/inspection.ts';
 import { listGoals } from '../../bootstrap/plan/plan.ts';
 import { formatProbeScript } from '../../bootstrap/look/probe.ts';
 import { sbdPrograms } from '../../bootstrap/files/sbd.ts';
@@ -140,6 +142,14 @@ function verifyScripts(): Programs {
   };
 }
 
+function backupSourceScripts(): readonly Programs[] {
+  const context = aContext(aSpec({ postgres: { ...aFile.postgres, archive, source: { backup: true } }, backup: {} }));
+  const source = { place: { tool: 'cfha', name: '/srv/wal' }, to: 'latest', options: [] } as const;
+  const { discard, fill } = buildCopyCommands(context);
+  const inspection = { on: 'db1', summary: '', run: inspectBackupsCommand(context, source).argv };
+  return [...discard, ...fill, inspection].map(within);
+}
+
 function pairScripts(): readonly Programs[] {
   const context = aPairContext();
   const commands = listPairGoals(context).flatMap((goal) => goal.commands(bareFacts(context)));
@@ -158,6 +168,7 @@ export async function shellPrograms(): Promise<Programs> {
   const fire = programs.map((program) => [`firewall-${program}`, formatFirewallScript(firewall, program)]);
   const all: readonly Programs[] = [
     ...pairScripts(),
+    ...backupSourceScripts(),
     ...specs.map(scriptsOf),
     ...commands.map(within),
     Object.fromEntries(fire) as Programs,

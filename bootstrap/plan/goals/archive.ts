@@ -4,13 +4,16 @@ import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { executablePath } from '../../inventory/paths.ts';
+import { keepsSystemId } from '../../restore/backup-source.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
 export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
   if (archive === undefined) return [];
-  return [archive.by === 'own' ? buildArchiveProgramsRunnableGoal(context) : buildArchiveConfiguredGoal(context)];
+  return archive.by === 'own'
+    ? [buildArchiveProgramsRunnableGoal(context)]
+    : [buildArchiveConfiguredGoal(context, archive)];
 }
 
 /** Returns the goals for the WAL archive that need a PostgreSQL instance on the first node. */
@@ -32,15 +35,35 @@ function buildArchiveProgramsRunnableGoal(context: RegionContext): Goal {
   };
 }
 
-function buildArchiveConfiguredGoal(context: RegionContext): Goal {
+/**
+ * Returns a problem if the archive is in use, although bootstrap is about to create a new database system. The preflight reports the same,
+ * unless the node could not reach the archive yet.
+ */
+function listUsedArchiveProblems(
+  { spec, layout: { first } }: RegionContext,
+  directory: string,
+  facts: Facts,
+): string[] {
+  const { archive, data } = getHostFacts(facts, first.name);
+  const isNew = (data.state === 'absent' || data.state === 'empty') && !keepsSystemId(spec);
+  return isNew && archive !== undefined
+    ? [
+        `${first.name}: ${directory} is the archive of another database system, ${archive.systemId}: use an empty directory, or postgres.source.backup`,
+      ]
+    : [];
+}
+
+function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaArchive): Goal {
   const { archiveFiles } = context;
   const all = listNodeNames(context);
   const missing = (host: HostFacts) => archiveFiles.filter((file) => !isFileUpToDate(file, host));
   return {
     id: 'archive/files',
     title: 'the settings of the WAL archive and its timer are installed on all nodes',
-    lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
+    lacks: (facts) => [
+      ...listUsedArchiveProblems(context, directory, facts),
+      ...listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
+    ],
     commands: (facts) =>
       all.flatMap((name) => {
         const wanted = missing(getHostFacts(facts, name));

@@ -2,6 +2,7 @@
 import { accessSchema } from './access.ts';
 import { agentParametersSchema } from './agent.ts';
 import { archiveSchema } from './archive.ts';
+import { backupSourceSchema } from './backup-source.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 import { databasesSchema, extensionsKey, rolesSchema } from './roles.ts';
 import { settingsSchema } from './settings.ts';
@@ -107,6 +108,11 @@ const sourceSchema = mapping({
     'upgrade a copy of the data of an earlier major version with pg_upgrade; the old directory stays as it is',
     'no directory',
   ),
+  backup: key(
+    backupSourceSchema.optional(),
+    'restore a backup and replay the archived WAL: after the loss of all nodes, or for a test copy ([disaster recovery](disaster-recovery.md))',
+    'no backup',
+  ),
 });
 
 export const postgresSchema = mapping({
@@ -129,7 +135,7 @@ export const postgresSchema = mapping({
   roles: key(rolesSchema.default([]), 'more roles', 'none; cfha drops no role'),
   source: key(
     sourceSchema.optional(),
-    'an existing database that the region takes over, in one of six ways; `in_place`, `tar` and `clone` need the same major version ([all ways](bring-your-database.md))',
+    'an existing database that the region takes over, in one of seven ways; `in_place`, `tar`, `clone` and `backup` need the same major version ([all ways](bring-your-database.md))',
     'a new database is created',
   ),
   application: key(

@@ -267,5 +267,25 @@ export const ofSources = [
   ...['SOURCE_LEFT_BEHIND', 'SOURCE_TO_CHECK', 'SOURCE_TABLESPACE_MISSING', 'SOURCE_SPACE_SHORT', 'SOURCE_LOCKS_SHORT'],
 ] as const;
 
+/** Findings about `postgres.source.backup`: provoked in test/production/backup-source-cases.ts. */
+export const ofBackups = [
+  ...[
+    'BACKUP_MISSING',
+    'BACKUP_OUT_OF_REACH',
+    'BACKUP_VERSION',
+    'ARCHIVE_UID',
+    'ARCHIVE_OF_OTHER',
+    'COPY_SHARES_ARCHIVE',
+  ],
+  ...[
+    'ORIGINAL_RUNS',
+    'BACKUP_PLANNED',
+    'BACKUP_UNREAD',
+    'BACKUP_RESTORED',
+    'BACKUP_TABLESPACE_MOVES',
+    'REGION_IS_COPY',
+  ],
+] as const;
+
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;

@@ -3,6 +3,7 @@ import { preflightErrors, preflightNotes, preflightWarnings } from '../../../boo
 import { isSentence } from '../../scenarios/preflight/findings.ts';
 import {
   ofAdoption,
+  ofBackups,
   ofDisks,
   ofSbd,
   ofPrograms,
@@ -18,6 +19,7 @@ describe('what the preflight may find', () => {
   it('is provoked on the testbed, each once', () => {
     const provoked = [
       ...provocations.flatMap(({ all }) => all.map(({ code }) => code)),
+      ...ofBackups,
       ...ofDisks,
       ...ofSbd,
       ...ofAdoption,

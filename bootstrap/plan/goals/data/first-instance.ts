@@ -1,5 +1,4 @@
-// The goal that the first node has a PostgreSQL instance. The instance is created by initdb, unpacked from a tar file, copied from a
-// running server or a dump, upgraded, or taken over in place.
+// The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from `postgres.source`.
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
 import { getHostFacts } from '../../../look/facts.ts';
@@ -95,9 +94,9 @@ function listInPlaceTakeoverCommands(context: RegionContext): Command[] {
 function listFillDataDirectoryCommands(context: RegionContext): Command[] {
   const { spec, layout } = context;
   const { building, bindir } = layout;
-  const { source, locale } = spec.postgres;
-  if ((source?.tar ?? source?.clone) !== undefined) return [];
-  if (source?.upgrade !== undefined) return [...listUpgradeCommands(context, source.upgrade)];
+  const { source = {}, locale } = spec.postgres;
+  if ((source.tar ?? source.clone ?? source.backup) !== undefined) return [];
+  if (source.upgrade !== undefined) return [...listUpgradeCommands(context, source.upgrade)];
   const initdb = [
     `${bindir}/initdb`,
     '-D',
@@ -118,7 +117,8 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     'listen_addresses=',
     `unix_socket_directories=${folder}`,
     'logging_collector=off',
-    'archive_mode=off',
+    // The WAL of restored data stays queued, so that the region's archive gets no gap.
+    ...(spec.postgres.source?.backup === undefined ? ['archive_mode=off'] : ['archive_mode=on', 'archive_command=']),
     `port=${spec.postgres.port}`,
     // No commit waits for a standby of the source, and no subscription or job of an extension changes the copy.
     ...(spec.postgres.source === undefined
@@ -209,6 +209,7 @@ const pastTenseBySourceKey = [
 function describeDataSource({ spec }: RegionContext): string {
   const { source = {} } = spec.postgres;
   if (source.in_place === true) return 'taken over in place';
+  if (source.backup !== undefined) return 'restored from a backup';
   const [, verb] = pastTenseBySourceKey.find(([way]) => source[way] !== undefined) ?? [];
   return verb === undefined ? 'initialised' : `${verb} from ${findSourceLocation(source) ?? ''}`;
 }

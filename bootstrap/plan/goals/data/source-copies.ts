@@ -12,7 +12,11 @@ import type { PrivateServer } from '../../../files/source/clients.ts';
 import { buildTablespaceArgvs, type Destination } from '../../../files/source/tablespaces.ts';
 import { formatConnectionString } from '../../../look/probe.ts';
 import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
+import { findBackupSource, type BackupSource } from '../../../restore/backup-source.ts';
+import { collectSettingsArgv } from '../../../restore/former-settings.ts';
+import { placeTablespacesArgv } from '../../../restore/places.ts';
 import type { Command } from '../../goal.ts';
+import { buildRestoreCommands } from './restored-instance.ts';
 import { asServiceUserArgv } from './standby-data.ts';
 
 type Server = Parameters<typeof formatConnectionString>[0];
@@ -119,7 +123,31 @@ function buildTarCommands(context: RegionContext, tar: string): CopyCommands {
   );
 }
 
+function buildBackupCommands(context: RegionContext, source: BackupSource): CopyCommands {
+  const { building, version } = context.layout;
+  const tablespaces = buildTablespaceCommands(context);
+  const { stop, restore, separate } = buildRestoreCommands(context, source);
+  return {
+    ...tablespaces,
+    discard: [stop, ...tablespaces.discard],
+    fill: [
+      restore,
+      buildCommand(context, 'place the tablespaces', placeTablespacesArgv(describeDestination(context), building)),
+      separate,
+      buildCommand(context, 'collect the settings of the backup', collectSettingsArgv(context)),
+      buildCarrySettingsCommand(context, building),
+      buildRootCommand(
+        context,
+        'adapt the settings of the restored instance',
+        adaptImportedDataArgv(building, version),
+      ),
+    ],
+  };
+}
+
 export function buildCopyCommands(context: RegionContext): CopyCommands {
+  const backup = findBackupSource(context.spec);
+  if (backup !== undefined) return buildBackupCommands(context, backup);
   const { dump, clone, tar, upgrade } = context.spec.postgres.source ?? {};
   if (dump !== undefined) return buildDumpCommands(context, dump);
   if (clone !== undefined) return buildCloneCommands(context, clone);

@@ -62,9 +62,9 @@ function listObstacles(way: PlacedWay, { obstacles, tablespaces }: SourcePlaceme
   return [...obstacles, findInnerTablespace(data, unmoved) ?? []].flat();
 }
 
-function listPlaceFindings(
+export function listPlaceFindings(
   host: string,
-  { bytes, tablespaces }: SourcePlacement,
+  { bytes, tablespaces }: Pick<SourcePlacement, 'bytes' | 'tablespaces'>,
   places: readonly (Place | undefined)[],
 ): Message[] {
   const sizes = [bytes, ...tablespaces.map((one) => one.bytes)];

@@ -1,0 +1,69 @@
+// The goal that a region with the key `backup` has a backup. Without one, the archived WAL cannot be restored.
+import { findNewestJobResult } from '../../../../meta/job-results.ts';
+import type { RegionContext } from '../../../context.ts';
+import { executablePath } from '../../../inventory/paths.ts';
+import { findClusterFacts, type Facts } from '../../../look/facts.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { listNodeNames } from '../nodes.ts';
+import { findPrimary } from '../region.ts';
+import { asServiceUserArgv } from './standby-data.ts';
+
+export function buildBackupTakenGoals(context: RegionContext): Goal[] {
+  const { backup } = context.spec;
+  if (backup === undefined) return [];
+  const awaitsArchiving = (facts: Facts): boolean =>
+    Object.values(facts.hosts).some(({ pendingRestart }) => pendingRestart.some(({ name }) => name === 'archive_mode'));
+  return [
+    {
+      id: 'backup/taken',
+      title: 'the region has a backup',
+      withinSeconds: 30,
+      lacks: (facts) => listMissingBackups(context, facts),
+      restarts: (facts) => (awaitsArchiving(facts) ? ['PostgreSQL, which does not archive WAL yet'] : []),
+      commands: (facts) => listBackupCommands(context, findPrimary(context, facts) ?? context.layout.first.name),
+    },
+  ];
+}
+
+function hasSucceededBefore(facts: Facts): boolean {
+  const nodes = Object.entries(findClusterFacts(facts)?.status.nodes ?? {});
+  const results = nodes.map(([name, node]) => ({ name, attributes: node?.attributes.forever ?? {} }));
+  return (findNewestJobResult(results, 'backup')?.succeededAt ?? 0) > 0;
+}
+
+function listMissingBackups({ spec, layout }: RegionContext, facts: Facts): string[] {
+  if (!hasSucceededBefore(facts)) return ['no node has taken a backup'];
+  const directory = spec.postgres.archive?.directory;
+  const isEmpty = directory !== undefined && facts.hosts[layout.first.name]?.hasBackup !== true;
+  return isEmpty ? [`${directory} has no backup`] : [];
+}
+
+// The timer may have started its service a moment ago. That service holds the lock of the backup commands.
+const afterTimerProgram = `while systemctl show -p ActiveState cfha-backup.service | grep -q =activating; do sleep 1; done
+exec "$@"`;
+
+function listBackupCommands(context: RegionContext, primary: string): Command[] {
+  const standby = listNodeNames(context).find((name) => name !== primary);
+  const source = context.spec.backup?.from === 'standby' ? (standby ?? primary) : primary;
+  const runBackup = (on: string, summary: string, command: string): Command => ({
+    ...{ on, summary, showsProgress: true },
+    run: ['sh', '-euc', afterTimerProgram, 'backup', executablePath, 'backup', command],
+  });
+  return [
+    ...listToolPreparations(context, primary),
+    runBackup(source, 'take the first backup', 'take'),
+    ...(source === primary ? [] : [runBackup(primary, 'archive the WAL up to now', 'run')]),
+  ];
+}
+
+/** Both tools refuse a first backup until they have seen the running server. Each command can be repeated. */
+function listToolPreparations({ spec: { backup } }: RegionContext, on: string): Command[] {
+  const { pgbackrest, barman } = backup ?? {};
+  if (pgbackrest !== undefined) {
+    const run = asServiceUserArgv('pgbackrest', `--stanza=${pgbackrest}`, 'stanza-create');
+    return [{ on, summary: `create the stanza ${pgbackrest}, if it is missing`, run }];
+  }
+  if (barman === undefined) return [];
+  const run = asServiceUserArgv('barman', 'switch-wal', '--force', '--archive', '--archive-timeout=300', barman);
+  return [{ on, summary: 'let Barman receive a WAL segment', run }];
+}

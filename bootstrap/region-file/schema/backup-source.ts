@@ -1,0 +1,55 @@
+// Declares the region-file key `postgres.source.backup`: the region is built from a backup and the WAL archive.
+import * as z from 'zod';
+import {
+  absolutePath,
+  flag,
+  integer,
+  key,
+  mapping,
+  mappingOrShortForm,
+  text,
+} from '../../../lib/config-file/values.ts';
+import { stanzaOrServerName } from '../../../lib/jobs/settings.ts';
+import { mountSchema } from './storage.ts';
+
+const target = text(
+  'latest, a time such as "2026-12-19 14:30:05+01", or an LSN such as 3/A1000060',
+  /^(latest|[\dA-F]{1,8}\/[\dA-F]{1,8}|\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d(\.\d{1,6})?)? ?(Z|UTC|[+-]\d\d(:\d\d)?)?)$/,
+);
+
+const keys = mapping({
+  to: key(
+    target.optional(),
+    'where the restore ends; a time without a zone is in the zone of the first node',
+    'latest',
+  ),
+  time: key(target.optional(), 'alias of `to`', '`to`'),
+  timeline: key(integer(1, 999_999_999).optional(), 'timeline of `to`', 'the newest timeline that can be restored'),
+  from: key(
+    text('the ID of a backup', /^\w[\w-]{0,62}$/).optional(),
+    'ID of the backup to start from',
+    'the newest backup before `to`',
+  ),
+  directory: key(
+    absolutePath.optional(),
+    'the archive with the backups, on the first node; cfha only reads it',
+    '`postgres.archive.directory`',
+  ),
+  mount: key(
+    mountSchema.optional(),
+    'file system of `directory`, which cfha mounts only for the restore, and read-only',
+    '`directory` is mounted already',
+  ),
+  pgbackrest: key(stanzaOrServerName.optional(), 'stanza of pgBackRest with the backups', '`backup.pgbackrest`'),
+  barman: key(stanzaOrServerName.optional(), 'server name of Barman with the backups', '`backup.barman`'),
+});
+
+export type BackupSourceKeys = z.infer<typeof keys>;
+
+const shortForms = [
+  flag.transform((): BackupSourceKeys => ({})),
+  z.null().transform((): BackupSourceKeys => ({})),
+  target.transform((to): BackupSourceKeys => ({ to })),
+] as const;
+
+export const backupSourceSchema = mappingOrShortForm(keys, shortForms, 'true, a time, or a mapping');

@@ -1,0 +1,74 @@
+// Runs the preflight's inspections of the region's archive, and of the backups in `postgres.source.backup`.
+import type { RegionContext } from '../context.ts';
+import type { Facts, HostFacts } from '../look/facts.ts';
+import type { Message } from '../messages/messages.ts';
+import { isRegionBuilt } from '../preflight/preflight.ts';
+import {
+  findBackupSource,
+  findOwnPlace,
+  isWrittenByRegion,
+  keepsSystemId,
+  type BackupPlace,
+  type BackupSource,
+} from './backup-source.ts';
+import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
+import { inspectBackupsCommand, inspectOwnerCommand, parsePlaceFacts, type PlaceFacts } from './inspection.ts';
+import { checkPlaces, type Inspector } from './places.ts';
+
+/** Returns the findings about the region's archive. Until the first node has its data, also those about `postgres.source.backup`. */
+export async function collectArchiveFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
+  const { context } = inspector;
+  const first = facts.hosts[context.layout.first.name];
+  // Without the built executable, the preflight fails with NOT_BUILT. A pair of sites has archives of its own.
+  if (first === undefined || context.executable.path === '' || context.spec.pair !== undefined) return [];
+  if (first.data.state === 'ours') return checkArchiveOfData(inspector, first, first.data.systemId);
+  if (isRegionBuilt(context, facts)) return [];
+  const source = findBackupSource(context.spec);
+  return source === undefined ? checkArchiveOfNewData(inspector) : checkBackupSource(inspector, source, facts);
+}
+
+async function inspectOwnPlace({ context, hosts }: Inspector, place: BackupPlace): Promise<PlaceFacts> {
+  const command =
+    place.tool === 'cfha'
+      ? inspectOwnerCommand(context, place)
+      : inspectBackupsCommand(context, { place, to: 'latest', options: [] });
+  return parsePlaceFacts(await hosts.run(context.layout.first.name, command));
+}
+
+const isUnmounted = ({ mount, name }: BackupPlace, { folders }: HostFacts): boolean =>
+  mount !== undefined && folders?.[name]?.from === undefined;
+
+async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemId: string): Promise<Message[]> {
+  const place = findOwnPlace(inspector.context.spec);
+  if (place?.tool !== 'cfha') return [];
+  const mark = isUnmounted(place, host) ? (await inspectOwnPlace(inspector, place)).mark : host.archive;
+  return mark === undefined || mark.systemId === systemId ? [] : [{ code: 'ARCHIVE_OF_OTHER', place: place.name }];
+}
+
+/** An archive that cannot be read yet is no finding: bootstrap creates it, or mounts it and tests it then (goals/archive.ts). */
+async function checkArchiveOfNewData(inspector: Inspector): Promise<Message[]> {
+  const { spec, adoption } = inspector.context;
+  const place = findOwnPlace(spec);
+  if (place === undefined || adoption !== undefined || keepsSystemId(spec)) return [];
+  return listForeignArchiveFindings(place, await inspectOwnPlace(inspector, place));
+}
+
+async function checkBackupSource(inspector: Inspector, source: BackupSource, facts: Facts): Promise<Message[]> {
+  const { context, hosts } = inspector;
+  const { spec, layout } = context;
+  const found = parsePlaceFacts(await hosts.run(layout.first.name, inspectBackupsCommand(context, source)));
+  if (found.problem !== undefined && lacksRoutes(context, facts))
+    return [{ code: 'BACKUP_UNREAD', host: layout.first.name, because: found.problem }];
+  const place = isWrittenByRegion(spec, source.place) ? undefined : findOwnPlace(spec);
+  const own = place && { place, found: await inspectOwnPlace(inspector, place) };
+  return [
+    ...listRestoreFindings(context, { source, found, own }),
+    ...(found.plan === undefined ? [] : await checkPlaces(inspector, found.plan, facts)),
+  ];
+}
+
+/** Whether the first node has yet to get routes of the region file, without which it may not reach the archive. */
+function lacksRoutes({ layout: { first } }: RegionContext, facts: Facts): boolean {
+  const present = facts.hosts[first.name]?.routes ?? [];
+  return first.routes.some(({ to }) => !present.some((route) => route.to === to));
+}
