@@ -68,7 +68,7 @@ restore() { into=$1; shift; with_room "$data" become_client "$here" "$into" pg_r
 copy_database() {
   own=; [ "$1" != postgres ] || own=--exclude-schema=cfha_jobs
   with_room "$data" become_client "$there" "$1" pg_dump --format=directory --jobs="$jobs" --lock-wait-timeout=60000 \${own:+"$own"} \\
-    -f "$work/dump" 2>"$work/warnings" || { cat -- "$work/warnings" >&2; exit 1; }
+    \${flat:+"$flat"} -f "$work/dump" 2>"$work/warnings" || { cat -- "$work/warnings" >&2; exit 1; }
   while IFS= read -r warning; do remark 'kept warning' "$1: $warning"; done <"$work/warnings"
   case $1 in postgres | template1) run_sql "$here" ${workDatabase} "ALTER DATABASE $1 IS_TEMPLATE false; DROP DATABASE $1" ;; esac
   "$bindir/pg_restore" --list --create "$work/dump" >"$work/entries"

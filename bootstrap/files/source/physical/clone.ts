@@ -28,10 +28,10 @@ IFS= read -r password
 bindir=$1 data=$2 there=$3
 set --
 if super=$(run_sql "$there" postgres 'SHOW is_superuser' 2>&1); then
-  locations=$(run_sql "$there" postgres ${quoted(listLocationsSql)} | tr ' ' :)
+  locations=$(run_sql "$there" postgres ${quoted(listLocationsSql)})
 else require_no_tablespace "$there"; locations=; fi
 escape() { printf '%s\\n' "$1" | sed 's/=/\\\\=/g'; }
-for entry in $locations; do
+for entry in $(printf '%s\\n' "$locations" | tr ' ' :); do
   decode "\${entry#*:}"; stage_location "\${entry%:*}" "$decoded"
   set -- "$@" "--tablespace-mapping=$(escape "$decoded")=$(escape "$staged")"
 done
