@@ -5,16 +5,17 @@ import type { Job } from '../../lib/jobs/job.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { openArchive } from './barman/archive.ts';
 import { measureTablespaces, query, readCatalog, type Barman, type Catalog, type Chain } from './barman/catalog.ts';
-import { checkStore, listFailedChecks } from './barman/check.ts';
+import { checkStore } from './barman/check.ts';
 import { directoriesSchema } from './barman/formats.ts';
 import { restoreBackup } from './barman/restore.ts';
+import { takeBackup } from './barman/take.ts';
 import { openWalAccess } from './external/archive.ts';
-import { catchToolError, openToolProgram, ToolError } from './external/program.ts';
+import { openToolProgram } from './external/program.ts';
 import { checkToolWal } from './external/wal-check.ts';
 import type { BackupTool } from './tool.ts';
 
 export function openBarman(job: Job, server: string): BackupTool {
-  const program = { ...openToolProgram(job, ['barman']), server };
+  const program = { ...openToolProgram(job, ['barman'], /classified as WAITING_FOR_WALS/), server };
   let opened: Barman | undefined;
   let lastCatalog: Catalog | undefined;
   const getBarman = async () =>
@@ -30,7 +31,7 @@ export function openBarman(job: Job, server: string): BackupTool {
   return {
     ...wal,
     list: async () => (await refreshCatalog()).backups,
-    take: async () => takeBackup(await getBarman()),
+    take: async () => takeBackup(job, await getBarman()),
     checkBackups: async (only) => checkStore(job, await getBarman(), { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
       checkToolWal(job, wal, { backup, lineage, backups: (await getCatalog()).backups }),
@@ -38,16 +39,4 @@ export function openBarman(job: Job, server: string): BackupTool {
     fetch: async (backup, directory, placeTablespace) =>
       restoreBackup(job, await getBarman(), { chain: await listChain(backup), directory, placeTablespace }),
   };
-}
-
-/** If one of its checks fails, Barman refuses the backup without naming the check. So the error has the failed checks as well. */
-async function takeBackup(barman: Barman): Promise<void> {
-  // Barman refuses a first backup until it has moved a WAL file out of `incoming`.
-  const moved = await catchToolError(barman.run('archive-wal', barman.server));
-  if (moved instanceof ToolError) barman.warn(moved.message);
-  const options = ['--immediate-checkpoint', '--wait', '--wait-timeout=3600'];
-  const result = await catchToolError(barman.run('backup', ...options, barman.server));
-  if (!(result instanceof ToolError)) return;
-  const causes = (await listFailedChecks(barman)).map(({ says }) => says);
-  throw new OperationalError([result.message, ...causes].join('; '));
 }

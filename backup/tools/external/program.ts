@@ -20,12 +20,12 @@ export type ToolProgram = {
   readonly warn: (text: string) => void;
 };
 
-/** `command`: the program, and the options that each call gets. */
-export function openToolProgram(job: Job, command: Argv): ToolProgram {
+/** `command`: the program, and the options that each call gets. `handled`: a warning whose cause cfha removes. */
+export function openToolProgram(job: Job, command: Argv, handled?: RegExp): ToolProgram {
   const [name] = command;
   const printed = new Set<string>();
   const warn = (text: string): void => {
-    if (!printed.has(text)) job.progress(`warning: ${text}`);
+    if (!printed.has(text) && handled?.test(text) !== true) job.progress(`warning: ${text}`);
     printed.add(text);
   };
   const attempt = async (argv: Argv): Promise<Result> => {

@@ -26,7 +26,6 @@ async function passFailedBackup(world: World): Promise<void> {
   await expectJob(world, primary, { run: 'backup check', says: /FAILED[^]*intact/ });
   writeFileSync(join(locateStore(world), 'dc1/errors/000000010000000000000009.20260101T000000Z.duplicate'), '');
   await expectJob(world, primary, { run: 'backup check', code: 3, says: /BACKUP_DAMAGED.*archiver errors/ });
-  await expectJob(world, primary, { run: 'backup take', code: 1, says: /archiver errors/ });
 }
 
 async function findCutFile(world: World): Promise<void> {

@@ -42,6 +42,8 @@ function download(release: OtherRelease, folder: string): void {
   });
   for (const file of globSync(join(apt, '*.deb'))) execFileSync('dpkg-deb', ['-x', file, folder]);
   rmSync(apt, { recursive: true });
+  // The user postgres cannot write Python's cache, and Barman would compile itself at each start.
+  execFileSync('python3', ['-m', 'compileall', '-q', join(folder, 'usr/lib/python3')]);
   writeFileSync(join(folder, 'complete'), '');
 }
 
