@@ -3,11 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expectMovableConfiguration } from '../../update/configuration.ts';
+import { describeReplay } from '../../update/region.ts';
 import { listAcceptSteps, runDirectoryScripts } from '../../update/replacement.ts';
 import { runUpgradeScript, upgradeData, upgradeTrialCopy } from '../../update/upgrade-data.ts';
-import { asPostgres, makeFolder, readValue, startServer } from '../backup/servers.ts';
-import { must, stop, type Instance } from '../rejoin/instance.ts';
-import { expect } from '../scenarios/waiting.ts';
+import { asPostgres, makeFolder, readValue, startPrimary, startServer, startStandby } from '../backup/servers.ts';
+import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
+import { expect, waitUntil } from '../scenarios/waiting.ts';
 import type { Demands } from './fixture/combination.ts';
 import { expectContent, readContent, unloggedRows } from './fixture/content.ts';
 import { addLateTablespace, runScript, startProduction, type Production } from './fixture/database.ts';
@@ -201,6 +202,18 @@ async function upgradeManyRelations(stage: Stage): Promise<void> {
   await expectContent(await startServer(upgraded), content, listChangedKeys(stage));
 }
 
+async function followReplay(stage: Stage): Promise<void> {
+  const primary = await startPrimary(stage);
+  const standby = await startStandby(stage, primary);
+  const { region } = await planNodeUpgrade(stage, standby);
+  for (let round = 0; round < 2; round++) {
+    await sql(primary, 'select pg_switch_wal(); insert into rows values (1)');
+    const says = `db1 replays the WAL segment ${await readValue(primary, 'pg_walfile_name(pg_current_wal_lsn())')}`;
+    await waitUntil(says, async () => (await describeReplay(region, 'db1', standby.data)) === says, 300);
+  }
+  expect((await describeReplay(region, 'db1', primary.data)) === false, 'a primary replays WAL');
+}
+
 const versions = [13, 14, 15, 16, 17] as const;
 
 export const upgradeCases: readonly ProductionCase[] = [
@@ -216,6 +229,7 @@ export const upgradeCases: readonly ProductionCase[] = [
     play: upgradeManyRelations,
   },
   { name: 'update: paths, room and settings are refused before anything changes', versions, play: refuseEarly },
+  { name: 'update: a wait sees the replay of a standby advance', play: followReplay },
   { name: 'update: --back returns to the former tablespaces and WAL', versions, play: rollBack },
   { name: 'source.upgrade: everything is kept, also after interrupted runs', versions, play: upgradeSource },
   { name: 'source.upgrade: the preflight has pg_upgrade check the running source', versions, play: checkRunningSource },
