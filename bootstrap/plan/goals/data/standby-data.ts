@@ -1,7 +1,7 @@
 // The goals that each standby has a base backup of the first node, and that only Pacemaker runs PostgreSQL.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
-import { formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
+import { addFixedSettings, formatPgOptionsAssignment } from '../../../../lib/postgres/client/session-settings.ts';
 import { firstCloneArgvs } from '../../../../lib/postgres/data/clone-script.ts';
 import { layoutFunctions } from '../../../../lib/postgres/data/layout-script.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -84,7 +84,8 @@ export function listBaseBackupCommands(
     {
       on: name,
       summary: 'take a base backup over the network, and verify it',
-      run: psqlAsServiceUserArgv(...take),
+      // The replication role may not choose the language of messages, as `psqlAsServiceUserArgv` would.
+      run: ['env', '-C', '/', `PGOPTIONS=${addFixedSettings({}).options}`, 'runuser', '-u', serviceUser, '--', ...take],
       inputFrom: { on: from.name, run: asServiceUserArgv('sh', '-euc', printWalLinkScript, 'wal-link', data) },
       showsProgress: true,
     },

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '../../../..');
 const known: Readonly<Record<string, string>> = {
   'lib/postgres/wal/walsender.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
-  'lib/postgres/data/clone-script.ts': 'psqlAsServiceUserArgv() has them',
+  'lib/postgres/data/clone-script.ts': 'listBaseBackupCommands() has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
   'bootstrap/plan/goals/data/databases.ts': 'asOwner() has them',
   'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
