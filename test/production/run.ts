@@ -1,18 +1,24 @@
 // The commands that handle data, on a production database with PostgreSQL 13, 15 and 18.
 import { onServers } from '../suite/on-servers.ts';
 import { runSuite } from '../suite/suite.ts';
+import { archiveCases } from './archive-cases.ts';
 import { backupSourceCases } from './backup-source-cases.ts';
 import { confinementCases } from './confinement-cases.ts';
 import { fixtureCases } from './fixture-cases.ts';
 import { forEachVersion } from './fixture/stage.ts';
 import { agentCases } from './rejoin/agent-cases.ts';
 import { walCases } from './rejoin/wal-cases.ts';
+import { restoreCases } from './restore-cases.ts';
 import { sourceCases } from './source-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
+import { upkeepCases } from './upkeep-cases.ts';
 
 const cases = [
   ...fixtureCases,
   ...confinementCases,
+  ...restoreCases,
+  ...archiveCases,
+  ...upkeepCases,
   ...agentCases,
   ...walCases,
   ...sourceCases,
