@@ -97,7 +97,9 @@ async function expectBrought(move: Move, source: Source, before: string): Promis
 export async function byDumpOfOldServer(given: Move): Promise<void> {
   const move = await createOldSource(given);
   expectMessages(await inspect(move, dumped(move)), settingNotes);
-  expectMessages(await expectBrought(move, dumped(move), await describe(move.from)), []);
+  expectMessages(await expectBrought(move, dumped(move), await describe(move.from)), [
+    'SOURCE_LEFT_BEHIND: the region does not get the source’s values of these settings: …work_mem. …',
+  ]);
 }
 
 export async function byUpgradeOfOldData(given: Move): Promise<void> {

@@ -1,5 +1,4 @@
 // Compares a moved server with its source, by an inventory of each (inventory-sql.ts). All programs run as the service user.
-import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { clientFunctions } from './clients.ts';
 import {
@@ -10,7 +9,6 @@ import {
   serverObjectsSql,
   serverRemarksSql,
   serverSettingsSql,
-  type InventoryDepth,
 } from './inventory-sql.ts';
 
 const serverSql = serverSettingsSql + prologueSql + serverObjectsSql + serverRemarksSql;
@@ -69,18 +67,3 @@ require_no_loss() {
   exit 1
 }
 `;
-
-/** A running server. An empty `connection` stands for PGHOST and PGPORT. */
-type InventoriedServer = { readonly bindir: string; readonly connection: string; readonly depth: InventoryDepth };
-
-/** Returns the command that prints the inventory of a server. The output has password hashes. */
-export function printInventoryArgv({ bindir, connection, depth }: InventoriedServer): Argv {
-  const program = `${comparisonFunctions}bindir=$1; print_inventory "$2" "$3"`;
-  return ['sh', '-euc', program, 'inventory', bindir, connection, depth];
-}
-
-/** Returns the command that compares two files of `printInventoryArgv`. The command fails on a loss, and prints the lines for `listMoveNotes`. */
-export function compareInventoriesArgv(source: string, result: string): Argv {
-  const program = `${comparisonFunctions}require_no_loss "$1" "$2" 'The source is unchanged'`;
-  return ['sh', '-euc', program, 'compare', source, result];
-}

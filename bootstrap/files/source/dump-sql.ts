@@ -96,7 +96,7 @@ BEGIN
 END $do$`;
 
 /** The setting of a database that a move has opened. The value is the former connection limit. */
-export const openedSetting = 'cfha.closed_with_limit';
+const openedSetting = 'cfha.closed_with_limit';
 
 // ALTER DATABASE has the option ALLOW_CONNECTIONS since version 9.5.
 const allowConnections = (
