@@ -2,7 +2,6 @@
 // `cfha update`. Root runs each command that starts a server through `confineToDataArgv`.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { formatSettings, type ServerSettings } from '../../../lib/postgres/second-server/settings.ts';
-import type { PrivateServer } from './clients.ts';
 import type { InventoryDepth } from './inventory-sql.ts';
 import { listOldDataWords, type UpgradeSource } from './upgrade/old-data.ts';
 import { upgradePrograms } from './upgrade/programs.ts';
@@ -36,15 +35,4 @@ export function upgradeArgv(source: UpgradeSource, target: UpgradeTarget): Argv 
   const { bindir, settings = {}, data, depth = 'count', inspection = [] } = target;
   const words = [...listOldDataWords(source, bindir), formatSettings(settings), data, depth, ...inspection];
   return ['sh', '-euc', upgradePrograms.upgrade, 'upgrade', ...words];
-}
-
-// pg_upgrade marks the hash indexes of a version before 10 as invalid, and writes the script that rebuilds them.
-const rebuildHashIndexesProgram = `script=$2/reindex_hash.sql
-[ -e "$script" ] || exit 0
-PGOPTIONS='-c statement_timeout=0 -c search_path=pg_catalog' "$1/psql" -XAtqw -v ON_ERROR_STOP=1 -h "$2" -p "$3" -d postgres -f "$script"
-rm -- "$script"`;
-
-/** Returns the command that rebuilds the hash indexes that pg_upgrade has invalidated. The new instance must run. */
-export function rebuildHashIndexesArgv({ bindir, data, port }: PrivateServer): Argv {
-  return ['sh', '-euc', rebuildHashIndexesProgram, 'rebuild-hash', bindir, data, String(port)];
 }

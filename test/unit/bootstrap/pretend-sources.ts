@@ -6,7 +6,7 @@ const needsNewServer: Effect = ({ host }) => (host.unfinished ? undefined : 'no 
 const needsSource: Effect = ({ host, sent }) => (host.unfinished && sent === 'source-secret\n' ? undefined : 'no');
 
 export const sourceEffects = {
-  ...{ restore: needsNewServer, analyze: needsNewServer, 'rebuild-hash': needsNewServer },
+  ...{ restore: needsNewServer, analyze: needsNewServer },
   ...{
     'dump-preload': needsSource,
     'dump-roles': needsSource,

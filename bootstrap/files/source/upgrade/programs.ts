@@ -110,12 +110,15 @@ stop_server "$at" "$old"
 create_new; run_upgrade --link
 start_server "$bindir" "$new" ''
 [ -z "$common" ] || run_sql "$here" postgres ${quoted(writeCommonSettingsSql)} -v "common=$common"
+# pg_upgrade marks the hash indexes of a version before 10 as invalid, and writes the script that rebuilds them
+[ ! -e "$new/cfha-upgrade/reindex_hash.sql" ] || run_sql "$here" postgres "$(cat "$new/cfha-upgrade/reindex_hash.sql")"
 print_inventory "$here" "$depth" >"$work/result"; set_connections ${quoted(setConnectionsSql(false))}
 stop_server "$bindir" "$new"
+# both servers have run with settings of their own, so only the preflight can list those of the source
+sed -i '/^may.server setting/d' "$work/source" "$work/result"
 (require_no_loss "$work/source" "$work/result" 'The upgraded data are not used:') 2>"$work/losses" || fail "$(tr '\\n' ' ' <"$work/losses")"
 cat "$work/auto.conf" >"$new/postgresql.auto.conf"
 { cat "$work/inherited.conf"; print_origins "$wanted" "$origins"; } >>"$new/postgresql.conf"
-[ ! -e "$new/cfha-upgrade/reindex_hash.sql" ] || mv -- "$new/cfha-upgrade/reindex_hash.sql" "$new"
 rm -rf -- "$new/cfha-upgrade" "$new/pg_upgrade_output.d"; sync -f -- "$new"`,
 
   /**

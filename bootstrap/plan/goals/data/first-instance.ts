@@ -22,7 +22,6 @@ import { findSourceLocation } from '../../../region-file/schema.ts';
 import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
 import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
-import { rebuildHashIndexesArgv } from '../../../files/source/upgrade.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
 
 function listFirstInstanceCommands(context: RegionContext): Command[] {
@@ -187,14 +186,7 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
     const collations = buildCollationCommand(context, 'compare the versions of the collations', argv);
     return { before: [...buildCopyCommands(context).load, collations], after: [] };
   }
-  const rebuild = asServiceUserArgv(...rebuildHashIndexesArgv(server));
-  return {
-    before: [
-      buildFirstNodeCommand(context, 'rebuild the hash indexes that pg_upgrade has invalidated', rebuild),
-      analyze,
-    ],
-    after: [],
-  };
+  return { before: [analyze], after: [] };
 }
 
 /** For each key of `postgres.source`: the verb that describes in the output how the instance is created. */

@@ -16,7 +16,6 @@ const known: Readonly<Record<string, string>> = {
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/files/source/dump-file.ts': 'role() has them',
-  'bootstrap/files/source/upgrade.ts': 'its PGOPTIONS have them, for a private server',
   'bootstrap/look/source-script.ts':
     'PostgreSQL 9.2 lacks some of them, so the script sets the search path and a timeout itself',
   'bootstrap/look/probe.ts':
