@@ -58,9 +58,9 @@ barman)
 pgbackrest)
   for label in "$3" "\${3%_*}"; do
     folder=backup/$2/$label/pg_data
-    file=$(pgbackrest repo-ls --filter="^$4([.](gz|bz2|lz4|zst))?\\$" "$folder")
+    file=$(pgbackrest --stanza="$2" --log-level-console=off repo-ls --filter="^$4([.](gz|bz2|lz4|zst))?\\$" "$folder")
     case $file in '') continue ;; *.gz) unpack=gzip ;; *.bz2) unpack=bzip2 ;; *.lz4) unpack=lz4 ;; *.zst) unpack=zstd ;; *) unpack='' ;; esac
-    pgbackrest repo-get "$folder/$file" | if [ -n "$unpack" ]; then "$unpack" -dc; else cat; fi
+    pgbackrest --stanza="$2" --log-level-console=off repo-get "$folder/$file" | if [ -n "$unpack" ]; then "$unpack" -dc; else cat; fi
     break
   done ;;
 esac`;

@@ -4,9 +4,19 @@ import { once } from 'node:events';
 import { existsSync, globSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from '../../bootstrap/plan/goal.ts';
-import { archiveAll, expectJob, flipByte, readValue, take } from '../backup/servers.ts';
+import {
+  addServer,
+  archiveAll,
+  asPostgres,
+  expectJob,
+  flipByte,
+  readValue,
+  startServer,
+  take,
+  untilReplayed,
+} from '../backup/servers.ts';
 import { expectEqual } from '../bring/goals.ts';
-import { stop, type Instance } from '../rejoin/instance.ts';
+import { follow, must, stop, type Instance } from '../rejoin/instance.ts';
 import { expect, waitUntil } from '../scenarios/waiting.ts';
 import { addRegion, startOriginal, type RestoredRegion } from './backup-source/restored-region.ts';
 import { readContent, type Content } from './fixture/content.ts';
@@ -118,6 +128,26 @@ async function copyBesideOriginal(stage: Stage): Promise<void> {
   expectEqual(readArchive(), before, 'the archive of the original');
 }
 
+/** The new system identifier must leave data that can be cloned, archived and restored. */
+async function runCopyAsRegion(stage: Stage): Promise<void> {
+  const original = await startOriginal(stage, only('limits', 'prepared transactions'));
+  await take(stage, original);
+  const content = await workAndArchive(original);
+  await stop(original, 'fast');
+  const own = { ...stage, archive: join(stage.root, 'own') };
+  const copy = addRegion(own);
+  await copy.build({ name: 'test', ...continuing(own, { directory: stage.archive }) });
+  asPostgres(stage.cfha, 'wal', 'init', '--directory', own.archive, '--data', copy.data);
+  await copy.start();
+  const standby = addServer(own);
+  await must(stage.rig, ['pg_basebackup', '-N', '-cfast', '-h', copy.folder, '-D', standby.data]);
+  follow(standby, copy);
+  const settings = `listen_addresses = ''\nrestore_command = ''\nhba_file = '${copy.folder}/trust.conf'`;
+  await untilReplayed(copy, await startServer(standby, settings));
+  await copy.expectContent(content);
+  for (const command of ['take', 'prove', 'check']) await expectJob(own, copy, { run: `backup ${command}` });
+}
+
 /** Starts the restore as bootstrap does, and leaves it running as a lost connection does. */
 async function leaveRunning({ children }: Stage, { run: [program, ...words] }: Command): Promise<void> {
   const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -215,6 +245,7 @@ async function passDamage(stage: Stage): Promise<void> {
 export const backupSourceCases: readonly ProductionCase[] = [
   { name: 'source.backup: a lost region comes back with its content, tablespaces and settings, and continues its archive', play: bringBack },
   { name: 'source.backup: a test copy at a time, beside the running original, changes nothing of the original', play: copyBesideOriginal },
+  { name: 'source.backup: a copy gets a standby, and backups in an archive of its own', play: runCopyAsRegion },
   { name: 'source.backup: interrupted runs leave nothing behind', play: interrupt },
   { name: 'source.backup: the preflight names what prevents the restore', play: refuse },
   { name: 'source.backup: a damaged backup gives no region, and an older one does', play: passDamage },
