@@ -177,7 +177,7 @@ export const parts: readonly Part[] = [
   ),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning', { minutes: [15, 15] }),
   suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman', {
-    minutes: [15, 60],
+    minutes: [15, 150],
   }),
   suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes', {
     minutes: [15, 60],

@@ -5,7 +5,17 @@ import { basename, join } from 'node:path';
 import { sql, stop } from '../../rejoin/instance.ts';
 import { expect } from '../../scenarios/waiting.ts';
 import { addRow, expectRestore } from '../points.ts';
-import { archiveAll, expectJob, failOver, flipByte, startStandby, take, untilTrue, type World } from '../servers.ts';
+import {
+  archiveAll,
+  asPostgres,
+  expectJob,
+  failOver,
+  flipByte,
+  startStandby,
+  take,
+  untilTrue,
+  type World,
+} from '../servers.ts';
 import { onReleases, type ToolName } from './releases.ts';
 import { configure, findFile, locateStore, startArchivingPrimary, uncompressed } from './stores.ts';
 
@@ -22,13 +32,14 @@ async function findDiscardedWal(world: World, tool: ToolName): Promise<void> {
 }
 
 async function restoreFromReadOnlyStore(world: World, tool: ToolName): Promise<void> {
-  const lines = { pgbackrest: ['compress-type=lz4'], barman: [] };
-  const primary = await startArchivingPrimary(world, { tool, lines: lines[tool] });
+  const primary = await startArchivingPrimary(world, { tool, lines: uncompressed[tool] });
   const store = locateStore(world);
   await take(world, primary);
   const last = await addRow(primary);
   await archiveAll(primary);
   await stop(primary, 'immediate');
+  // barman recover first moves the files that wait in incoming.
+  if (tool === 'barman') asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
   execFileSync('mount', ['--bind', '--read-only', store, store]);
   try {
     await expectJob(world, primary, { run: 'backup list', says: /can reach times/ });
