@@ -119,6 +119,8 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     // The WAL of restored data stays queued, so that the region's archive gets no gap.
     ...(spec.postgres.source?.backup === undefined ? ['archive_mode=off'] : ['archive_mode=on', 'archive_command=']),
     `port=${spec.postgres.port}`,
+    // A restore would wait for the disk at each object. All files are flushed before the rename.
+    ...(spec.postgres.source?.dump === undefined ? [] : ['fsync=off']),
     // No commit waits for a standby of the source, and no subscription or job of an extension changes the copy.
     ...(spec.postgres.source === undefined
       ? []
