@@ -578,11 +578,11 @@ export const preflightNotes = {
   ],
   SOURCE_LEFT_BEHIND: (r: { what: string; names: string; remedy: string }): MessageText => [
     `the region does not get ${r.what}: ${r.names}`,
-    r.remedy,
+    `${r.remedy}.`,
   ],
   SOURCE_TO_CHECK: (r: { what: string; names: string; remedy: string }): MessageText => [
     `the copy of the source has ${r.what}: ${r.names}`,
-    r.remedy,
+    `${r.remedy}.`,
   ],
   SOURCE_COLLATION: (r: {
     database: string;
