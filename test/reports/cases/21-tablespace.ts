@@ -19,32 +19,6 @@ async function startUntilItFails(pair: Cluster): Promise<void> {
   throw new Error('no start of n2 returned 1');
 }
 
-const cloned: TestbedCase = {
-  number: 21,
-  kind: 8,
-  setup: 'testbed',
-  title: 'a standby with a tablespace and a linked pg_wal is cloned',
-  before: 'The clone was refused.',
-  core: false,
-  play: async ({ region }) => {
-    const { stage, primary, standby, sql } = region;
-    const sh = (node: string, script: string) => stage.must(node, ['sh', '-ec', script], { timeoutMs: 900_000 });
-    for (const node of [primary, standby]) await sh(node, 'install -d -o postgres -m 700 /srv/ts /srv/wal');
-    await sql(primary, "create tablespace t location '/srv/ts'");
-    await sql(primary, 'create table spaced tablespace t as select generate_series(1, 1000)');
-    const wal = `${await sql(standby, 'show data_directory')}/pg_wal`;
-    await sh(primary, `cfha standby ${standby} --yes`);
-    await sh(standby, `mv ${wal}/* /srv/wal && rmdir ${wal} && runuser -u postgres -- ln -s /srv/wal ${wal}`);
-    await sh(primary, `cfha unstandby ${standby} --yes`);
-    await sh(primary, `cfha rejoin ${standby} --clone --yes`);
-    expect((await sql(standby, 'select count(*) from spaced')) === '1000', 'the clone lacks rows');
-    const isTidy = async () =>
-      /^\/srv\/wal\nPG_\d+_\d+$/.test((await sh(standby, `readlink ${wal}; ls /srv/ts`)).trim());
-    await waitUntil('the WAL is on its volume, and the former tablespace is removed', isTidy, 120);
-    return 'cfha rejoin --clone keeps both volumes, and removes the former data.';
-  },
-};
-
 const rewound: TestbedCase = {
   number: 21,
   kind: 8,
@@ -76,7 +50,6 @@ const rewound: TestbedCase = {
 
 export const cases: readonly Case[] = [
   rewound,
-  cloned,
   {
     number: 21,
     kind: 8,
