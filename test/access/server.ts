@@ -53,7 +53,7 @@ export function contextOf({ root, port, bindir }: Server, postgres: object = {},
   });
 }
 
-const run = (argv: Argv, input = ''): Promise<Result> => localExec({ argv, input, timeoutMs: 600_000 });
+const run = (argv: Argv, input = ''): Promise<Result> => localExec({ argv, input, timeoutMs: 3_600_000 });
 
 /** Runs a command that must succeed, and returns its output. */
 export async function must(argv: Argv, input?: string): Promise<string> {
