@@ -54,16 +54,19 @@ async function restoreIncrementalBackup(world: World): Promise<void> {
   await sql(primary, `create tablespace fast location '${world.root}/space'`);
   await sql(primary, 'alter table rows set tablespace fast');
   await sql(primary, 'insert into rows select generate_series(1, 2000)');
-  await sql(primary, 'checkpoint');
+  await sql(primary, 'vacuum (freeze) rows'); // so that only one page changes later
   await expectJob(world, primary, { run: 'backup take' });
   const last = await addRow(primary);
-  asPostgres('barman', '--quiet', 'backup', '--incremental=latest', '--immediate-checkpoint', '--wait', 'dc1');
+  asPostgres('barman', '--quiet', 'backup', '--incremental=latest', '--immediate-checkpoint', 'dc1');
+  await archiveSegment(primary);
+  asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
+  asPostgres('barman', '--quiet', 'check-backup', 'dc1', 'latest');
   await expectJob(world, primary, { run: 'backup list', says: /incremental/ });
   await expectRestore(world, primary, { ...last, to: 'latest' });
   await expectJob(world, primary, { run: 'backup check', says: /intact/ });
   configure(world, primary, { tool, lines: ['minimum_redundancy = 3'] });
   await expectJob(world, primary, { run: 'backup check', code: 3, says: /minimum redundancy/ });
-  flipByte(findFile(`${locateStore(world)}/dc1/base/*/data/pg_tblspc/*/*/*/INCREMENTAL.*[0-9]`), 12_000);
+  flipByte(findFile(`${locateStore(world)}/dc1/base/*/[0-9]*/PG_*/*/INCREMENTAL.*[0-9]`), 12_000);
   const run = `backup restore --to latest --into ${addServer(world).data}`;
   await expectJob(world, primary, { run, code: 1, says: /checksum mismatch.*INCREMENTAL/ });
 }
