@@ -3,7 +3,7 @@
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../context.ts';
-import { clientFunctions } from '../files/source/clients.ts';
+import { remarkFunction } from '../files/source/clients.ts';
 import { listDestinationWords, tablespaceFunctions, type Destination } from '../files/source/tablespaces.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { parseScriptOutput } from '../inventory/script-output.ts';
@@ -19,7 +19,7 @@ import type { PlannedRestore } from './inspection.ts';
 export type Inspector = { readonly context: RegionContext; readonly hosts: Pick<Hosts, 'run'> };
 
 // The restore has left such a tablespace in cfha_tablespaces/OID.
-const placeProgram = `${tablespaceFunctions}${clientFunctions}umask 077
+const placeProgram = `${tablespaceFunctions}${remarkFunction}umask 077
 for files in "$1"/cfha_tablespaces/[0-9]*; do
   [ -d "$files" ] || continue
   stage_location "\${files##*/}" ''

@@ -14,7 +14,7 @@ work=$work unshare --mount --propagation=private sh -euc "$@"`;
 
 // The shell function `open_place` sets `archive` to the path of the read-only archive, and writes the settings for `cfha backup` to
 // $work/jobs.json. A device that is mounted already refuses the option ro, so that mount is made read-only afterwards.
-const openPlaceFunction = `mount -n -t tmpfs -o mode=755 cfha "$work"
+const openPlaceFunction = `mount -n -t tmpfs -o mode=755 cfha "\${work:?}"
 open_place() {
   archive=$name
   if [ "$tool" = cfha ]; then

@@ -22,7 +22,7 @@ find . -mindepth 1 -maxdepth 1 -exec mv -t .. -- {} +
 cd ..; rmdir cfha-restored`;
 
 const restoreProgram = `open_place
-mkdir -p -m 755 /run/cfha-jobs
+install -d -m 755 /run/cfha-jobs
 (umask 077; exec 9>${lockFile}; flock 9; exec sh -c 'echo $$ >&9; exec "$@"' restore "$executable" backup restore --json \\
   --settings "$work/jobs.json" --stage-free-tablespaces --into "$building/cfha-restored" "$@") >"$work/result" || {
   echo 'In the region file, --to, --timeline and --from are the keys to, timeline and from of postgres.source.backup' >&2

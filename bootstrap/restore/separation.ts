@@ -11,7 +11,7 @@ import { findOwnArchiveCommand, isWrittenByRegion, type BackupPlace } from './ba
 // - The data get a new system identifier, the first 8 bytes of pg_control. `cfha wal`, pgBackRest and PostgreSQL's replication compare it, and
 //   so refuse the copy from then on, whatever a later region file says. pg_resetwal writes the file's checksum and a first WAL segment; it
 //   loses nothing after a clean shutdown. pg_createsubscriber separates a copy in the same way.
-const separateCopyProgram = `cd "$building"
+const separateCopyProgram = `cd "$building" || exit 1
 fail() { echo "$*" >&2; exit 1; }
 control() { LC_ALL=C "$bindir/pg_controldata" -D . | sed -n "s/^$1: *//p"; }
 touch cfha.conf

@@ -14,7 +14,7 @@ const placesSql = `select coalesce(pg_relation_filepath($1::oid), '') as file, p
 
 /**
  * Returns what a task will write. A rebuild writes the new index beside the old one, and as much again as WAL, of which checkpoints keep
- * about max_wal_size. Its sort needs the same size on disk, unless it fits into memory. `session`: in the task's database.
+ * about max_wal_size. The sort needs the same size on disk, unless it fits into memory. `session`: in the task's database.
  */
 export async function listDemands(data: string, task: Task, { query }: Session): Promise<readonly Demand[]> {
   const demand = (path: string, bytes: number): Demand => ({ path: realpathSync(join(data, path)), bytes });

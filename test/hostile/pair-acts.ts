@@ -16,7 +16,7 @@ const acts: Readonly<Record<string, (site: Site) => unknown>> = {
   },
   settle: (site) => {
     writeStandbyFiles(site, site.spec.postgres.data);
-    removeReplacedSiteData(site);
+    return removeReplacedSiteData(site);
   },
 };
 

@@ -27,7 +27,7 @@ export type RecordedBackup = {
   readonly end?: Lsn | undefined;
 };
 
-/** Returns the segments that a recovery reads. It reads no partial segment, none of an abandoned timeline, and none that is truncated. */
+/** Returns the segments that a recovery reads: none that is partial, truncated or of an abandoned timeline. */
 export function listReadableSegments({ listing, history, segmentBytes }: ReachFacts): readonly WalFile[] {
   return listing.files.filter(
     ({ name, wal, bytes }) =>

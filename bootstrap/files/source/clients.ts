@@ -37,6 +37,10 @@ NR == 1 { v = $1 + 0; set("v94", v >= 90400); set("v10", v >= 100000); set("v12"
 const listDatabasesSql = `SELECT translate(encode(textsend(datname::text), 'base64'), chr(10), '') FROM pg_database
   WHERE datallowconn AND datconnlimit <> -2 AND datname <> 'template0' ORDER BY datname`;
 
+/** The shell function `remark KIND NAME`, which prints a line for `listMoveNotes`. */
+export const remarkFunction = `remark() { printf 'remark %s\\t%s\\n' "$1" "$(printf '%s' "$2" | tr '\\t\\n' '??')"; }
+`;
+
 /**
  * Shell functions that need the variable `bindir`, and use `password` and the time limit `seconds` if these are set. With the client
  * encoding SQL_ASCII no server converts any text, so names and rows keep their bytes. The name of a database is passed in PGDATABASE,
@@ -46,7 +50,7 @@ const listDatabasesSql = `SELECT translate(encode(textsend(datname::text), 'base
  * - `run_sql CONNECTION DATABASE SQL …` runs a script of psql. Further arguments are options of psql.
  * - `run_script CONNECTION DATABASE SQL [DEPTH]` first sets the switches for `onlyIf`, by the server's version and the `InventoryDepth`.
  * - `each_database CONNECTION COMMAND …` runs the command with the name of each database that admits connections as its last argument.
- * - `decode BASE64` sets the variable `decoded`, and `remark KIND NAME` prints a line for `listMoveNotes`.
+ * - `decode BASE64` sets the variable `decoded`. `remarkFunction` is included.
  */
 export const clientFunctions = `become_client() {
   export PGDATABASE="$2" PGPASSWORD="\${password:-}" PGREQUIREAUTH='!password' PGCLIENTENCODING="\${encoding:-SQL_ASCII}"
@@ -71,8 +75,7 @@ each_database() (
   shift
   for name in $names; do decode "$name"; "$@" "$decoded"; done
 )
-remark() { printf 'remark %s\\t%s\\n' "$1" "$(printf '%s' "$2" | tr '\\t\\n' '??')"; }
-`;
+${remarkFunction}`;
 
 /**
  * The shell function `with_room DIRECTORY COMMAND …` runs a command that fills a data directory and its tablespaces. The function ends the command when one of their file systems has less than 512 MB and less than a twentieth free. The source may be using the same file system.

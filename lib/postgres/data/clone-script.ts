@@ -42,7 +42,7 @@ require_room() {
 // What an interrupted run has left counts as free, because the next run removes it first. The former WAL leaves its volume, and goes into
 // the former data directory.
 const copyFunctions = `${sourceFunctions}
-copy_kb() { echo $(($1 / 1024 * ${Math.round(copyGrowth * 100)} / 100 + $2 - $(used_kb "$3"))); }
+copy_kb() { echo $(($1 * ${Math.round(copyGrowth * 100)} / 102400 + $2 - $(used_kb "$3"))); }
 demand_tablespace() { demand "$location" "$(copy_kb "$bytes" 16384 "$location/cfha-copying")"; }
 list_demands() {
   demand "\${data%/*}/" "$(copy_kb "\${source%%|*}" ${copyReserveBytes / 1024} "$copy")" 'next to the data directory'
@@ -100,15 +100,16 @@ add_link() {
   [ ! -e "$data/pg_tblspc/$oid" ] || return 0
   make_location "$location"; mkdir -p -- "$location/cfha-rewinding"; relink "$data/pg_tblspc/$oid" "$location/cfha-rewinding"
 }
+data=$1 source=$3; shift 3
 `;
 
 /** The programs around pg_rewind. Arguments: as for `cloneScripts`, with an unused second one. */
 export const rewindScripts = {
   /** Fails if this node cannot hold the primary's tablespaces, or what the primary has gained. Changes nothing. */
-  check: `${rewindFunctions}${takeArguments}each_tablespace require_location; demands=$(list_demands); require_room "$demands"`,
-  before: `${rewindFunctions}${takeArguments}move_tablespaces "$data" cfha-rewinding; each_tablespace add_link`,
+  check: `${rewindFunctions}each_tablespace require_location; demands=$(list_demands); require_room "$demands"`,
+  before: `${rewindFunctions}move_tablespaces "$data" cfha-rewinding; each_tablespace add_link`,
   /** What remains in a side directory has come from the primary, and is not part of its data. */
-  after: `${rewindFunctions}${takeArguments}move_tablespaces "$data" ''
+  after: `${rewindFunctions}move_tablespaces "$data" ''
 discard_side() { rm -rf --one-file-system -- "\${location:?}/cfha-rewinding"; }; each_tablespace discard_side`,
 } as const;
 

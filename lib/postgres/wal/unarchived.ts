@@ -34,7 +34,7 @@ export function listUnarchivedWal(
 // Arguments: the program postgres, the data directory, postgresql.conf and a restore_command. The server reads its own configuration, so a
 // repaired archive_command applies at once. Many commands refuse a file that the archive has already; restore_command shows that case.
 const archiveFunctions = `postgres=$1 data=$2 config=$3 restore=$4; shift 4
-cd "$data"
+cd "$data" || exit 1
 command=$("$postgres" -D "$data" -c "config_file=$config" -C archive_command)
 case $command in '' | '(disabled)') echo 'archive_command is not set' >&2; exit 1 ;; esac
 run() {

@@ -27,7 +27,7 @@ export function buildBackupTakenGoals(context: RegionContext): Goal[] {
 
 function hasSucceededBefore(facts: Facts): boolean {
   const nodes = Object.entries(findClusterFacts(facts)?.status.nodes ?? {});
-  const results = nodes.map(([name, node]) => ({ name, attributes: node?.attributes.forever ?? {} }));
+  const results = nodes.map(([name, node]) => ({ name, attributes: node.attributes.forever }));
   return (findNewestJobResult(results, 'backup')?.succeededAt ?? 0) > 0;
 }
 
