@@ -26,6 +26,7 @@ export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandC
           type: 'string',
           array: true,
           nargs: 1,
+          requiresArg: true,
           coerce: parseAddedSettings,
           conflicts: ['back', 'accept'],
           describe: 'NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated',

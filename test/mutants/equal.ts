@@ -48,7 +48,7 @@ export const equal: readonly Equal[] = [
   },
   {
     file: 'wal/prune/pruning.ts',
-    code: 'from === undefined ? lowestWalPosition : buildSegmentName(0, from, server.segmentBytes).slice(8);',
+    code: 'return buildSegmentName(0, lsn, segmentBytes).slice(8);',
     change: '0 -> 1',
     why: 'the timeline is cut off the name',
   },

@@ -128,6 +128,7 @@ const addedSettingsOption = {
     type: 'string',
     array: true,
     nargs: 1,
+    requiresArg: true,
     coerce: parseAddedSettings,
     describe: 'NAME=VALUE: a setting of PostgreSQL for the server that replays the WAL; may be repeated',
   },
