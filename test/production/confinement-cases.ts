@@ -1,4 +1,5 @@
 // A confined program changes only its own directories, whatever path it uses.
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { localExec } from '../../lib/host/processes/local.ts';
@@ -45,6 +46,21 @@ async function confineWrites(stage: Stage): Promise<void> {
   expect(readFileSync(`${own}/volume/new`, 'utf8') === 'kept\n', 'a write below a mount has not arrived');
 }
 
+/** The suite has private mounts, so no other process sees this /opt. */
+async function showLinkedPrograms(stage: Stage): Promise<void> {
+  const { own, shown, side } = makeFolders(stage);
+  asPostgres('ln', '-s', shown, `${side}/postgresql`);
+  execFileSync('mount', ['--bind', side, '/opt']);
+  try {
+    await expectRun({ writable: [own], programs: ['/opt/postgresql/bin'] }, 'cat /opt/postgresql/file', [
+      0,
+      /^shown\n$/,
+    ]);
+  } finally {
+    execFileSync('umount', ['/opt']);
+  }
+}
+
 async function refuseViews(stage: Stage): Promise<void> {
   const { own, side } = makeFolders(stage);
   const closed = join(stage.root, 'closed');
@@ -74,6 +90,7 @@ async function confineTablespace(stage: Stage): Promise<void> {
 }
 
 export const confinementCases: readonly ProductionCase[] = [
+  { name: 'confinement: programs behind a link are visible', versions: [15], play: showLinkedPrograms },
   { name: 'confinement: no path or link leads a write outside', versions: [15], core: 15, play: confineWrites },
   { name: 'confinement: a view that cannot be made runs nothing', versions: [15], play: refuseViews },
   { name: 'confinement: a new tablespace gets a private directory, or none', play: confineTablespace },

@@ -67,6 +67,8 @@ show_socket() {
 }
 # A read-only view hides the mounts below it. So a directory on another file system than /usr or /opt is attached by itself.
 is_in_system() { case $1/ in /usr/* | /opt/*) [ "$(stat -Lc %d "$1")" = "$(stat -Lc %d "$(echo "$1" | cut -d/ -f-2)")" ] ;; *) false ;; esac; }
+# A directory in /usr or /opt may be a link to another place.
+show_with_target() { for path in "$1" "$(as_user realpath -m -- "$1")"; do [ "$path" = / ] || is_in_system "$path" || show "$path"; done; }
 mask=$(umask); umask 022
 mount -n -t tmpfs -o mode=755,nosuid confined "$root" || fail 'root may not mount here'
 mkfifo -m 600 "$root/.entered"; mkdir "$root/dev"; mkdir -m 1777 "$root/tmp" "$root/dev/shm"
@@ -75,7 +77,7 @@ while [ "$1" != -- ]; do
   if [ "$1" = write ]; then write "$2" "$3"; shift 3
   elif (as_user test -f "$2"); then show_file "$2"; shift 2
   elif (as_user test -S "$2"); then show_socket "$2"; shift 2
-  else [ ! -e "$2" ] || is_in_system "$2" || show "$2"; shift 2; fi
+  else [ ! -e "$2" ] || show_with_target "$2"; shift 2; fi
 done; shift
 for directory in /usr /opt /etc /bin /sbin /lib /lib64 /proc /var/lib/sss; do [ ! -e "$directory" ] || show "$directory"; done
 rm "$root/.entered"; umask "$mask"
