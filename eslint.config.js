@@ -8,7 +8,7 @@ const programs = 'agent backup bootstrap cli feed health lib maintenance meta op
 /** The code that copies, moves, removes or vouches for data. */
 const dataPaths = [
   ...['backup', 'wal', 'maintenance', 'update', 'lib/jobs', 'bootstrap/files/source', 'bootstrap/plan/goals/data'],
-  ...['lib/postgres/data', 'lib/postgres/second-server', 'lib/postgres/wal'],
+  ...['lib/postgres/data', 'lib/postgres/second-server', 'lib/postgres/wal', 'sites/archive'],
 ].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
@@ -218,7 +218,7 @@ export default tseslint.config(
     },
   },
   {
-    files: dataPaths,
+    files: [...dataPaths, 'agent/act/rejoin.ts'],
     plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError } } },
     rules: { 'cfha/no-dropped-error': 'error' },
   },

@@ -184,7 +184,10 @@ async function listCommittedTransactions(span: WalSpan, context: ActionContext):
 async function requirePreservedWalRecord(name: string, context: ActionContext): Promise<PreservedWalRecord> {
   const record = readPreservedWalRecord(context.call, name);
   // An interrupted rewind may have damaged pg_control. The caller then restores the preserved pg_control.
-  const own = await readControlData(context).catch(() => undefined);
+  const own = await readControlData(context).catch((error: unknown) => {
+    if (error instanceof OperationalError) return undefined;
+    throw error;
+  });
   if (record !== undefined && (own === undefined || record.systemId === own.systemId)) return record;
   const of = `${buildPreservedWalPath(name, context)} has the system identifier ${record?.systemId ?? 'unknown'}`;
   throw new OperationalError(`${of}, but the data directory has ${own?.systemId ?? 'unknown'}`);

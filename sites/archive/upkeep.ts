@@ -3,11 +3,16 @@ import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { listDirectory } from '../../lib/host/files/disk.ts';
+import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { initArchive, removeArchivedFiles } from '../../wal/archive-changes.ts';
 import { readServerHistory } from '../../wal/archive-contents/lineage.ts';
-import { readArchiveMark, readSystemIdentifier, type ArchiveMark } from '../../wal/archive-contents/mark.ts';
+import {
+  markFileName,
+  readArchiveMark,
+  readSystemIdentifier,
+  type ArchiveMark,
+} from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { formatError } from '../../wal/outcome.ts';
 import { formatSegmentRange } from '../../wal/prune/pruning.ts';
@@ -45,11 +50,11 @@ export function maintainArchive(site: SiteArchive, server: SiteServer): void {
  */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
   if (runAsArchiveUser(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
-  try {
-    return runAsArchiveUser(site, () => readArchiveMark(nodeFileSystem, site.archive.read)).id === id;
-  } catch {
-    return false;
-  }
+  const { read } = site.archive;
+  return runAsArchiveUser(
+    site,
+    () => exists(join(read, markFileName)) && readArchiveMark(nodeFileSystem, read).id === id,
+  );
 }
 
 function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
