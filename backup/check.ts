@@ -1,5 +1,6 @@
 // Implements the reading of `cfha backup check`: the files of the backups, their WAL, the archive's end and the age of the newest backup.
 import { timeOfDayMs } from '../lib/host/clock.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { maxJobAgeSeconds } from '../meta/job-results.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
@@ -12,8 +13,15 @@ import type { Damage } from './tools/tool.ts';
 
 type Finding = { readonly code: string; readonly says: string };
 
-/** `findings`: the damage, and BACKUP_OLD. `text`: the report for an administrator. */
-type StoreCheck = { readonly damage: readonly Damage[]; readonly findings: readonly Finding[]; readonly text: string };
+type StoreCheck = {
+  readonly damage: readonly Damage[];
+  /** The damage, and BACKUP_OLD. */
+  readonly findings: readonly Finding[];
+  /** Whether the archive's end was compared with a server. */
+  readonly isEndChecked: boolean;
+  /** The report for an administrator. */
+  readonly text: string;
+};
 
 /** `mayRotate`: of a large store, read only the day's backup and the WAL after it. The names of all segments are still checked. */
 export async function checkStore(job: Job, mayRotate: boolean): Promise<StoreCheck> {
@@ -24,12 +32,21 @@ export async function checkStore(job: Job, mayRotate: boolean): Promise<StoreChe
   job.progress('reading the backups and their WAL');
   const damage = await findDamage(reach, { part, first: part ?? usable[0] });
   const findings = [...damage, ...checkBackupAge(usable)];
-  const intact = part
-    ? `The backup ${part.id} and all later WAL are intact. To read all backups: cfha backup check`
-    : 'The backups are intact.';
   const todo = `To do: ${reach.lostEnd === undefined ? '' : 'repair the archiving (see cfha wal status); then '}cfha backup take --full, so that restores to later times do not need these files`;
   const lines = [...findings.map(({ code, says }) => `[${code}] ${says}`), todo];
-  return { damage, findings, text: findings.length === 0 ? intact : lines.join('\n') };
+  const text = findings.length === 0 ? describeUndamagedStore(reach, part) : lines.join('\n');
+  return { damage, findings, isEndChecked: reach.server.claims !== undefined, text };
+}
+
+/** Throws if a running server could not be asked: that server may be losing its WAL right now. */
+function describeUndamagedStore({ server }: Reach, part: Backup | undefined): string {
+  const unknown = 'The files that were read have no damage. Whether the archive has the latest commits is unknown';
+  if (server.error !== undefined)
+    throw new OperationalError(`${unknown}, because this node’s server does not answer: ${server.error}`);
+  if (server.claims === undefined) return `${unknown}, because no server runs on this node. Check on the primary.`;
+  return part
+    ? `The backup ${part.id} and all later WAL are intact. To read all backups: cfha backup check`
+    : 'The backups are intact.';
 }
 
 async function findDamage(

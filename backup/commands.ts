@@ -108,9 +108,12 @@ export async function listBackups(job: Job): Promise<0> {
  */
 export async function checkBackups(job: Job, mayRotate = false): Promise<0 | 3> {
   getBackupSettings(job);
-  const { damage, findings, text } = await runAndPublishFailure(job, 'check', () => checkStore(job, mayRotate));
-  job.publish('check', damage[0]?.says);
-  job.print(text, { findings });
+  const { damage, findings, isEndChecked, text } = await runAndPublishFailure(job, 'check', () =>
+    checkStore(job, mayRotate),
+  );
+  // Without a server, the check cannot withdraw another node's report that the archive ends too early.
+  if (isEndChecked || damage.length > 0) job.publish('check', damage[0]?.says);
+  job.print(text, { findings, end_checked: isEndChecked });
   return findings.length === 0 ? 0 : 3;
 }
 

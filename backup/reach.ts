@@ -17,16 +17,20 @@ export type Reach = {
   readonly gaps: ReadonlyMap<Backup, string>;
   /** Why no restore can reach the latest commits that should be archived; undefined if nothing shows that. */
   readonly lostEnd: string | undefined;
+  readonly server: ServerAnswer;
 };
+
+/** Only a server knows where the archive must end. Both keys are missing if no server runs on this node. */
+type ServerAnswer = { readonly claims?: ArchiveClaims; readonly error?: string };
 
 export async function surveyReach(job: Job): Promise<Reach> {
   // The claims come first, so that a segment which is archived meanwhile cannot seem to be missing.
-  const claims = await queryClaims(job);
+  const server = await queryClaims(job);
   const store = await openBackupStore(job);
   const { tool, lineage } = store;
   const usable = store.backups.filter((backup) => isInTimelineHistory(backup, lineage));
   const newest = usable.at(-1);
-  if (newest === undefined) return { store, gaps: new Map(), lostEnd: undefined };
+  if (newest === undefined) return { store, server, gaps: new Map(), lostEnd: undefined };
   try {
     const wal = await surveyWal(tool);
     const gaps = usable.flatMap((backup) =>
@@ -34,27 +38,27 @@ export async function surveyReach(job: Job): Promise<Reach> {
     );
     return {
       store,
+      server,
       gaps: new Map(gaps),
-      lostEnd: describeLostEnd(wal, { newest, lineage, claims, nowMs: timeOfDayMs() }),
+      lostEnd: describeLostEnd(wal, { newest, lineage, claims: server.claims, nowMs: timeOfDayMs() }),
     };
   } catch (error) {
     job.signal.throwIfAborted();
-    return { store, gaps: new Map(), lostEnd: describeError(error) };
+    return { store, server, gaps: new Map(), lostEnd: describeError(error) };
   }
 }
 
 const lastArchivedSql = `select case when pg_is_in_recovery() then '' else coalesce(last_archived_wal, '') end as name from pg_stat_archiver`;
 
-/** Returns undefined if this node's server does not answer. */
-async function queryClaims({ settings: { data }, progress }: Job): Promise<ArchiveClaims | undefined> {
+async function queryClaims({ settings: { data }, progress }: Job): Promise<ServerAnswer> {
   try {
-    if ((await queryServerStatus(data)) === undefined) return undefined;
+    if ((await queryServerStatus(data)) === undefined) return {};
     const lastArchived = readText(requireRow((await queryServer(data, lastArchivedSql))[0]), 'name');
-    return { lastArchived, marker: await findNewestMarker(data) };
+    return { claims: { lastArchived, marker: await findNewestMarker(data) } };
   } catch (error) {
     progress(
       `the archive’s end is not compared with this node’s server, which does not answer: ${describeError(error)}`,
     );
-    return undefined;
+    return { error: describeError(error) };
   }
 }

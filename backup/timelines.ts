@@ -4,10 +4,11 @@ import { readText } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
-import { buildHistoryFileName, parseHistoryFile } from '../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName, parseFollowedHistory } from '../lib/postgres/wal/timeline-history.ts';
+import { isSegmentName } from '../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
-import { isInHistory, isSegmentName } from './rules/coverage.ts';
+import { isInHistory } from './rules/coverage.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
 import type { BackupTool } from './tools/tool.ts';
 import { findLastTransactionEnd, surveyWal } from './wal-survey.ts';
@@ -34,7 +35,7 @@ export async function readLineage(job: Job, tool: BackupTool, timeline: number):
   if (history === undefined)
     throw new OperationalError(`the archive has no history file for timeline ${timeline}. See cfha backup list`);
   expectSameHistoryAsServer(job, timeline, history);
-  return { timeline, ancestors: parseHistoryFile(history) };
+  return { timeline, ancestors: parseFollowedHistory(history) };
 }
 
 /**

@@ -11,15 +11,9 @@ import type { ServerSettings } from '../../lib/postgres/second-server/settings.t
 import { parsePrimaryLimits, type StandbyLimits } from '../../lib/postgres/settings/standby-limits.ts';
 import { formatLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { buildHistoryFileName } from '../../lib/postgres/wal/timeline-history.ts';
+import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import { hasMarker } from '../markers.ts';
-import {
-  findArchiveEnd,
-  findSegmentStart,
-  isSegmentName,
-  listRunsAfter,
-  nameSegmentAt,
-  type ArchivedWal,
-} from '../rules/coverage.ts';
+import { findArchiveEnd, findSegmentStart, listRunsAfter, nameSegmentAt, type ArchivedWal } from '../rules/coverage.ts';
 import { buildTargetSetting } from '../rules/target.ts';
 import { fetchTimelineHistory, listTimelines } from '../timelines.ts';
 import { findLastTransactionEnd } from '../wal-survey.ts';

@@ -1,14 +1,8 @@
 // Decides whether an archive ends too early. An archive_command that reports success and stores nothing leaves no gap that could be seen.
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
-import {
-  findArchiveEnd,
-  findSegmentStart,
-  isInHistory,
-  isSegmentName,
-  nameSegmentAt,
-  type ArchivedWal,
-} from './coverage.ts';
+import { findArchiveEnd, findSegmentStart, isInHistory, nameSegmentAt, type ArchivedWal } from './coverage.ts';
 import type { Marker } from './marker.ts';
 import type { Lineage } from './target.ts';
 

@@ -2,14 +2,12 @@
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { listSegmentRuns, type SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
 import { buildSegmentName, findTimelineAt } from '../../lib/postgres/wal/timeline-history.ts';
-import { calculateSegmentNumber, parseWalName } from '../../lib/postgres/wal/wal-names.ts';
+import { calculateSegmentNumber } from '../../lib/postgres/wal/wal-names.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import type { Lineage } from './target.ts';
 
 /** `segments`: the sorted names of all archived segments, of all timelines. */
 export type ArchivedWal = { readonly segments: readonly string[]; readonly segmentBytes: number };
-
-export const isSegmentName = (name: string): boolean => parseWalName(name)?.kind === 'segment';
 
 /** Returns the LSN at which a segment starts. */
 export const findSegmentStart = (name: string, segmentBytes: number): Lsn =>

@@ -8,7 +8,7 @@ import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import { buildHistoryFileName, parseHistoryFile } from '../../lib/postgres/wal/timeline-history.ts';
+import { buildHistoryFileName, parseFollowedHistory } from '../../lib/postgres/wal/timeline-history.ts';
 import { findHistoryEntries, historyMessageCodes, buildMessageKey, type HistoryEntry } from '../history/entries.ts';
 import { buildHistoryScript, parseNodeRecords, removeRepeatedLines, savedLinesFile } from '../history/node-script.ts';
 import { createLastWriteLine, createPrimaryLine, parseLoggedEvents, type RegionResources } from '../history/signs.ts';
@@ -104,7 +104,7 @@ export async function readTimelineEnds(
   const { history, times } = (await queryLocalServer(sql, view, exec)) ?? {};
   if (typeof history !== 'string') return undefined;
   const files = new Map(Object.entries(parseJson(String(times)) ?? {}));
-  return parseHistoryFile(history)
+  return parseFollowedHistory(history)
     .slice(-100)
     .map(({ timeline, until }, n, all): TimelineEnd => {
       const time: unknown = files.get(buildHistoryFileName(all[n + 1]?.timeline ?? state.server.timeline));

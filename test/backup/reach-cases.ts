@@ -2,11 +2,23 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBackupCatalog } from '../../wal/archive-contents/backups.ts';
-import { sql, stop, type Instance } from '../rejoin/instance.ts';
+import { must, sql, stop, type Instance } from '../rejoin/instance.ts';
 import { expect } from '../scenarios/waiting.ts';
 import type { Case } from '../suite/case.ts';
 import { addRow, expectRestore } from './points.ts';
-import { archiveAll, expectJob, readValue, startPrimary, untilTrue, take, type World } from './servers.ts';
+import {
+  addServer,
+  archiveAll,
+  expectJob,
+  failOver,
+  readValue,
+  startPrimary,
+  startServer,
+  startStandby,
+  untilTrue,
+  take,
+  type World,
+} from './servers.ts';
 
 async function discardWal(primary: Instance): Promise<void> {
   await sql(primary, "alter system set archive_command = '/bin/true'");
@@ -92,7 +104,48 @@ async function surviveBackupFromFuture(world: World): Promise<void> {
   expect(readBackupCatalog(world.archive).backups.length === 2, 'the backup before the period was removed');
 }
 
+async function checkWithoutServer(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  await take(world, primary);
+  await expectJob(world, primary, { run: 'backup check --json', says: /"end_checked": ?true/ });
+  await stop(primary, 'fast');
+  const says = /Whether the archive has the latest commits is unknown/;
+  await expectJob(world, primary, { run: 'backup check', says });
+  await expectJob(world, primary, { run: 'backup check --json', says: /"end_checked": ?false/ });
+  writeFileSync(join(primary.data, 'pg_hba.conf'), 'local all all reject\n');
+  await startServer(primary);
+  await expectJob(world, primary, { run: 'backup check', code: 1, says: /commits is unknown.*pg_hba.conf rejects/ });
+}
+
+/** PostgreSQL names the abandoned timeline as the parent, so the LSNs in the new history file descend. */
+async function followManualRecovery(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  const standby = await startStandby(world, primary);
+  const recovered = addServer(world);
+  await must(world.rig, ['pg_basebackup', '-N', '-cfast', '-h', primary.folder, '-D', recovered.data]);
+  await sql(primary, "select pg_create_restore_point('early')");
+  await archiveAll(primary);
+  await addRow(primary);
+  await failOver(primary, standby);
+  await archiveAll(standby);
+  await stop(standby, 'fast');
+  writeFileSync(join(recovered.data, 'recovery.signal'), '');
+  const restore = `restore_command = '${world.cfha} wal restore %f %p --directory ${world.archive}'`;
+  await startServer(recovered, `${restore}\nrecovery_target_name = early\nrecovery_target_action = promote`);
+  await untilTrue(recovered, 'select not pg_is_in_recovery()');
+  await take(world, recovered);
+  await expectJob(world, recovered, { run: 'backup check' });
+  await expectJob(world, recovered, { run: 'backup prove' });
+  await expectJob(world, recovered, { run: `backup restore --to latest --into ${world.root}/new` });
+}
+
 export const reachCases: readonly Case<World>[] = [
+  {
+    core: false,
+    name: 'a check that cannot ask the server does not vouch for the archive’s end',
+    play: checkWithoutServer,
+  },
+  { core: false, name: 'backups work after a manual recovery to before a failover', play: followManualRecovery },
   { core: true, name: 'a backup without any later WAL is not called intact', play: findDiscardedWal },
   {
     core: false,

@@ -1,6 +1,6 @@
 // Gives access to the WAL in the archive of pgBackRest or Barman. No PostgreSQL server is queried, because none may be running.
+import { isSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
 import { parseWalName } from '../../../lib/postgres/wal/wal-names.ts';
-import { isSegmentName } from '../../rules/coverage.ts';
 import { writeScratchFile } from '../../work-directory.ts';
 import type { BackupTool } from '../tool.ts';
 import { catchToolError, ToolError } from './program.ts';

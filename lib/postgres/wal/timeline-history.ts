@@ -75,7 +75,8 @@ export function correctLastParent(text: string): string {
   const lines = text.trimEnd().split('\n');
   const [, lsn = '', rest = ''] = /^\d+\t(\S+)(.*)$/.exec(lines.pop() ?? '') ?? [];
   const end = parseLsn(lsn);
-  const parent = end === undefined ? undefined : parseHistoryFile(lines.join('\n')).find(({ until }) => until > end);
+  const parent =
+    end === undefined ? undefined : parseFollowedHistory(lines.join('\n')).find(({ until }) => until > end);
   if (parent === undefined) return text;
   const parentLine = lines.findIndex((line) => Number.parseInt(line) === parent.timeline);
   return [...lines.slice(0, parentLine), `${parent.timeline}\t${lsn}${rest}`, ''].join('\n');
