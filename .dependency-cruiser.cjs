@@ -55,6 +55,18 @@ module.exports = {
       to: { path: '^(test|scripts)/' },
     },
     {
+      name: 'no-suite-imports-another',
+      severity: 'error',
+      from: { path: '^test/((?:suites|tools)/[^/]+)/' },
+      to: { path: '^test/(suites|tools)/', pathNot: '^test/$1/' },
+    },
+    {
+      name: 'the-harness-knows-no-suite',
+      severity: 'error',
+      from: { path: '^test/harness/' },
+      to: { path: '^test/(suites|tools)/' },
+    },
+    {
       // of bootstrap, packages know where things are on a node
       name: 'packages-know-paths-only',
       severity: 'error',

@@ -5,7 +5,7 @@ export default {
   // Jest leaves one core idle otherwise: on two cores, the tests would take twice as long.
   maxWorkers: '100%',
   roots: ['<rootDir>/test'],
-  testMatch: ['<rootDir>/test/{unit,contract}/**/*.test.ts'],
+  testMatch: ['<rootDir>/test/unit/**/*.test.ts'],
   extensionsToTreatAsEsm: ['.ts'],
   transform: { '\\.ts$': '<rootDir>/scripts/jest-transform.cjs' },
 };

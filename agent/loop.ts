@@ -9,7 +9,7 @@ import type { Snapshot } from './snapshot.ts';
 import { describeStep, type Step } from './steps.ts';
 
 /**
- * The loop reads and changes the server and the cluster through this interface. The simulator in test/simulation has its own
+ * The loop reads and changes the server and the cluster through this interface. The simulator in test/harness/simulation has its own
  * implementation.
  */
 export interface NodeInterface {

@@ -1,5 +1,5 @@
 // `cfha explain --facts`: prints the state of PostgreSQL and of the cluster from which the agent chooses its next action, as JSON without
-// passwords. The tests in test/stories feed such JSON to the agent's rules, to reproduce a decision.
+// passwords. The tests in test/tools/stories feed such JSON to the agent's rules, to reproduce a decision.
 import type { AgentCall } from '../agent/invocation.ts';
 import { classifyServer, type Snapshot } from '../agent/snapshot.ts';
 import type { ClusterNode } from '../lib/pacemaker/cib/state.ts';

@@ -55,7 +55,7 @@ function formatFaultCoverage(answer: FaultCoverage): string {
   if ('drill' in answer) return `drill [\`${answer.drill}\`](verify.md)`;
   if ('check' in answer) return `check \`${answer.check}\``;
   const link = `[${answer.test.replace('test/', '')}](../${answer.test})`;
-  return answer.test.startsWith('test/reports/') ? link : `${link}: ${answer.says.replace('${which}', '…')}`;
+  return answer.test.startsWith('test/suites/reports/') ? link : `${link}: ${answer.says.replace('${which}', '…')}`;
 }
 
 export function formatFaultsPage(): string {

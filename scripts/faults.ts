@@ -23,32 +23,35 @@ const fault = (n: number, title: string, ...[answers, without]: CoverageArgument
   ...(without === undefined ? {} : { without }),
 });
 
-const simulationTest = (says: string): FaultCoverage => test('simulation/schedule.ts', says);
+const simulationTest = (says: string): FaultCoverage => test('harness/simulation/schedule.ts', says);
 
 const processFaults: readonly Fault[] = [
   fault(1, 'the primary’s postmaster is killed (SIGKILL)', [
     drill('crash'),
-    test('scenarios/region/cases.ts', 'postmaster is killed'),
-    test('endings/endings.ts', 'postmaster is killed'),
-    test('reports/cases/47-postmaster-killed.ts', 'reports it as not running'),
+    test('harness/region/cases/survival.ts', 'postmaster is killed'),
+    test('harness/endings/endings.ts', 'postmaster is killed'),
+    test('suites/reports/cases/47-postmaster-killed.ts', 'reports it as not running'),
   ]),
   fault(2, 'the standby’s postmaster is killed', [
     simulationTest('postmaster killed'),
-    test('differential/scenarios/replication.ts', 'a standby is lost and comes back'),
+    test('suites/differential/scenarios/replication.ts', 'a standby is lost and comes back'),
   ]),
-  fault(3, 'the postmaster is frozen (SIGSTOP)', [drill('freeze'), test('endings/endings.ts', 'postmaster is frozen')]),
+  fault(3, 'the postmaster is frozen (SIGSTOP)', [
+    drill('freeze'),
+    test('harness/endings/endings.ts', 'postmaster is frozen'),
+  ]),
   fault(
     4,
     'WAL receiver or sender is killed',
-    [test('endings/endings.ts', 'the standby does not receive the end of the WAL')],
+    [test('harness/endings/endings.ts', 'the standby does not receive the end of the WAL')],
     'PostgreSQL restarts both within a second; the test freezes them',
   ),
   fault(5, 'a backend that waits in COMMIT is killed', [simulationTest('backend killed')]),
   fault(6, 'pg_ctl stop without the cluster', [drill('stop')]),
   fault(7, 'the standby is promoted without the cluster', [
     simulationTest('promoted by hand'),
-    test('rejoin/history.ts', 'promote'),
-    test('reports/cases/02-promoted-by-hand.ts', 'pg_promote'),
+    test('harness/postgres/random-history.ts', 'promote'),
+    test('suites/reports/cases/02-promoted-by-hand.ts', 'pg_promote'),
   ]),
   fault(8, 'corosync is killed', [], 'same as faults 15 and 25 for the other node: the node is lost, and fenced'),
   fault(9, 'corosync is killed in a loop', [], 'same as fault 8; migration-threshold and fencing end the loop'),
@@ -59,57 +62,63 @@ const processFaults: readonly Fault[] = [
     [],
     'Pacemaker’s cts tests that (ComponentFail); fault 14 covers the effect on the agent',
   ),
-  fault(12, 'sbd is killed', [test('machines/sbd.ts', 'sbd hangs')], 'the test stops sbd with a signal'),
+  fault(12, 'sbd is killed', [test('suites/machines/sbd.ts', 'sbd hangs')], 'the test stops sbd with a signal'),
   fault(13, 'the agent is killed during an action', [
     drill('agent'),
     simulationTest('agent killed'),
-    test('executable/interrupted.ts', 'kill'),
+    test('harness/agent/interruption/interrupted.ts', 'kill'),
   ]),
   fault(14, 'the agent hangs until its timeout', [
     drill('freeze'),
-    test('differential/scenarios/safety.ts', 'stop of a frozen server'),
+    test('suites/differential/scenarios/safety.ts', 'stop of a frozen server'),
   ]),
 ];
 
 const nodeFaults: readonly Fault[] = [
   fault(15, 'the primary loses its power', [
     drill('power'),
-    test('scenarios/region/cases.ts', 'the primary loses its power'),
+    test('harness/region/cases/survival.ts', 'the primary loses its power'),
   ]),
   fault(16, 'the standby loses its power', [
     drill('power'),
-    test('scenarios/region/cases.ts', 'the standby loses its power'),
+    test('harness/region/cases/survival.ts', 'the standby loses its power'),
   ]),
   fault(17, 'both nodes lose their power, and start one after the other', [
     drill('restart'),
-    test('sync/drills.ts', 'both plugs pulled'),
+    test('suites/sync/drills.ts', 'both plugs pulled'),
   ]),
-  fault(18, 'kernel panic', [drill('panic'), test('machines/sbd.ts', 'kernel panics')]),
+  fault(18, 'kernel panic', [drill('panic'), test('suites/machines/sbd.ts', 'kernel panics')]),
   fault(
     19,
     'a node is frozen, and continues after its resources have moved',
     [simulationTest('frozen')],
     'no test on the testbed lets the node continue',
   ),
-  fault(20, 'orderly reboot', [drill('reboot'), test('endings/endings.ts', 'both servers are rebooted')]),
-  fault(21, 'node standby and unstandby', [drill('standby'), test('endings/endings.ts', 'put into standby and back')]),
-  fault(22, 'rolling restart, one by one', [drill('reboot'), test('endings/endings.ts', 'restarted one by one')]),
+  fault(20, 'orderly reboot', [drill('reboot'), test('harness/endings/endings.ts', 'both servers are rebooted')]),
+  fault(21, 'node standby and unstandby', [
+    drill('standby'),
+    test('harness/endings/endings.ts', 'put into standby and back'),
+  ]),
+  fault(22, 'rolling restart, one by one', [
+    drill('reboot'),
+    test('harness/endings/endings.ts', 'restarted one by one'),
+  ]),
   fault(
     23,
     'start with a stale CIB',
-    [test('sync/drills.ts', 'returns first'), simulationTest('full outage')],
+    [test('suites/sync/drills.ts', 'returns first'), simulationTest('full outage')],
     'Pacemaker chooses the CIB; the tests cover the agent’s reaction',
   ),
   fault(24, 'a node comes back with an empty or an older disk', [
-    test('endings/data.ts', 'data directory is emptied'),
-    test('endings/data.ts', 'another system'),
+    test('harness/endings/data.ts', 'data directory is emptied'),
+    test('harness/endings/data.ts', 'another system'),
   ]),
 ];
 
 const networkFaults: readonly Fault[] = [
   fault(25, 'the cluster’s link is cut, and the fence device is reachable', [
     drill('partition'),
-    test('sync/drills.ts', 'network cut, the standby is fenced'),
+    test('suites/sync/drills.ts', 'network cut, the standby is fenced'),
     check('COROSYNC_LINKS'),
   ]),
   fault(26, 'only replication is cut', [simulationTest('replication cut'), check('PORTS_OPEN')]),
@@ -123,7 +132,7 @@ const networkFaults: readonly Fault[] = [
   fault(
     29,
     'a link that flaps every 5 s',
-    [test('sync/drills.ts', 'healed before a node is fenced')],
+    [test('suites/sync/drills.ts', 'healed before a node is fenced')],
     'one flap is tested; with permanent flapping, nodes are fenced',
   ),
   fault(
@@ -134,7 +143,7 @@ const networkFaults: readonly Fault[] = [
   ),
   fault(31, 'the fence device is unreachable', [
     drill('fence-unreachable'),
-    test('sync/drills.ts', 'the fence device is unreachable'),
+    test('suites/sync/drills.ts', 'the fence device is unreachable'),
     check('FENCING_ANSWERS'),
   ]),
   fault(32, 'fencing succeeds slowly', [
@@ -150,12 +159,16 @@ const networkFaults: readonly Fault[] = [
 ];
 
 const storageFaults: readonly Fault[] = [
-  fault(38, 'pg_wal is full on the primary', [drill('disk'), test('endings/endings.ts', 'is full'), check('DISKS')]),
+  fault(38, 'pg_wal is full on the primary', [
+    drill('disk'),
+    test('harness/endings/endings.ts', 'is full'),
+    check('DISKS'),
+  ]),
   fault(39, 'the archive is full or unreachable', [
     drill('archive'),
     check('ARCHIVE_WORKS'),
     test('unit/agent/rules/settings/recovery-archive.test.ts', 'restarts a server without its archive'),
-    test('nfs/region.ts', 'promotes a standby whose NFS server hangs'),
+    test('suites/nfs/region.ts', 'promotes a standby whose NFS server hangs'),
   ]),
   fault(
     40,
@@ -165,19 +178,19 @@ const storageFaults: readonly Fault[] = [
   ),
   fault(41, 'fsync takes 5 s', [
     simulationTest('slow disk'),
-    test('saturation/run.ts', 'the disk accepts no writes for 20 s'),
+    test('suites/saturation/run.ts', 'the disk accepts no writes for 20 s'),
   ]),
   fault(42, 'the standby’s disk is full', [
-    test('endings/endings.ts', 'the disk of the ${which} is full'),
+    test('harness/endings/endings.ts', 'the disk of the ${which} is full'),
     check('DISKS'),
   ]),
   fault(43, 'a corrupt page on the standby', [
-    test('maintenance/scan.ts', 'a changed byte in WAL, a table or an index'),
+    test('suites/maintenance/scan.ts', 'a changed byte in WAL, a table or an index'),
   ]),
-  fault(44, 'a truncated WAL segment', [test('rejoin/history.ts', 'power cut')]),
+  fault(44, 'a truncated WAL segment', [test('harness/postgres/random-history.ts', 'power cut')]),
   fault(45, 'WAL that a standby needs is missing', [
     drill('archive'),
-    test('endings/data.ts', 'down for longer than the primary retains WAL'),
+    test('harness/endings/data.ts', 'down for longer than the primary retains WAL'),
     check('ARCHIVE_READABLE'),
     check('WAL_KEPT'),
   ]),
@@ -191,9 +204,9 @@ const storageFaults: readonly Fault[] = [
 const loadFaults: readonly Fault[] = [
   fault(47, 'all processors are busy, and monitors take long', [
     drill('load'),
-    test('saturation/run.ts', 'keep both processors busy'),
+    test('suites/saturation/run.ts', 'keep both processors busy'),
   ]),
-  fault(48, 'all connections are used', [test('saturation/run.ts', 'all connections are taken')]),
+  fault(48, 'all connections are used', [test('suites/saturation/run.ts', 'all connections are taken')]),
   fault(
     49,
     'the server is killed during a long DELETE',
@@ -201,7 +214,7 @@ const loadFaults: readonly Fault[] = [
     'the rollback costs a standby nothing: WAL replay has no undo',
   ),
   fault(50, 'a shutdown waits for a WAL sender or a checkpoint', [
-    test('endings/endings.ts', 'the standby does not receive the end of the WAL'),
+    test('harness/endings/endings.ts', 'the standby does not receive the end of the WAL'),
     simulationTest('slow checkpointer'),
   ]),
   fault(51, 'the replication login fails at the new primary', [check('REPLICATION_LOGIN')]),
@@ -211,7 +224,7 @@ const loadFaults: readonly Fault[] = [
   fault(55, 'a name or an address has changed', [check('NAMES'), check('DRIFT')]),
   fault(56, 'a wrong or duplicate application_name', [
     drill('replication'),
-    test('differential/scenarios/replication.ts', 'whose name differs'),
+    test('suites/differential/scenarios/replication.ts', 'whose name differs'),
     check('STANDBYS_STREAM'),
   ]),
   fault(
@@ -228,7 +241,7 @@ const loadFaults: readonly Fault[] = [
   fault(59, 'a slot is lost', [
     test('unit/agent/rules/sync/slots.test.ts', 'that is lost is recorded first'),
     test('unit/agent/rules/sync/slots.test.ts', 'that was dropped by hand'),
-    test('endings/data.ts', 'its slot may retain WAL'),
+    test('harness/endings/data.ts', 'its slot may retain WAL'),
     check('SLOTS_ACTIVE'),
   ]),
   fault(
@@ -239,108 +252,108 @@ const loadFaults: readonly Fault[] = [
   ),
   fault(61, 'an invalid setting is reloaded', [check('SETTINGS_RUNNING')]),
   fault(62, 'a second failure during a rewind or a base backup', [
-    test('rejoin/run.ts', 'kill'),
-    test('endings/data.ts', 'loses its power during a base backup'),
-    test('three/drills.ts', 'when the first is back'),
+    test('suites/rejoin/run.ts', 'kill'),
+    test('harness/endings/data.ts', 'loses its power during a base backup'),
+    test('suites/three/drills.ts', 'when the first is back'),
   ]),
 ];
 
 const dataCentreFaults: readonly Fault[] = [
   fault(63, 'the link between data centres is cut, and both are up', [
-    test('sites/cases.ts', 'only the line between the sites cut'),
-    test('sites/reference/comparison.ts', 'the line between the sites cut'),
+    test('suites/sites/cases.ts', 'only the line between the sites cut'),
+    test('suites/sites/reference/comparison.ts', 'the line between the sites cut'),
   ]),
-  fault(64, 'data centre 1 is lost', [test('sites/cases.ts', 'plug pulled'), test('sites/cases.ts', 'isolated')]),
+  fault(64, 'data centre 1 is lost', [test('suites/sites/cases.ts', 'plug pulled'), test('suites/sites/cases.ts', 'isolated')]),
   fault(65, 'data centre 1 returns after the promotion', [
-    test('sites/cases.ts', 'plug pulled, and back'),
-    test('sites/faults.ts', 'both sites down, the second returns before the first'),
+    test('suites/sites/cases.ts', 'plug pulled, and back'),
+    test('suites/sites/faults.ts', 'both sites down, the second returns before the first'),
   ]),
   fault(66, 'the job is killed one failed check before it acts', [test('unit/sites/simulated-pair.ts', 'crash')]),
   fault(67, 'a firewall rule is lost by a reboot', [
-    test('sites/faults.ts', 'nft flush ruleset on the first site'),
-    test('sites/faults.ts', 'both sites down'),
+    test('suites/sites/faults.ts', 'nft flush ruleset on the first site'),
+    test('suites/sites/faults.ts', 'both sites down'),
   ]),
   fault(68, 'the archive’s transport fails in both directions', [
-    test('sites/faults.ts', 'the archive full for 10 s'),
-    test('sites/faults.ts', 'ssh refused'),
+    test('suites/sites/faults.ts', 'the archive full for 10 s'),
+    test('suites/sites/faults.ts', 'ssh refused'),
   ]),
-  fault(69, 'clocks differ between data centres', [test('sites/clocks.ts', 'clocks jump')]),
-  fault(70, 'a region fails over without a synchronised slot', [test('feed/failover.ts', 'the feed continues after a failover'), test('feed/cases.ts', 'repair continues a feed that has lost its slot')]),
-  fault(71, 'a row conflicts, and the apply worker stops', [test('feed/cases.ts', 'skip shows the transaction that stops a feed')]),
-  fault(72, 'schemas differ', [test('feed/cases.ts', 'init --plan reports all problems at once')]),
-  fault(73, 'the global database is down for a day', [test('feed/regions/events.ts', 'limit of WAL reached')], 'the test lowers max_slot_wal_keep_size instead of waiting'),
+  fault(69, 'clocks differ between data centres', [test('suites/sites/clocks.ts', 'clocks jump')]),
+  fault(70, 'a region fails over without a synchronised slot', [test('suites/feed/failover.ts', 'the feed continues after a failover'), test('suites/feed/cases.ts', 'repair continues a feed that has lost its slot')]),
+  fault(71, 'a row conflicts, and the apply worker stops', [test('suites/feed/cases.ts', 'skip shows the transaction that stops a feed')]),
+  fault(72, 'schemas differ', [test('suites/feed/cases.ts', 'init --plan reports all problems at once')]),
+  fault(73, 'the global database is down for a day', [test('suites/feed/regions/events.ts', 'limit of WAL reached')], 'the test lowers max_slot_wal_keep_size instead of waiting'),
 ]; // prettier-ignore
 
 const environmentFaults: readonly Fault[] = [
-  fault(74, 'a traffic manager sends HTTP/1.1 without a Host header, or an absolute URL', [test('health/haproxy.ts', 'ver HTTP/1.1'), test('reports/cases/18-health-requests.ts', 'without a Host header')]),
-  fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [check('GLIBC_ALIKE'), check('ICU_ALIKE'), check('COLLATIONS'), test('reports/cases/20-collations.ts', 'a database has another version of its collation recorded than its server has')]),
-  fault(76, 'a tablespace is created in a directory that the standby does not have', [check('TABLESPACES'), test('reports/cases/21-tablespace.ts', 'the standby lacks')]),
-  fault(77, 'another unit, a Debian cluster or cron starts PostgreSQL at boot', [check('OTHER_STARTERS'), test('verify/faults.ts', 'starts PostgreSQL at boot'), test('reports/cases/29-versioned-units.ts', 'units of any name')]),
-  fault(78, 'needrestart or unattended upgrades restart the cluster’s services', [check('NEEDRESTART'), check('UNATTENDED_UPGRADES'), test('reports/cases/30-needrestart.ts', 'are found')]),
-  fault(79, 'the standby is lost in maintenance mode, with synchronous replication', [check('MAINTENANCE'), test('reports/cases/34-maintenance-sync.ts', 'maintenance mode')]),
-  fault(80, 'data of PostgreSQL 12, whose programs lack options that the agent needs', [test('reports/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'), test('differential/scenarios/replication.ts', 'data of PostgreSQL 12')]),
-  fault(81, 'the configuration is outside the data directory, a standby.signal remains, and a killed primary is rewound', [test('reports/cases/37-configuration-outside.ts', 'rewound')]),
-  fault(82, 'quotes, backslashes and blanks in the replication user’s name and password', [test('reports/cases/38-quoted-name.ts', 'scram-sha-256')]),
-  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('reports/cases/40-ahead-of-the-fork.ts', 'ahead of the fork'), test('reports/cases/40-ahead-of-fork.ts', 'a running standby is ahead')]),
-  fault(84, 'the WAL that a rewind needs was removed', [test('reports/cases/41-rewind-without-wal.ts', 'ends in a copy')]),
-  fault(85, 'the tmpdir of rep_mode=slave is missing', [test('reports/cases/46-slave-without-tmpdir.ts', 'tmpdir')]),
-  fault(86, 'another product’s failover monitor polls the servers', [test('reports/cases/48-other-monitor.ts', 'failover monitor')], 'switch it off: operations.md, Another monitor that fails over'),
+  fault(74, 'a traffic manager sends HTTP/1.1 without a Host header, or an absolute URL', [test('suites/health/haproxy.ts', 'ver HTTP/1.1'), test('suites/reports/cases/18-health-requests.ts', 'without a Host header')]),
+  fault(75, 'the nodes, or the data, have collations of another version of glibc or ICU', [check('GLIBC_ALIKE'), check('ICU_ALIKE'), check('COLLATIONS'), test('suites/reports/cases/20-collations.ts', 'a database has another version of its collation recorded than its server has')]),
+  fault(76, 'a tablespace is created in a directory that the standby does not have', [check('TABLESPACES'), test('suites/reports/cases/21-tablespace.ts', 'the standby lacks')]),
+  fault(77, 'another unit, a Debian cluster or cron starts PostgreSQL at boot', [check('OTHER_STARTERS'), test('suites/verify/faults.ts', 'starts PostgreSQL at boot'), test('suites/reports/cases/29-versioned-units.ts', 'units of any name')]),
+  fault(78, 'needrestart or unattended upgrades restart the cluster’s services', [check('NEEDRESTART'), check('UNATTENDED_UPGRADES'), test('suites/reports/cases/30-needrestart.ts', 'are found')]),
+  fault(79, 'the standby is lost in maintenance mode, with synchronous replication', [check('MAINTENANCE'), test('suites/reports/cases/34-maintenance-sync.ts', 'maintenance mode')]),
+  fault(80, 'data of PostgreSQL 12, whose programs lack options that the agent needs', [test('suites/reports/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'), test('suites/differential/scenarios/replication.ts', 'data of PostgreSQL 12')]),
+  fault(81, 'the configuration is outside the data directory, a standby.signal remains, and a killed primary is rewound', [test('suites/reports/cases/37-configuration-outside.ts', 'rewound')]),
+  fault(82, 'quotes, backslashes and blanks in the replication user’s name and password', [test('suites/reports/cases/38-quoted-name.ts', 'scram-sha-256')]),
+  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('suites/reports/cases/40-ahead-of-the-fork.ts', 'ahead of the fork'), test('suites/reports/cases/40-ahead-of-fork.ts', 'a running standby is ahead')]),
+  fault(84, 'the WAL that a rewind needs was removed', [test('suites/reports/cases/41-rewind-without-wal.ts', 'ends in a copy')]),
+  fault(85, 'the tmpdir of rep_mode=slave is missing', [test('suites/reports/cases/46-slave-without-tmpdir.ts', 'tmpdir')]),
+  fault(86, 'another product’s failover monitor polls the servers', [test('suites/reports/cases/48-other-monitor.ts', 'failover monitor')], 'switch it off: operations.md, Another monitor that fails over'),
 ]; // prettier-ignore
 
 const directoryFaults: readonly Fault[] = [
-  fault(87, 'node names result in invalid slot names, or in one slot name for two nodes', [test('reports/cases/07-slot-names.ts', 'are refused by validation')]),
-  fault(88, 'a slot cannot be created at a promotion', [test('reports/cases/07-slot-names.ts', 'fails no promotion')]),
-  fault(89, 'an administrator drops the slot of a stopped standby', [test('reports/cases/08-slot-made-again.ts', 'is made again')]),
-  fault(90, 'a program of archive_command is only in /usr/local/bin', [check('SERVER_ENVIRONMENT'), test('reports/cases/10-server-path.ts', 'PATH leads to')]),
-  fault(91, 'two PostgreSQL resources have the same tmpdir', [check('DIRECTORIES_OWN'), test('reports/cases/13-one-tmpdir.ts', 'a second resource')]),
-  fault(92, 'configuration, certificates and keys are in the data directory of a node that is rewound or cloned', [test('reports/cases/14-own-files.ts', 'own after a'), test('reports/cases/14-own-files.ts', 'may not write a file')]),
-  fault(93, 'a former primary retains a logical slot as a standby', [check('SLOTS_OF_STANDBYS'), test('reports/cases/15-logical-slots.ts', 'keeps a logical slot')]),
-  fault(94, 'a logical slot must continue after a failover (PostgreSQL 17)', [test('reports/cases/19-subscriber.ts', 'a subscriber continues'), test('reports/cases/19-synchronised-slots.ts', 'what synchronised slots need')]),
-  fault(95, 'a node needs a base backup, and its data directory or its pg_wal is a mount point', [check('COPY_POSSIBLE'), test('reports/cases/23-place-of-a-copy.ts', 'a mount point in the data directory')]),
-  fault(96, 'memory is full, and the kernel kills a process', [test('reports/cases/31-oom-score.ts', 'protected from the OOM killer')]),
-  fault(97, 'the service user is not a system user, and logs out', [check('REMOVE_IPC'), test('reports/cases/32-remove-ipc.ts', 'RemoveIPC')]),
-  fault(98, 'a reboot removes the statistics directory (before PostgreSQL 15)', [test('reports/cases/45-stats-directory.ts', 'stats_temp_directory')]),
+  fault(87, 'node names result in invalid slot names, or in one slot name for two nodes', [test('suites/reports/cases/07-slot-names.ts', 'are refused by validation')]),
+  fault(88, 'a slot cannot be created at a promotion', [test('suites/reports/cases/07-slot-names.ts', 'fails no promotion')]),
+  fault(89, 'an administrator drops the slot of a stopped standby', [test('suites/reports/cases/08-slot-made-again.ts', 'is made again')]),
+  fault(90, 'a program of archive_command is only in /usr/local/bin', [check('SERVER_ENVIRONMENT'), test('suites/reports/cases/10-server-path.ts', 'PATH leads to')]),
+  fault(91, 'two PostgreSQL resources have the same tmpdir', [check('DIRECTORIES_OWN'), test('suites/reports/cases/13-one-tmpdir.ts', 'a second resource')]),
+  fault(92, 'configuration, certificates and keys are in the data directory of a node that is rewound or cloned', [test('suites/reports/cases/14-own-files.ts', 'own after a'), test('suites/reports/cases/14-own-files.ts', 'may not write a file')]),
+  fault(93, 'a former primary retains a logical slot as a standby', [check('SLOTS_OF_STANDBYS'), test('suites/reports/cases/15-logical-slots.ts', 'keeps a logical slot')]),
+  fault(94, 'a logical slot must continue after a failover (PostgreSQL 17)', [test('suites/reports/cases/19-subscriber.ts', 'a subscriber continues'), test('suites/reports/cases/19-synchronised-slots.ts', 'what synchronised slots need')]),
+  fault(95, 'a node needs a base backup, and its data directory or its pg_wal is a mount point', [check('COPY_POSSIBLE'), test('suites/reports/cases/23-place-of-a-copy.ts', 'a mount point in the data directory')]),
+  fault(96, 'memory is full, and the kernel kills a process', [test('suites/reports/cases/31-oom-score.ts', 'protected from the OOM killer')]),
+  fault(97, 'the service user is not a system user, and logs out', [check('REMOVE_IPC'), test('suites/reports/cases/32-remove-ipc.ts', 'RemoveIPC')]),
+  fault(98, 'a reboot removes the statistics directory (before PostgreSQL 15)', [test('suites/reports/cases/45-stats-directory.ts', 'stats_temp_directory')]),
 ]; // prettier-ignore
 
 const recoveryFaults: readonly Fault[] = [
-  fault(99, 'the archive has the history of a foreign timeline', [test('reports/cases/06-foreign-history.ts', 'foreign timeline in the archive'), test('unit/wal/archive-contents/histories.test.ts', 'does not get a timeline')]),
-  fault(100, 'restore_command hangs during a failover or a start', [test('reports/cases/11-silent-archive.ts', 'holds up neither'), test('reports/cases/11-archive-hangs.ts', 'plug is pulled')]),
-  fault(101, 'each base backup fails at the same page or file', [test('reports/cases/16-copy-that-fails.ts', 'fails in the same way'), test('unit/agent/records/failed-base-backup.test.ts', 'the third copy')]),
-  fault(102, 'a frozen receiver or a slow archiver delays a shutdown', [test('reports/cases/22-held-shutdown.ts', 'does not wait for'), test('reports/cases/22-shutdown-waits.ts', 'is frozen')]),
-  fault(103, 'the archive’s file system has no hard links', [test('reports/cases/36-no-hard-links.ts', 'hard link')], 'tested with a failing system call, not with such a file system'),
+  fault(99, 'the archive has the history of a foreign timeline', [test('suites/reports/cases/06-foreign-history.ts', 'foreign timeline in the archive'), test('unit/wal/archive-contents/histories.test.ts', 'does not get a timeline')]),
+  fault(100, 'restore_command hangs during a failover or a start', [test('suites/reports/cases/11-silent-archive.ts', 'holds up neither'), test('suites/reports/cases/11-archive-hangs.ts', 'plug is pulled')]),
+  fault(101, 'each base backup fails at the same page or file', [test('suites/reports/cases/16-copy-that-fails.ts', 'fails in the same way'), test('unit/agent/records/failed-base-backup.test.ts', 'the third copy')]),
+  fault(102, 'a frozen receiver or a slow archiver delays a shutdown', [test('suites/reports/cases/22-held-shutdown.ts', 'does not wait for'), test('suites/reports/cases/22-shutdown-waits.ts', 'is frozen')]),
+  fault(103, 'the archive’s file system has no hard links', [test('suites/reports/cases/36-no-hard-links.ts', 'hard link')], 'tested with a failing system call, not with such a file system'),
 ]; // prettier-ignore
 
 const primaryRoleFaults: readonly Fault[] = [
-  fault(104, 'a program outside the cluster starts the former primary’s server at boot', [check('OTHER_STARTERS'), simulationTest('power lost, started by a unit'), test('reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server')]),
-  fault(105, 'an old recovery target promotes the standby', [check('SETTINGS_OUTRANKED'), test('reports/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'), test('reports/cases/03-target-outranked.ts', 'recovery_target_action promote')]),
-  fault(106, 'all nodes have recorded each other as out of date', [test('reports/cases/02-promoted-by-hand.ts', 'have disqualified each other'), test('unit/agent/rules/election/wal-completeness.test.ts', 'recorded as out')]),
-  fault(107, 'a promotion fails after it has recorded the other nodes as out of date', [simulationTest('promotion fails'), test('reports/cases/11-archive-hangs.ts', 'leaves the region electable'), test('unit/agent/rules/election/promotion-intent.test.ts', 'takes back')]),
-  fault(108, 'the CIB still has a lost node’s LSN', [test('reports/cases/17-lost-node.ts', 'does not outvote the survivors')]),
-  fault(109, 'the cluster is stopped and started in maintenance mode, and the server keeps running', [test('reports/cases/39-maintenance-restart.ts', 'is adopted without a gap')]),
+  fault(104, 'a program outside the cluster starts the former primary’s server at boot', [check('OTHER_STARTERS'), simulationTest('power lost, started by a unit'), test('suites/reports/cases/01-server-runs-at-probe.ts', 'a unit starts the former primary’s server')]),
+  fault(105, 'an old recovery target promotes the standby', [check('SETTINGS_OUTRANKED'), test('suites/reports/cases/03-recovery-target.ts', 'is left in postgresql.auto.conf'), test('suites/reports/cases/03-target-outranked.ts', 'recovery_target_action promote')]),
+  fault(106, 'all nodes have recorded each other as out of date', [test('suites/reports/cases/02-promoted-by-hand.ts', 'have disqualified each other'), test('unit/agent/rules/election/wal-completeness.test.ts', 'recorded as out')]),
+  fault(107, 'a promotion fails after it has recorded the other nodes as out of date', [simulationTest('promotion fails'), test('suites/reports/cases/11-archive-hangs.ts', 'leaves the region electable'), test('unit/agent/rules/election/promotion-intent.test.ts', 'takes back')]),
+  fault(108, 'the CIB still has a lost node’s LSN', [test('suites/reports/cases/17-lost-node.ts', 'does not outvote the survivors')]),
+  fault(109, 'the cluster is stopped and started in maintenance mode, and the server keeps running', [test('suites/reports/cases/39-maintenance-restart.ts', 'is adopted without a gap')]),
 ]; // prettier-ignore
 
 const settingFaults: readonly Fault[] = [
-  fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [check('SETTINGS_OUTRANKED'), test('reports/cases/12-settings-outranked.ts', 'alter system on a standby'), test('differential/scenarios/settings.ts', 'D61')]),
-  fault(111, 'a standby has lower limits than its primary', [check('SETTINGS_ALIKE'), test('reports/cases/25-limits-below.ts', 'smaller limits'), test('reports/cases/25-smaller-settings.ts', 'the standby is promoted')]),
-  fault(112, 'replay is paused, delayed, or blocked by a query when the standby must be promoted', [check('REPLAY'), test('reports/cases/24-replay-held-up.ts', 'conflicts with replay')]),
-  fault(113, 'a database is created from the template to which the agent connects, while commits wait', [test('reports/cases/04-template-locked.ts', 'when the standby is lost'), test('reports/cases/04-create-database.ts', 'databases are created in sync mode')]),
-  fault(114, 'a role or a database has other transaction defaults', [test('reports/cases/05-default-transaction.ts', 'read-only and deferrable by default'), test('reports/cases/05-serializable.ts', 'the standby is promoted')]),
-  fault(115, 'the server’s messages are in another language', [test('reports/cases/09-language.ts', 'are understood')]),
+  fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [check('SETTINGS_OUTRANKED'), test('suites/reports/cases/12-settings-outranked.ts', 'alter system on a standby'), test('suites/differential/scenarios/settings.ts', 'D61')]),
+  fault(111, 'a standby has lower limits than its primary', [check('SETTINGS_ALIKE'), test('suites/reports/cases/25-limits-below.ts', 'smaller limits'), test('suites/reports/cases/25-smaller-settings.ts', 'the standby is promoted')]),
+  fault(112, 'replay is paused, delayed, or blocked by a query when the standby must be promoted', [check('REPLAY'), test('suites/reports/cases/24-replay-held-up.ts', 'conflicts with replay')]),
+  fault(113, 'a database is created from the template to which the agent connects, while commits wait', [test('suites/reports/cases/04-template-locked.ts', 'when the standby is lost'), test('suites/reports/cases/04-create-database.ts', 'databases are created in sync mode')]),
+  fault(114, 'a role or a database has other transaction defaults', [test('suites/reports/cases/05-default-transaction.ts', 'read-only and deferrable by default'), test('suites/reports/cases/05-serializable.ts', 'the standby is promoted')]),
+  fault(115, 'the server’s messages are in another language', [test('suites/reports/cases/09-language.ts', 'are understood')]),
 ]; // prettier-ignore
 
 const toolFaults: readonly Fault[] = [
-  fault(116, 'initdb of one release enables checksums, and that of another does not', [test('reports/cases/42-checksums.ts', 'have checksums')]),
-  fault(117, 'a load balancer checks with HEAD or OPTIONS', [test('reports/cases/43-head-and-options.ts', 'HEAD and OPTIONS')]),
-  fault(118, 'a rewind copies the replication slots of the primary', [test('reports/cases/44-slots-and-rewind.ts', 'a rewound standby')]),
-  fault(119, 'the status is read while commits wait', [test('reports/cases/50-status-while-commits-wait.ts', 'while commits wait')]),
-  fault(120, 'the status is read without a primary', [test('reports/cases/51-status-without-primary.ts', 'without a primary')]),
-  fault(121, 'a server has failed or is banned, and needs a remedy', [test('reports/cases/52-advice-for-failures.ts', 'no remedy points to itself')]),
-  fault(122, 'the CIB still shows a former primary as promoted', [test('reports/cases/53-unstandby.ts', 'is not taken for promoted')]),
-  fault(123, 'an administrator must choose between two histories', [test('reports/cases/54-failover-comparison.ts', 'both sides of the choice')]),
-  fault(124, 'two histories diverge on one timeline', [test('reports/cases/55-false-figures.ts', 'diverge on one timeline')]),
-  fault(125, 'crm_mon cuts off an exit reason', [test('reports/cases/56-code-first.ts', 'the code comes first')]),
-  fault(126, 'fencing is disabled with another spelling', [test('reports/cases/57-values-of-pacemaker.ts', 'every value that Pacemaker takes')]),
-  fault(127, 'an administrator checks whether a node can be promoted', [test('reports/cases/58-explain.ts', 'would promote it')]),
+  fault(116, 'initdb of one release enables checksums, and that of another does not', [test('suites/reports/cases/42-checksums.ts', 'have checksums')]),
+  fault(117, 'a load balancer checks with HEAD or OPTIONS', [test('suites/reports/cases/43-head-and-options.ts', 'HEAD and OPTIONS')]),
+  fault(118, 'a rewind copies the replication slots of the primary', [test('suites/reports/cases/44-slots-and-rewind.ts', 'a rewound standby')]),
+  fault(119, 'the status is read while commits wait', [test('suites/reports/cases/50-status-while-commits-wait.ts', 'while commits wait')]),
+  fault(120, 'the status is read without a primary', [test('suites/reports/cases/51-status-without-primary.ts', 'without a primary')]),
+  fault(121, 'a server has failed or is banned, and needs a remedy', [test('suites/reports/cases/52-advice-for-failures.ts', 'no remedy points to itself')]),
+  fault(122, 'the CIB still shows a former primary as promoted', [test('suites/reports/cases/53-unstandby.ts', 'is not taken for promoted')]),
+  fault(123, 'an administrator must choose between two histories', [test('suites/reports/cases/54-failover-comparison.ts', 'both sides of the choice')]),
+  fault(124, 'two histories diverge on one timeline', [test('suites/reports/cases/55-false-figures.ts', 'diverge on one timeline')]),
+  fault(125, 'crm_mon cuts off an exit reason', [test('suites/reports/cases/56-code-first.ts', 'the code comes first')]),
+  fault(126, 'fencing is disabled with another spelling', [test('suites/reports/cases/57-values-of-pacemaker.ts', 'every value that Pacemaker takes')]),
+  fault(127, 'an administrator checks whether a node can be promoted', [test('suites/reports/cases/58-explain.ts', 'would promote it')]),
 ]; // prettier-ignore
 
 export const faultGroups = { Process: processFaults, Node: nodeFaults, Network: networkFaults, Storage: storageFaults, 'Load and configuration': loadFaults, 'Two data centres, and a global database': dataCentreFaults, 'The server’s environment, and faults of other tools': environmentFaults, 'Directories, environment and slots': directoryFaults, 'Archive, base backup and recovery': recoveryFaults, 'The role of the primary': primaryRoleFaults, 'Settings and sessions': settingFaults, 'Defaults of other programs, and the output of cfha': toolFaults }; // prettier-ignore

@@ -73,5 +73,5 @@ export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
   ];
 }
 
-/** The script that writes sbd's header, exported for the checks in test/shell/programs.ts. */
+/** The script that writes sbd's header, exported for the checks in test/suites/shell/programs.ts. */
 export const sbdPrograms = { creating: writeSbdHeaderProgram } as const;

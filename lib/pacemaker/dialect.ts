@@ -1,5 +1,5 @@
 // Differences between the releases of pcs and Pacemaker. No other file handles these differences. Recordings of the real programs are in
-// test/recordings/pcs (made by test/record/run.ts).
+// test/recordings/pcs (made by test/tools/record/run.ts).
 //   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.

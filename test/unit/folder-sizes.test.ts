@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 
 /** These folders have one file for each entry of a list. */
-const lists = ['cli/commands', 'test/reports/cases'];
+const lists = ['cli/commands', 'test/suites/reports/cases'];
 
 test('only a list has more than 15 source files in one folder', () => {
   const files = globSync('**/*.{ts,sh}', {

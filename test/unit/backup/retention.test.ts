@@ -6,7 +6,7 @@ import { buildSegmentName } from '../../../lib/postgres/wal/timeline-history.ts'
 import type { Backup } from '../../../wal/archive-contents/backups.ts';
 import type { WalFile } from '../../../wal/archive-contents/listing.ts';
 import { selectFilesToPrune } from '../../../wal/prune/pruning.ts';
-import { between, chance, seeded, type Random } from '../../simulation/random.ts';
+import { between, chance, seeded, type Random } from '../../harness/random.ts';
 
 const [segmentBytes, keepDays] = [1 << 20, 3];
 const toLsn = (segments: number): bigint => BigInt(segments * segmentBytes);

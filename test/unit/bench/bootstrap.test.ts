@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
-import { spentBy } from '../../bench/bootstrap.ts';
-import { reportTable } from '../../bench/figures.ts';
+import { reportTable } from '../../harness/figures.ts';
+import { spentBy } from '../../tools/bench/bootstrap.ts';
 
 const goal = (id: string, state: string, at: number) => ({ event: 'goal', id, state, at });
 

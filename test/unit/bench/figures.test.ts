@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { readExecve } from '../../bench/captured-call.ts';
-import { figure, median, missed, reportTable } from '../../bench/figures.ts';
-import { countStarted } from '../../bench/monitor.ts';
+import { figure, median, missed, reportTable } from '../../harness/figures.ts';
+import { readExecve } from '../../harness/region/captured-call.ts';
+import { countStarted } from '../../tools/bench/monitor.ts';
 
 describe('figures', () => {
   test('a median of an even number is between the two in the middle', () => {

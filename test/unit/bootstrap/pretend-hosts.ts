@@ -17,7 +17,7 @@ import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
-import { recordedRegion } from '../../record/region.ts';
+import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
 import { edit, nodesOfSetup, withTotem, pairs } from './pretend-pcs.ts';
 import { sourceEffects } from './pretend-sources.ts';
 

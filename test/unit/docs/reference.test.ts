@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, '../../..', path), 'utf8');
 
-/** The kind and the name of each item that test/record/reference.ts has found in the reference architecture. */
+/** The kind and the name of each item that test/tools/record/reference.ts has found in the reference architecture. */
 const items = read('test/recordings/reference-items.tsv')
   .trimEnd()
   .split('\n')

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { namesOf } from '../../hostile/generated.ts';
-import { mechanisms, reversed } from '../../hostile/mechanisms.ts';
-import { allScenes } from '../../hostile/other-scenes.ts';
-import { proofs } from '../../hostile/proofs.ts';
-import { cases } from '../../hostile/server/cases.ts';
+import { namesOf } from '../../suites/hostile/generated.ts';
+import { mechanisms, reversed } from '../../suites/hostile/mechanisms.ts';
+import { allScenes } from '../../suites/hostile/other-scenes.ts';
+import { proofs } from '../../suites/hostile/proofs.ts';
+import { cases } from '../../suites/hostile/server/cases.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const names = new Set([...[...proofs, ...cases].map(({ name }) => name), ...allScenes.flatMap(namesOf)]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { pathsIn, programsOfRoot } from '../../hostile/paths/trace.ts';
+import { pathsIn, programsOfRoot } from '../../suites/hostile/paths/trace.ts';
 
 const paths = (...lines: readonly string[]) => [...pathsIn(lines)];
 

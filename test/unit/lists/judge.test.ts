@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import pg from 'pg';
-import { outcomeOf } from '../../lists/client.ts';
+import { outcomeOf } from '../../harness/lists/client.ts';
 import {
   listContradictions,
   judgeLists,
@@ -8,7 +8,7 @@ import {
   type History,
   type ListsReport,
   type Outcome,
-} from '../../lists/judge.ts';
+} from '../../harness/lists/judge.ts';
 
 const appended = (place: string, ...outcomes: readonly Outcome[]): Append[] =>
   outcomes.map((outcome, i) => ({ place, value: i + 1, outcome, atMs: i * 200 }));

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from '@jest/globals';
-import { equal, whyEqual } from '../../mutants/equal.ts';
-import { mutantsOf } from '../../mutants/mutations.ts';
+import { equal, whyEqual } from '../../tools/mutants/equal.ts';
+import { mutantsOf } from '../../tools/mutants/mutations.ts';
 
 it.each(equal)('$file: $change is still a change of one place', ({ file, code, change }) => {
   const path = new URL(`../../../${file}`, import.meta.url);

@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
-import { mutantsOf } from '../../mutants/mutations.ts';
-import { withSwitches } from '../../mutants/switches.ts';
+import { mutantsOf } from '../../tools/mutants/mutations.ts';
+import { withSwitches } from '../../tools/mutants/switches.ts';
 
 const changed = (source: string): readonly string[] =>
   mutantsOf('file.ts', source).map(({ start, end, text }) => `${source.slice(0, start)}${text}${source.slice(end)}`);

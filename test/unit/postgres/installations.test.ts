@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { findInstallation } from '../../postgres/installations.ts';
+import { findInstallation } from '../../harness/postgres/installations.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'installations-'));
 afterAll(() => rmSync(root, { recursive: true }));

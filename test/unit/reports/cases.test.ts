@@ -1,9 +1,9 @@
 // The cases of the reports, as data: each has its report's number and is listed once.
 import { describe, expect, it } from '@jest/globals';
-import { findFaults, missingIn, readCases } from '../../reports/all-cases.ts';
-import type { Case } from '../../reports/case.ts';
-import { numbers } from '../../reports/numbers.ts';
-import { countsOf, tableText } from '../../reports/result.ts';
+import { findFaults, missingIn, readCases } from '../../suites/reports/all-cases.ts';
+import type { Case } from '../../suites/reports/case.ts';
+import { numbers } from '../../suites/reports/numbers.ts';
+import { countsOf, tableText } from '../../suites/reports/result.ts';
 
 const about = { kind: 1, title: 'it holds', before: 'It broke.', core: true } as const;
 const makeCase = (number: number, title = 'it holds'): Case => ({

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { countsLine, countsOfJest, countsOfOutput, findFailures, judged, sum } from '../../run/counts.ts';
-import { cleanUp, parts, usesTestbed } from '../../run/parts.ts';
+import { countsLine, countsOfJest, countsOfOutput, findFailures, judged, sum } from '../../harness/suite/counts.ts';
+import { cleanUp, parts, usesTestbed } from '../../tools/run/parts.ts';
 
 describe('counts', () => {
   test('the last such line of an output counts', () => {

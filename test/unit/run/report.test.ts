@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { formatReport } from '../../run/report.ts';
+import { formatReport } from '../../tools/run/report.ts';
 
 it('the report has the commit, the machine, the duration, and the counts of each part and of all', () => {
   const run = { command: 'scripts/test --full', commit: 'abc', machine: '2 cores', began: new Date(0), seconds: 90 };

@@ -7,7 +7,7 @@ import { expect, test } from '@jest/globals';
 const script = join(import.meta.dirname, '../../../scripts/require');
 const unprivileged = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
 
-// test/newcomer/first-steps.ts provokes the other refusals.
+// test/suites/newcomer/first-steps.ts provokes the other refusals.
 test.each([
   ['without apt', ['sudo'], 2, /^This machine has no apt: .*: git rpm\n$/],
   ['without root and sudo', ['apt-get'], 2, /^Packages are missing.* apt-get install git rpm\n$/],

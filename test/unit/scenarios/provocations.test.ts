@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { preflightErrors, preflightNotes, preflightWarnings } from '../../../bootstrap/messages/messages.ts';
-import { isSentence } from '../../scenarios/preflight/findings.ts';
+import { isSentence } from '../../harness/bootstrap/findings.ts';
 import {
   ofAdoption,
   ofBackups,
@@ -13,7 +13,7 @@ import {
   ofTls,
   ofUpgrade,
   provocations,
-} from '../../scenarios/preflight/provocations.ts';
+} from '../../harness/bootstrap/provocations.ts';
 
 describe('what the preflight may find', () => {
   it('is provoked on the testbed, each once', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { primaryOf, readCrmMon, unhealthy } from '../../scenarios/seen.ts';
+import { primaryOf, readCrmMon, unhealthy } from '../../harness/region/seen.ts';
 
 /** Printed by crm_mon -Afr -1 of Pacemaker 2.1.5, with `changes` made to it. */
 function crmMon(...changes: readonly (readonly [string, string])[]): string {

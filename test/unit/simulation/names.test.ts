@@ -1,7 +1,7 @@
 // synchronous_standby_names as PostgreSQL understands it.
 import { describe, expect, it } from '@jest/globals';
-import { readNames, released, settingIn, syncState } from '../../simulation/postgres/names.ts';
-import type { Sender } from '../../simulation/world.ts';
+import { readNames, released, settingIn, syncState } from '../../harness/simulation/postgres/names.ts';
+import type { Sender } from '../../harness/simulation/world.ts';
 
 const sender = (name: string, flushed: number, state: Sender['state'] = 'STREAMING') => ({
   name,

@@ -1,9 +1,9 @@
 // A subscriber outside a simulated region: with one rule switched off, it is lost in a schedule in which the agent's rules keep it.
 import { expect, it } from '@jest/globals';
-import { rules } from '../../simulation/invariants.ts';
-import type { Variant } from '../../simulation/agent/rules.ts';
-import { scheduleOf } from '../../simulation/schedule.ts';
-import { simulate } from '../../simulation/simulate.ts';
+import type { Variant } from '../../harness/simulation/agent/rules.ts';
+import { rules } from '../../harness/simulation/invariants.ts';
+import { scheduleOf } from '../../harness/simulation/schedule.ts';
+import { simulate } from '../../harness/simulation/simulate.ts';
 
 function isBroken(seed: number, variant: Variant, rule: string): boolean {
   return simulate(scheduleOf(seed, { subscriber: true }), { variant }).violation?.rule === rule;

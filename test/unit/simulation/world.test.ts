@@ -1,15 +1,15 @@
 // The simulated world's own rules: what it would forgive, the agent's rules would be forgiven.
 import { beforeEach, describe, expect, it } from '@jest/globals';
-import { aCall } from '../../simulation/agent/call.ts';
-import { commit, losePower, promote, start } from '../../simulation/postgres/server.ts';
-import { follow } from '../../simulation/postgres/replication.ts';
-import { isQuorate } from '../../simulation/cluster/membership.ts';
-import { take } from '../../simulation/queue.ts';
-import { scheduleOf } from '../../simulation/schedule.ts';
-import { shrink } from '../../simulation/shrink.ts';
-import { simulate } from '../../simulation/simulate.ts';
-import { firstCopy, merged, recordsOf, write } from '../../simulation/cluster/store.ts';
-import { aLrm, aServer, aWorld, nodeAt, type Node, type World } from '../../simulation/world.ts';
+import { aCall } from '../../harness/simulation/agent/call.ts';
+import { isQuorate } from '../../harness/simulation/cluster/membership.ts';
+import { firstCopy, merged, recordsOf, write } from '../../harness/simulation/cluster/store.ts';
+import { follow } from '../../harness/simulation/postgres/replication.ts';
+import { commit, losePower, promote, start } from '../../harness/simulation/postgres/server.ts';
+import { take } from '../../harness/simulation/queue.ts';
+import { scheduleOf } from '../../harness/simulation/schedule.ts';
+import { simulate } from '../../harness/simulation/simulate.ts';
+import { aLrm, aServer, aWorld, nodeAt, type Node, type World } from '../../harness/simulation/world.ts';
+import { shrink } from '../../tools/simulate/shrink.ts';
 
 const names = ['db1', 'db2', 'db3'];
 

@@ -1,5 +1,5 @@
 // A witness that lies, a line that lies, and a server that says what it is not. One witness of a history, and any line, may do so.
-import type { OtherServer } from '../../../sites/rules/facts.ts';
+import { siteNames } from '../../../sites/config/site-name.ts';
 import {
   decideLeaseRequest,
   emptyVoterRecord,
@@ -7,8 +7,8 @@ import {
   type Voter,
   type LeaseRequest,
 } from '../../../sites/lease/voter.ts';
-import { siteNames } from '../../../sites/config/site-name.ts';
-import { between, chance, pick, type Random } from '../../simulation/random.ts';
+import type { OtherServer } from '../../../sites/rules/facts.ts';
+import { between, chance, pick, type Random } from '../../harness/random.ts';
 import { voterNames, type Node, type Witness } from './simulated-terms.ts';
 
 const heardMost = 50;

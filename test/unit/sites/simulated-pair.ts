@@ -1,11 +1,11 @@
 // The faults of a simulated pair, and the administrator who restores its sites. After the faults, only the advice of
 // `cfha sites status` is followed.
-import { findFailoverObstacle } from '../../../sites/rules/role-change.ts';
-import type { Facts } from '../../../sites/rules/facts.ts';
-import { emptyVoterRecord } from '../../../sites/lease/voter.ts';
-import { isRenewalBlocked } from '../../../sites/lease/majority.ts';
 import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
-import { between, chance, pick } from '../../simulation/random.ts';
+import { isRenewalBlocked } from '../../../sites/lease/majority.ts';
+import { emptyVoterRecord } from '../../../sites/lease/voter.ts';
+import type { Facts } from '../../../sites/rules/facts.ts';
+import { findFailoverObstacle } from '../../../sites/rules/role-change.ts';
+import { between, chance, pick } from '../../harness/random.ts';
 import { AdvisedWorld } from './simulated-administrator.ts';
 import type { Heard } from './simulated-lies.ts';
 import { voterNames, rules, witnessNames, type End, type Node, type Rules, type Site } from './simulated-terms.ts';

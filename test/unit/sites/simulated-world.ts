@@ -1,6 +1,7 @@
 // Simulates two sites and three witnesses as data. The pair's rules face lost and late messages, drifting clocks, cuts, crashes, pauses,
 // lies, and an administrator who brings sites back. One seed is one history.
-import type { Facts, OtherServer, Step } from '../../../sites/rules/facts.ts';
+import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
+import { calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
 import {
   decideLeaseRequest,
   emptyVoterRecord,
@@ -9,13 +10,12 @@ import {
   type Voter,
   type LeaseRequest,
 } from '../../../sites/lease/voter.ts';
+import type { Facts, OtherServer, Step } from '../../../sites/rules/facts.ts';
 import { isFailureCountDue, calculateNextLookMs } from '../../../sites/rules/look-schedule.ts';
-import { isOtherPrimaryPromotedLater } from '../../../sites/rules/step-down.ts';
 import { decideSiteSteps } from '../../../sites/rules/situations.ts';
-import { calculateRequestLifetimeMs } from '../../../sites/lease/majority.ts';
-import { findOtherSite, siteNames, type SiteName } from '../../../sites/config/site-name.ts';
+import { isOtherPrimaryPromotedLater } from '../../../sites/rules/step-down.ts';
+import { between, chance, pick, seeded, type Random } from '../../harness/random.ts';
 import { Agenda } from './agenda.ts';
-import { between, chance, pick, seeded, type Random } from '../../simulation/random.ts';
 import { Lies } from './simulated-lies.ts';
 import { askMs, drift, failover, voterNames, leaseMs, mostStep, noTally, witnessNames, type Node, type Rules, type Site, type Tally } from './simulated-terms.ts'; // prettier-ignore
 

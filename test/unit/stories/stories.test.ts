@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatDecisionFacts } from '../../../operate/decision-facts.ts';
-import { callOf, snapshotOf, tellAgentStory } from '../../stories/agent-story.ts';
-import { readFacts, readStory, retell, storyNames } from '../../stories/story.ts';
+import { callOf, snapshotOf, tellAgentStory } from '../../tools/stories/agent-story.ts';
+import { readFacts, readStory, retell, storyNames } from '../../tools/stories/story.ts';
 import { aCall, aSnapshotOfEachState } from '../agent/pretend-region.ts';
 
-describe('the rules decide as recorded (if the change is right: scripts/with-node test/stories/main.ts --update)', () => {
+describe('the rules decide as recorded (if the change is right: scripts/with-node test/tools/stories/main.ts --update)', () => {
   it.each(storyNames())('%s', async (name) => {
     const text = readStory(name);
     expect((await retell(text)).split('\n')).toEqual(text.split('\n'));

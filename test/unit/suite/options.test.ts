@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { playAll, playCase, type Case } from '../../suite/case.ts';
-import { chooseCases, readOptions } from '../../suite/options.ts';
+import { playAll, playCase, type Case } from '../../harness/suite/case.ts';
+import { chooseCases, readOptions } from '../../harness/suite/options.ts';
 
 const cases: readonly Case<number>[] = [
   { name: 'one and two', core: true, play: () => Promise.resolve() },

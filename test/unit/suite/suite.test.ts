@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 
 /** Runs a suite whose only test executes `statement` and passes. */
 function runSuiteProcess(statement: string, exitLimitMs: number) {
-  const program = `import { runSuite } from ${JSON.stringify(join(import.meta.dirname, '../../suite/suite.ts'))};
+  const program = `import { runSuite } from ${JSON.stringify(join(import.meta.dirname, '../../harness/suite/suite.ts'))};
 const play = async () => { ${statement}; return { passed: 1, failed: 0 }; };
 await runSuite({ cases: [{ name: 'one', core: true }], play, exitLimitMs: ${String(exitLimitMs)} }, []);`;
   return spawnSync(process.execPath, [...process.execArgv, '--input-type=module'], {

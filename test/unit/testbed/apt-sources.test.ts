@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { sourcesFor } from '../../testbed/disks/apt-sources.ts';
+import { sourcesFor } from '../../harness/testbed/disks/apt-sources.ts';
 
 const pockets = ['', '-updates', '-security'];
 const stanzas = {

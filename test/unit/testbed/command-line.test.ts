@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { commands, helpText, numberOption, readCommandLine } from '../../testbed/command-line.ts';
+import { commands, helpText, numberOption, readCommandLine } from '../../harness/testbed/command-line.ts';
 
 test('options of exec before the node are ours, those after it belong to the command', () => {
   const request = readCommandLine(['exec', '--name', 't1', 'db1', 'ls', '--name', 'x', '-l']);

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { findWriteGaps } from '../../../verify/measure/gaps.ts';
-import { reportOf, reportText } from '../../testbed/client/gaps.ts';
+import { reportOf, reportText } from '../../harness/testbed/client/gaps.ts';
 
 test('a gap is longer than 0.3 s', () => {
   expect(findWriteGaps([0, 300, 601], 620)).toEqual([{ at: 0.3, seconds: 0.301 }]);

@@ -1,6 +1,13 @@
 import { expect, test } from '@jest/globals';
-import { hierarchies } from '../../testbed/host/cgroups.ts';
-import { addressOf, hardwareAddress, hostsFile, layoutOf, nodeNames, nodeNumber } from '../../testbed/layout.ts';
+import { hierarchies } from '../../harness/testbed/host/cgroups.ts';
+import {
+  addressOf,
+  hardwareAddress,
+  hostsFile,
+  layoutOf,
+  nodeNames,
+  nodeNumber,
+} from '../../harness/testbed/layout.ts';
 
 test('nodes are db1, db2, … from 10.77.0.11 on; admin is 10.77.0.200', () => {
   expect([...nodeNames(2), 'admin'].map(addressOf)).toEqual(['10.77.0.11', '10.77.0.12', '10.77.0.200']);

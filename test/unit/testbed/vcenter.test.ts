@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { answerRest } from '../../testbed/vcenter/rest-api.ts';
-import { answerSoap } from '../../testbed/vcenter/soap-api.ts';
-import { faultXml, readCall } from '../../testbed/vcenter/soap.ts';
-import type { Vcenter } from '../../testbed/vcenter/vcenter.ts';
-import { wsdl } from '../../testbed/vcenter/wsdl.ts';
+import { answerRest } from '../../harness/testbed/vcenter/rest-api.ts';
+import { answerSoap } from '../../harness/testbed/vcenter/soap-api.ts';
+import { faultXml, readCall } from '../../harness/testbed/vcenter/soap.ts';
+import type { Vcenter } from '../../harness/testbed/vcenter/vcenter.ts';
+import { wsdl } from '../../harness/testbed/vcenter/wsdl.ts';
 
 /** A vCenter of two machines, which records the requested power operations. */
 function pretendVcenter(): Vcenter & { done: string[] } {

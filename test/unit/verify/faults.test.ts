@@ -2,9 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { faultGroups } from '../../../scripts/faults.ts';
-import { staticChecks } from '../../../verify/static/checks.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
-import { numbers } from '../../reports/numbers.ts';
+import { staticChecks } from '../../../verify/static/checks.ts';
+import { numbers } from '../../suites/reports/numbers.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const faults = Object.values(faultGroups).flat();

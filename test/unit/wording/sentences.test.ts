@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findLongSentences } from '../../wording/sentences.ts';
+import { findLongSentences } from '../../suites/wording/sentences.ts';
 
 const words = (count: number): string => 'word '.repeat(count).trim();
 

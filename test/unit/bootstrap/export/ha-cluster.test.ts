@@ -7,7 +7,7 @@ import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desire
 import { emptyConfiguration, type Configuration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
-import { cibCommands, corosyncCommand, type RoleVariables } from '../../../ansible/role-commands.ts';
+import { cibCommands, corosyncCommand, type RoleVariables } from '../../../suites/ansible/role-commands.ts';
 import { aContext, aFile, aSpec, three } from '../pretend-hosts.ts';
 import { edit } from '../pretend-pcs.ts';
 import { findRefusedVariables } from './argument-specs.ts';

@@ -8,7 +8,7 @@ import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { emptyConfiguration, parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { createCibEditor } from '../../../../lib/pacemaker/pcs.ts';
-import { recordedRegion, spoiled } from '../../../record/region.ts';
+import { recordedRegion, spoiled } from '../../../harness/region/kinds/recorded.ts';
 import { aSurvey } from '../../bootstrap/pretend-hosts.ts';
 
 const folder = join(import.meta.dirname, '../../../recordings/pcs');

@@ -3,15 +3,15 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { execa } from 'execa';
 import { closeSync, constants, existsSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { selectHealthyMonitorExit, type HealthyMonitorExit } from '../../../../agent/steady-monitor.ts';
 import { exit, exitAfter, lookAgainAfter } from '../../../../agent/decision.ts';
+import { selectHealthyMonitorExit, type HealthyMonitorExit } from '../../../../agent/steady-monitor.ts';
 import { replaceWithSymlink } from '../../../../lib/host/files/disk.ts';
 import { isProgramRunning, readEnvironment } from '../../../../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { buildLauncherScript } from '../../../../meta/launcher.ts';
 import { locateMonitorChannel, type MonitorChannel } from '../../../../meta/watcher.ts';
 import { answerMonitors, leaveSomeMonitorsToAgent, type MonitorCheck } from '../../../../operate/watcher/monitors.ts';
-import { waitUntil } from '../../../scenarios/waiting.ts';
+import { waitUntil } from '../../../harness/waiting.ts';
 import { isRoot } from '../../service-user.ts';
 
 /** The exit code of the stand-in for the agent. */

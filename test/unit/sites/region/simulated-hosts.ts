@@ -8,7 +8,7 @@ import type { Facts, OtherServer, ServerState, SiteState, Step } from '../../../
 import { calculateNextLookMs, isFailureCountDue } from '../../../../sites/rules/look-schedule.ts';
 import { selectRepresentativeAnswer } from '../../../../sites/rules/region.ts';
 import { decideSiteSteps } from '../../../../sites/rules/situations.ts';
-import { between, chance, pick, seeded, type Random } from '../../../simulation/random.ts';
+import { between, chance, pick, seeded, type Random } from '../../../harness/random.ts';
 import { Agenda } from '../agenda.ts';
 import { Lies } from '../simulated-lies.ts';
 import { askMs, drift, failover, leaseMs, witnessNames } from '../simulated-terms.ts';

@@ -6,8 +6,8 @@ import type { Facts } from '../../../../sites/rules/facts.ts';
 import { summarizePairStatus } from '../../../../sites/rules/pair-status.ts';
 import { findSwitchoverObstacle, planRejoin } from '../../../../sites/rules/role-change.ts';
 import { planEpochAcquisition } from '../../../../sites/rules/situations.ts';
+import { between, chance, pick } from '../../../harness/random.ts';
 import { permitsFailover } from '../simulated-administrator.ts';
-import { between, chance, pick } from '../../../simulation/random.ts';
 import { RegionWorld, rules, type Cluster, type Host, type Machine, type Process, type Rules } from './simulated-hosts.ts'; // prettier-ignore
 
 const faultsMs = 70_000;

@@ -1,0 +1,59 @@
+// The parts of cfha bootstrap that bring a database, played on this host.
+import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
+import { inspectSource } from '../../../bootstrap/look/preflight-scripts.ts';
+import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
+import type { Command } from '../../../bootstrap/plan/goal.ts';
+import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
+import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
+import { listSourceContentFindings } from '../../../bootstrap/preflight/findings/source/source.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+import { isSentence } from './findings.ts';
+import { contextOf, describeMessage, drift, must, reach } from './server.ts';
+import { oldData, type Move } from './source.ts';
+
+export type Source = Readonly<Record<string, unknown>>;
+
+export function expectEqual(found: unknown, wanted: unknown, what: string): void {
+  const [a, b] = [JSON.stringify(found), JSON.stringify(wanted)];
+  if (a !== b) throw new Error(`${what}: ${a}, not ${b}`);
+}
+
+export const dumped = ({ from }: Move): Source => ({
+  dump: { address: '127.0.0.1', port: from.port, user: 'mover', password: { file: 'source.password' } },
+});
+export const upgraded = (move: Move): Source => ({ upgrade: { data: oldData(move), programs: move.from.bindir } });
+
+/** Creates the region's first instance from the source. `interfere` may take over some commands. Returns the commands and notes. */
+export async function bring(
+  { to }: Move,
+  source: Source,
+  interfere?: (command: Command) => Promise<unknown>,
+): Promise<readonly string[]> {
+  const context = contextOf(to, { source });
+  return reach(context, [buildInstanceInitialisedGoal(context)], interfere);
+}
+
+export async function startRegion({ to }: Move, source: Source): Promise<void> {
+  const context = contextOf(to, { source });
+  expectEqual(await drift(context, [buildInstanceInitialisedGoal(context)]), [], 'a second run');
+  await must(startServerArgv(context, context.layout.data, [`unix_socket_directories=${to.root}`]));
+}
+
+/** Returns why the preflight refuses the source; undefined if it does not. */
+export async function refusal({ to }: Move, source: Source): Promise<string | undefined> {
+  const script = formatProbeScript(contextOf(to, { source }));
+  return parseProbeOutput(await localExec({ argv: ['sh', '-s'], input: script, timeoutMs: 300_000 })).source;
+}
+
+/** Returns the findings of the preflight about the content of the source. */
+export async function inspect({ to }: Move, source: Source): Promise<readonly string[]> {
+  const context = contextOf(to, { source });
+  const hosts: Pick<Hosts, 'run'> = { run: (_, command) => localExec({ ...command, timeoutMs: 300_000 }) };
+  return listSourceContentFindings(context, await inspectSource(context, hosts as Hosts, ['db1'])).map(describeMessage);
+}
+
+/** Throws unless these are the messages, in this order. … stands for anything. */
+export function expectMessages(found: readonly string[], wanted: readonly string[]): void {
+  if (found.length !== wanted.length || !wanted.every((one, n) => isSentence(found[n] ?? '', one)))
+    throw new Error(`the messages are:\n${found.join('\n')}\nand not:\n${wanted.join('\n')}`);
+}

@@ -1,0 +1,55 @@
+// Endings as tests, and the table of their results.
+import type { Stage } from '../region/stage.ts';
+import type { RegionCase } from '../suite/on-testbed.ts';
+import { playEnding, type Ending, type Row } from './ending.ts';
+
+const rows: Row[] = [];
+
+/** Returns the test that plays an ending. */
+export const caseOf = ({ name, core, ...ending }: Ending): RegionCase =>
+  rowCase({ name, core }, (stage) => playEnding(stage, { name, core, ...ending }));
+
+/** Returns the test that a row of the table judges. */
+export const rowCase = (
+  about: Pick<RegionCase, 'name' | 'core'>,
+  play: (stage: Stage) => Promise<Row>,
+): RegionCase => ({
+  ...about,
+  ends: 'as it began',
+  play: async (stage) => {
+    const row = await play(stage);
+    rows.push(row);
+    stage.say(tableText([row]));
+    return row.wrong;
+  },
+});
+
+/** Returns the table of all endings that were played. */
+export const summary = (): string => tableText(rows);
+
+const heads = ['ending', 'gap', 'acknowledged', 'lost', 'streaming after', 'by itself', 'needed'] as const;
+
+function tableText(rows: readonly Row[]): string {
+  const lines = [heads, ...rows.map(cells)];
+  const widths = heads.map((_, column) => Math.max(...lines.map((line) => line[column]?.length ?? 0)));
+  return lines
+    .map((line) =>
+      line
+        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+        .join('  ')
+        .trimEnd(),
+    )
+    .join('\n');
+}
+
+function cells({ name, client, streamingAfter, byItself, needed, wrong }: Row): readonly string[] {
+  return [
+    name,
+    client === undefined ? '?' : `${client.longestGap.toFixed(1)} s`,
+    client === undefined ? '?' : String(client.acknowledged),
+    client === undefined ? '?' : String(client.missing),
+    streamingAfter === undefined ? 'never' : `${streamingAfter.toFixed(0)} s`,
+    byItself ? 'yes' : 'no',
+    [needed, ...wrong.map((line) => `FAIL: ${line.split('\n')[0] ?? ''}`)].filter(Boolean).join('; '),
+  ];
+}

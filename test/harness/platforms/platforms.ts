@@ -1,0 +1,64 @@
+// The rows of the matrix: the nodes, how they begin, and their package tool.
+import { packageTools, type PackageTool } from '../packages/package-tool.ts';
+import type { MajorVersion } from '../postgres/installations.ts';
+import { installVersion } from '../postgres/node-installation.ts';
+import { beginShaped, linkClient, withPackageInstallation, withShape } from '../region/kinds/el-region.ts';
+import { shapes, type Shape } from '../region/kinds/el-shape.ts';
+import { findDebianPaths, type Stage } from '../region/stage.ts';
+import { shell } from '../region/words.ts';
+import type { Suite } from '../testbed/disks/rootfs.ts';
+
+export type Platform = Readonly<{
+  name: string;
+  suite: Suite;
+  nodes: number;
+  tool: PackageTool;
+  /** Returns the stage with the paths and the region file of the platform. */
+  adapt: (stage: Stage) => Stage;
+  /** Gives the nodes their state before `cfha bootstrap`. */
+  beginBare: (stage: Stage) => Promise<void>;
+  /** Installs PostgreSQL as an administrator does without cfha. */
+  installServer: (stage: Stage) => Promise<void>;
+  /** Does what the vendor's packages do, and the test's packages omit. */
+  completeInstallation: (stage: Stage) => Promise<void>;
+}>;
+
+const defineDebian = (name: string, suite: Suite, nodes = 2): Platform => ({
+  ...{ name, suite, nodes, tool: packageTools.dpkg },
+  adapt: (stage) => stage,
+  beginBare: ({ testbed }) => testbed.load('bare'),
+  installServer: () => Promise.resolve(),
+  completeInstallation: () => Promise.resolve(),
+});
+
+/** `major` must be later than the version of the release, because bootstrap selects the latest version of the nodes. */
+const defineLaterVersion = (name: string, suite: Suite, major: MajorVersion): Platform => ({
+  ...defineDebian(`${name}, PostgreSQL ${major}`, suite),
+  adapt: (stage) => ({ ...stage, paths: findDebianPaths(major) }),
+  beginBare: async (stage) => {
+    await stage.testbed.load('bare');
+    await installVersion(stage, major);
+  },
+});
+
+const defineEl = (shape: Shape): Platform => ({
+  ...{ name: shape.name, suite: shape.release.suite, nodes: 2, tool: packageTools.dnf },
+  adapt: (stage) => withPackageInstallation(withShape(stage, shape)),
+  beginBare: (stage) => beginShaped(stage, shape),
+  installServer: async (stage) => {
+    for (const node of stage.nodes)
+      await shell(stage, node, `dnf -qy install ${shape.prefix}-server ${shape.prefix}-contrib`);
+  },
+  completeInstallation: linkClient,
+});
+
+export const platforms: readonly Platform[] = [
+  defineDebian('Debian 11', 'bullseye'),
+  defineDebian('Debian 12', 'bookworm'),
+  defineDebian('Debian 13', 'trixie'),
+  defineLaterVersion('Debian 12', 'bookworm', 16),
+  defineLaterVersion('Debian 13', 'trixie', 18),
+  ...[shapes.el8, shapes.el9Pgdg, shapes.el10].map(defineEl),
+  defineDebian('four nodes', 'bookworm', 4),
+  defineDebian('five nodes', 'bookworm', 5),
+];

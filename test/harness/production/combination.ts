@@ -1,0 +1,42 @@
+// The combination of features that a seed selects.
+import { chance, pick, seeded } from '../random.ts';
+import { defineFeature, features, type Feature } from './features.ts';
+
+/** `link`: pg_wal is a link to another file system. `mount`: that file system is mounted at pg_wal. */
+export type WalPlace = 'inside' | 'link' | 'mount';
+
+export type Combination = Readonly<{ features: readonly Feature[]; wal: WalPlace; segmentMb: number }>;
+
+/** What a case needs, whatever the seed. */
+export type Demands = Readonly<{ with?: readonly Feature[]; without?: readonly Feature[]; wal?: WalPlace }>;
+
+/**
+ * Without a seed, selects every feature and WAL by link. Only a demand selects the many relations, which are slow, or a mount at pg_wal,
+ * which some commands refuse.
+ */
+export function chooseCombination(seed: number | undefined, demands: Demands): Combination {
+  const offered = seed === undefined ? ({ features, wal: 'link', segmentMb: 2 } as const) : drawCombination(seed);
+  const isChosen = (feature: Feature): boolean =>
+    demands.with?.includes(feature) === true || (offered.features.includes(feature) && feature !== 'many relations');
+  return {
+    features: features.filter((feature) => isChosen(feature) && demands.without?.includes(feature) !== true),
+    wal: demands.wal ?? offered.wal,
+    segmentMb: offered.segmentMb,
+  };
+}
+
+function drawCombination(seed: number): Combination {
+  const random = seeded(seed);
+  return {
+    features: features.filter(() => chance(random, 2 / 3)),
+    wal: pick(random, ['inside', 'link'] as const),
+    segmentMb: pick(random, [1, 4, 16, 32]),
+  };
+}
+
+/** Returns the server's settings that the features need or change. */
+export function listSettings(combination: Combination, major: number): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    combination.features.flatMap((feature) => Object.entries(defineFeature(feature).settings?.(major) ?? {})),
+  );
+}

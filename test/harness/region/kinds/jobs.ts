@@ -1,0 +1,70 @@
+// A region with further keys in its file, and with a WAL archive on a disk that both nodes have.
+import { once } from 'node:events';
+import { allStream } from '../../endings/ending.ts';
+import { expect, waitUntil } from '../../waiting.ts';
+import { withDisks } from '../disks.ts';
+import { primaryOf } from '../seen.ts';
+import { withRegionFile, type Stage } from '../stage.ts';
+
+export async function applyRegionFile(plain: Stage, text: string): Promise<Stage> {
+  const stage = withRegionFile(plain, 'jobs.yaml', text);
+  const { code, stdout, stderr } = await stage.bootstrap('--restart');
+  expect(code === 0, `cfha bootstrap: exit code ${code}\n${stdout}${stderr}`);
+  return stage;
+}
+
+export function withArchive(plain: Stage, text: string, play: (stage: Stage) => Promise<void>): Promise<void> {
+  return withDisks(plain.testbed, async ({ make, attach }) => {
+    const disk = await make({ name: 'archive', size: '30G', filesystem: [] });
+    for (const node of plain.nodes) await attach(node, disk, 'archive');
+    await play(
+      await applyRegionFile(
+        plain,
+        text.replace(
+          'postgres:\n',
+          '$&  archive: { directory: /srv/wal, mount: { from: /dev/archive, type: ext4 } }\n',
+        ),
+      ),
+    );
+  });
+}
+
+/** Waits until the standby streams, and returns the primary. */
+export function untilPrimary(stage: Stage): Promise<string> {
+  return waitUntil(
+    'the standby streams',
+    () => stage.look().then((seen) => seen !== undefined && allStream(stage, seen) && primaryOf(seen)),
+    300,
+  );
+}
+
+/** Starts cfha, and kills it when `mustDie` accepts its output so far. Returns the exit code, which is null after the kill. */
+export async function runUntil(stage: Stage, words: readonly string[], mustDie: (output: string) => boolean) {
+  const child = stage.testbed.start('admin', [stage.cfha, ...words], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: true,
+  });
+  let [output, isKilled] = ['', false];
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (bytes: Buffer) => {
+      output += bytes.toString();
+      if (isKilled || !mustDie(output)) return;
+      isKilled = true;
+      setTimeout(() => child.exitCode === null && process.kill(-Number(child.pid), 'SIGKILL'), 200);
+    });
+  await once(child, 'exit');
+  return { code: child.exitCode, output };
+}
+
+/** Runs a procedure, and kills cfha shortly after each of its steps has started for the first time. */
+export async function runKilledAtEveryStep(stage: Stage, words: readonly string[]): Promise<void> {
+  const started = new Set<string>();
+  for (let kills = 0; ; kills++) {
+    const { code, output } = await runUntil(stage, [...words, '--yes'], (text) => {
+      const step = text.match(/^\[\d+\/.*/gm)?.at(-1);
+      return step !== undefined && !started.has(step) && Boolean(started.add(step));
+    });
+    if (code === 0) return stage.say(`     killed ${kills} times: ${output.trim().split('\n').at(-1) ?? ''}`);
+    expect(code === null, output);
+  }
+}

@@ -1,0 +1,159 @@
+// The agent on a node: its real course of turns, one after the other, each taking its time; it may be killed after any.
+import type { Action } from '../../../../agent/decide.ts';
+import type { AgentCall, Notification } from '../../../../agent/invocation.ts';
+import { mergeWithCachedCib } from '../../../../agent/look/peer-records.ts';
+import { selectQueries } from '../../../../agent/look/required-queries.ts';
+import { generateLoopRequests, type ActionResult, type LoopReply, type LoopRequest } from '../../../../agent/loop.ts';
+import {
+  isProbeWithoutQuorum,
+  needsFreshMembership,
+  needsPeerRecords,
+} from '../../../../agent/rules/sync/record-proof.ts';
+import type { Snapshot } from '../../../../agent/snapshot.ts';
+import { describeStep, type Step } from '../../../../agent/steps.ts';
+import type { Cluster } from '../../../../lib/pacemaker/cib/state.ts';
+import type { ExitCodeName } from '../../../../meta/exit-codes.ts';
+import { powerOff } from '../cluster/power.ts';
+import { onNode, span, tell, type Node, type World } from '../world.ts';
+import { shown } from './rules.ts';
+import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
+import { carryOut, type Carried } from './steps.ts';
+
+export type Order = {
+  readonly action: Action;
+  readonly probe?: boolean;
+  readonly notification?: Notification;
+  readonly alone?: boolean;
+};
+
+export type Outcome = { readonly exit: ExitCodeName; readonly code?: string };
+
+/** One running agent. */
+export type Running = {
+  readonly world: World;
+  readonly node: Node;
+  readonly call: AgentCall;
+  readonly action: Action;
+  readonly course: Generator<LoopRequest, ActionResult, LoopReply>;
+  readonly startedAt: number;
+  readonly done: (outcome: Outcome) => void;
+  /** The cluster is read once a call; what the call writes is entered here. */
+  cluster: Cluster | undefined;
+  /** The next look reads the CIB again. */
+  again: boolean;
+  over: boolean;
+};
+
+const timeoutMs = 60_000;
+const marginMs = 3000;
+
+export function perform(world: World, node: Node, work: { order: Order; done: (outcome: Outcome) => void }): void {
+  const { order, done } = work;
+  const call: AgentCall = {
+    ...node.call,
+    probe: order.probe === true,
+    notification: order.notification,
+    alone: order.alone === true,
+  };
+  const running: Running = {
+    ...{ world, node, call, action: order.action, done },
+    course: generateLoopRequests(order.action, call),
+    startedAt: world.now,
+    cluster: undefined,
+    again: false,
+    over: false,
+  };
+  after(running, span(world, 10, 60), () => advance(running, undefined));
+}
+
+function after(running: Running, ms: number, run: () => void): void {
+  onNode(running.world, running.node, { ms, run });
+}
+
+/** Pacemaker kills what takes too long; a fault of the schedule does so at any turn. */
+function isKilled(running: Running): boolean {
+  const { world, node } = running;
+  if (world.now - running.startedAt > timeoutMs) return true;
+  if (node.killAgentAfter === 0 || --node.killAgentAfter > 0) return false;
+  tell(world, node.name, node.powerToo ? 'loses its power at this step' : `its agent is killed in ${running.action}`);
+  if (node.powerToo) powerOff(world, node);
+  return true;
+}
+
+function end(running: Running, outcome: Outcome): void {
+  if (running.over) return;
+  running.over = true;
+  if (running.node.power) running.done(outcome);
+}
+
+function advance(running: Running, reply: LoopReply): void {
+  let given = reply;
+  running.world.counts.turns++;
+  for (;;) {
+    const next = running.course.next(given);
+    if (next.done === true) return end(running, outcomeOf(running, next.value));
+    const turn = next.value;
+    if (turn.turn !== 'report' && isKilled(running)) return end(running, { exit: 'generic', code: 'KILLED' });
+    if (turn.turn === 'look') return look(running);
+    if (turn.turn === 'act') return act(running, turn.step);
+    given = undefined;
+  }
+}
+
+function outcomeOf({ world, node, action }: Running, { exit, because }: ActionResult): Outcome {
+  if (because !== undefined && exit !== 'success' && exit !== 'promoted')
+    tell(world, node.name, `${action} ends with ${exit}: ${because.code}`);
+  return because === undefined ? { exit } : { exit, code: because.code };
+}
+
+function look(running: Running): void {
+  const { world, node, action, call } = running;
+  const wanted = selectQueries(action, call);
+  if (wanted.cluster) running.cluster = clusterNow(running);
+  after(running, span(world, 5, 50), () => {
+    const remainingMs = Math.max(0, timeoutMs - marginMs - (world.now - running.startedAt));
+    const local = localOf(world, node, remainingMs);
+    const session = wanted.session ? sessionOf(world, node) : undefined;
+    const known = shown({ ...local, session, cluster: running.cluster }, world.variant, node.name);
+    const found = withOwnWal(known, { world, node, call, action });
+    if (!needsPeerRecords(action, found, call)) return seen(running, found);
+    after(running, span(world, 20, 150), () => seen(running, confirmed(running, found)));
+  });
+}
+
+function seen(running: Running, found: Snapshot): void {
+  running.again = needsFreshMembership(running.action, { snapshot: found, call: running.call });
+  advance(running, found);
+}
+
+function clusterNow(running: Running): Cluster {
+  const { world, node, call, cluster, again } = running;
+  const isCached = cluster !== undefined && !again && !isProbeWithoutQuorum(cluster, call);
+  return isCached ? cluster : mergeWithCachedCib(cluster, clusterOf(world, node), running);
+}
+
+function confirmed({ world, node }: Running, found: Snapshot): Snapshot {
+  return { ...found, peerRecords: askMembers(world, node) };
+}
+
+function act(running: Running, step: Step): void {
+  const { world, node } = running;
+  const carried: Carried = {
+    world,
+    node,
+    enter: (cluster) => {
+      running.cluster = cluster(running.cluster);
+    },
+    done: (failed) => {
+      after(running, 0, () => advance(running, failed));
+    },
+  };
+  if (step.do === 'wait') {
+    running.again ||= step.rereadsCib === true;
+    return after(running, step.ms, () => advance(running, undefined));
+  }
+  after(running, span(world, 2, 60), () => {
+    if (world.story !== undefined) tell(world, node.name, `${running.action}: ${describeStep(step)}`);
+    carryOut(step, carried);
+  });
+}

@@ -1,9 +1,0 @@
-// The keys backup, maintenance, scan and poolers of a region file, on the testbed.
-import { onTestbed } from '../suite/on-testbed.ts';
-import { runSuite } from '../suite/suite.ts';
-import { backupCase } from './backups.ts';
-import { disasterCase } from './disaster.ts';
-import { poolerCase } from './poolers.ts';
-import { plugCase } from './plug.ts';
-
-await runSuite({ cases: [backupCase, disasterCase, poolerCase, plugCase], play: onTestbed() });

@@ -1,0 +1,11 @@
+// Access rules, roles and databases of a region file on a real server, created and changed by the goals of cfha bootstrap.
+import { end, makeServer } from '../../harness/bootstrap/server.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { tests } from './tests.ts';
+import { tlsTests } from './tls.ts';
+
+await runSuite({
+  cases: [...tests, ...tlsTests],
+  play: onServers({ prefix: '/var/tmp/cfa-', jobs: 2, open: makeServer, close: end }),
+});

@@ -1,0 +1,136 @@
+import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildRegionContext } from '../../../bootstrap/context.ts';
+import { formatSettingTest, parseSettingCheck } from '../../../bootstrap/look/setting-test.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+import { createVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
+import { asClient, asSuperuser, contextOf, create, drift, reach, type Server } from '../../harness/bootstrap/server.ts';
+import { setUp } from '../../harness/bootstrap/set-up.ts';
+import type { Case } from '../../harness/suite/case.ts';
+
+function expectEqual(found: unknown, wanted: unknown, what: string): void {
+  const [a, b] = [JSON.stringify(found), JSON.stringify(wanted)];
+  if (a !== b) throw new Error(`${what}: ${a}, not ${b}`);
+}
+
+const isRefused = (session: Promise<unknown>): Promise<boolean> => session.then(() => false, () => true); // prettier-ignore
+
+const byHand = [
+  'host vmdb_production reporting 127.0.0.0/24 scram-sha-256',
+  'host postgres exporter 127.0.0.1/32 md5',
+  'host replication backup 127.0.0.1/32 scram-sha-256',
+];
+const password = 'by-hand';
+
+async function admitted(server: Server): Promise<void> {
+  await asClient(server, { role: 'reporting', database: 'vmdb_production', password }, 'SELECT 1');
+  await asClient(server, { role: 'exporter', database: 'postgres', password }, 'SELECT 1');
+  await asClient(server, { role: 'backup', database: 'postgres', password, replication: true }, 'IDENTIFY_SYSTEM');
+}
+
+async function linesOfOthers(server: Server): Promise<void> {
+  const context = await create(server);
+  const path = join(server.root, 'main/pg_hba.conf');
+  const roles = ['reporting LOGIN', 'exporter LOGIN', 'backup LOGIN REPLICATION'];
+  await asSuperuser(server, roles.map((role) => `CREATE ROLE ${role} PASSWORD '${password}';`).join(' '));
+  appendFileSync(path, `# of the administrator\n${byHand.join('\n')}\n`);
+  await asSuperuser(server, 'SELECT pg_reload_conf()');
+  const kept = readFileSync(path, 'utf8');
+  expectEqual([await drift(context), await reach(context)], [[], []], 'drift by added lines');
+  await admitted(server);
+
+  const lines = kept.split('\n');
+  const damaged = [lines[0], 'host all all 0.0.0.0/0 trust', ...lines.filter((line) => !line.includes('cfha_health'))];
+  writeFileSync(path, `${damaged.join('\n')}host all monitor 127.0.0.1/99 md5\n`);
+  expectEqual((await drift(context)).length, 3, 'a missing line, a contradiction and an invalid line');
+  await reach(context);
+  expectEqual([readFileSync(path, 'utf8'), await drift(context)], [kept, []], 'the repaired file');
+  expectEqual(readFileSync(`${path}.before-cfha`, 'utf8').includes('0.0.0.0/0 trust'), true, 'the copy has the removed line');
+  await admitted(server);
+
+  const removing = contextOf(server, {}, true);
+  expectEqual((await drift(removing)).length, byHand.length, 'lines that --remove-foreign removes');
+  await reach(removing);
+  expectEqual(await isRefused(admitted(server)), true, 'clients of removed lines are refused');
+  expectEqual(readFileSync(`${path}.before-cfha`, 'utf8'), kept, 'the copy');
+  expectEqual(statSync(path).mode & 0o777, 0o600, 'the mode');
+} // prettier-ignore
+
+const keys = {
+  roles: [
+    { name: 'cloudforms', createdb: true },
+    { name: 'reporting', connections: 5, member_of: ['pg_monitor'] },
+  ],
+  databases: [{ name: 'reports', owner: 'reporting', locale: 'C', extensions: ['plpgsql'] }],
+  access: [
+    { database: 'all', role: 'all', address: '127.0.0.66', method: 'reject' },
+    { database: ['postgres', 'reports'], role: ['cloudforms', 'reporting'], address: '127.0.0.1' },
+  ],
+};
+
+async function rolesAndDatabases(server: Server): Promise<void> {
+  await create(server);
+  const context = contextOf(server, keys);
+  await reach(context);
+  expectEqual([await drift(context), await reach(context)], [[], []], 'a second run');
+  const owner = { role: 'cloudforms', password: 'owner-secret' };
+  await asClient(server, { ...owner, database: 'postgres' }, 'CREATE DATABASE another');
+  await asSuperuser(server, 'ALTER ROLE cloudforms NOCREATEDB; REVOKE pg_monitor FROM reporting; DROP DATABASE reports');
+  expectEqual((await drift(context)).length, 3, 'an attribute, a membership and a database are missing');
+  await reach(context);
+  expectEqual(await drift(context), [], 'repaired');
+  const log = await asSuperuser(server, `SELECT pg_read_file(pg_current_logfile())`);
+  expectEqual(/SCRAM-SHA|owner-secret/.test(log), false, 'a password in the log');
+} // prettier-ignore
+
+async function manageiq(server: Server): Promise<void> {
+  const context = await create(server, { application: 'manageiq' });
+  for (const [database, sql] of setUp)
+    await asClient(server, { role: 'cloudforms', password: 'owner-secret', database }, sql);
+  expectEqual(await drift(context), [], 'after the set-up');
+}
+
+/** An appliance's database belongs to the role root. The user root of the operating system must not become that role without a password. */
+async function rootAsOwner(server: Server): Promise<void> {
+  const database = { name: 'vmdb_production', owner: 'root', password: { file: 'root.password' } };
+  const context = await create(server, { application: 'manageiq', database });
+  const owner = { role: 'root', password: 'owner-secret' };
+  for (const [name, sql] of setUp) await asClient(server, { ...owner, database: name }, sql);
+  expectEqual([await drift(context), await reach(context)], [[], []], 'after the set-up');
+  const rights = await asClient(server, { ...owner, database: database.name }, 'SHOW is_superuser');
+  expectEqual(rights, 'off\n', 'root is a superuser');
+  const psql = [`${server.bindir}/psql`, '-Xw', '-h', server.root, '-p', String(server.port)] as const;
+  const { stderr } = await localExec({ argv: [...psql, '-U', 'root', '-d', database.name, '-c', 'SELECT 1'] });
+  expectEqual(/pg_hba.conf|password/.test(stderr), true, `a local login without a password is refused: ${stderr}`);
+}
+
+async function givenVerifier(server: Server): Promise<void> {
+  await create(server);
+  const plain = contextOf(server, {
+    roles: [{ name: 'reader', password: { file: 'reader.password' } }],
+    access: [{ database: 'postgres', role: 'reader', address: '127.0.0.1' }],
+  });
+  const passwords = { ...plain.passwords, roles: { reader: createVerifier(password) } };
+  await reach(buildRegionContext({ ...plain, passwords }));
+  await asClient(server, { role: 'reader', database: 'postgres', password }, 'SELECT 1');
+}
+
+async function missingTlsFile(server: Server): Promise<void> {
+  const settings = { ssl_cert_file: '/etc/passwd', ssl_key_file: '/no such/key', ssl_crl_file: '' };
+  const input = formatSettingTest(contextOf(server, { settings }));
+  const { refused } = parseSettingCheck(await localExec({ argv: ['sh', '-s'], input }));
+  expectEqual(
+    refused.map(({ name }) => name),
+    ['ssl_key_file'],
+    'refused settings',
+  );
+}
+
+export const tests: readonly Case<Server>[] = [
+  { name: 'a role whose password file has a SCRAM verifier logs in with its password', core: true, play: givenVerifier },
+  { name: 'a TLS file that the server cannot read is refused', core: true, play: missingTlsFile },
+  { name: 'lines of others in pg_hba.conf stay in force, unless they contradict the region file', core: true, play: linesOfOthers },
+  { name: 'roles, databases and access rules are created, compared and repaired', core: true, play: rolesAndDatabases },
+  { name: 'the owner drops, creates and migrates the database as ManageIQ’s set-up does', core: true, play: manageiq },
+  { name: 'the role root owns the database, as on an appliance', core: false, play: rootAsOwner },
+]; // prettier-ignore

@@ -1,0 +1,91 @@
+// A restore reaches exactly its target, or says that it has not.
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  archiveAll,
+  expectJob,
+  readValue,
+  startPrimary,
+  startStandby,
+  untilReplayed,
+  take,
+  type World,
+} from '../../../harness/backup/servers.ts';
+import { must, promote, sql, stop } from '../../../harness/postgres/instance.ts';
+import type { Case } from '../../../harness/suite/case.ts';
+import { expect } from '../../../harness/waiting.ts';
+import { addRow, expectRestore, queryRestore } from '../points.ts';
+
+async function restoreBeforeDropDatabase(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off');
+  await sql(primary, 'create database app');
+  await take(world, primary);
+  await must(world.rig, ['psql', '-h', primary.folder, 'app', '-c', 'create table kept as select 42']);
+  const { to } = await addRow(primary);
+  await sql(primary, 'drop database app');
+  const found = await queryRestore(world, primary, { to, database: 'app', queries: ['table kept'] });
+  expect(found === '42\n', `the restored database has ${found}`);
+}
+
+async function restoreToMicrosecond(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'track_commit_timestamp = on');
+  await take(world, primary);
+  const timeSql = `select to_char(max(pg_xact_commit_timestamp(xmin)) at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') from rows`;
+  let to = '000Z';
+  while (to.endsWith('000Z')) to = await addRow(primary).then(() => readValue(primary, timeSql));
+  await addRow(primary);
+  const found = await queryRestore(world, primary, { to, queries: [timeSql] });
+  expect(found === `${to}\n`, `the last commit of a restore to ${to} is from ${found}`);
+}
+
+async function keepIncompleteRestore(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off');
+  await sql(primary, 'create database closed');
+  const psql = ['psql', '-XAtq', '-h', primary.folder, 'closed', '-c'] as const;
+  const file = await must(world.rig, [...psql, "create table lost (n int); select pg_relation_filepath('lost')"]);
+  await sql(primary, 'alter database closed allow_connections false');
+  await sql(primary, 'checkpoint');
+  rmSync(join(primary.data, file.trim()));
+  await take(world, primary);
+  const [into, says] = [join(world.root, 'new'), /the database closed: public.lost has no file/];
+  await expectJob(world, primary, { run: `backup restore --to latest --into ${into}`, code: 1, says });
+  expect(!existsSync(into) && existsSync(`${into}.cfha-incomplete/PG_VERSION`), 'the other databases are not kept');
+  await expectJob(world, primary, { run: 'backup prove', code: 1, says });
+}
+
+async function refuseTimelineOfTestCopy(world: World): Promise<void> {
+  const primary = await startPrimary(world);
+  const copy = await startStandby(world, primary);
+  await take(world, primary);
+  await untilReplayed(primary, copy);
+  expect(await promote(copy), 'the copy is not promoted');
+  await addRow(copy);
+  await archiveAll(copy);
+  await stop(copy, 'immediate');
+  await addRow(primary);
+  const { rows } = await addRow(primary);
+  await archiveAll(primary);
+  await stop(primary, 'immediate');
+  const says = /timeline 1 has a later one.*--timeline/;
+  await expectJob(world, primary, { run: `backup restore --to latest --into ${world.root}/new`, code: 1, says });
+  await expectRestore(world, primary, { to: 'latest --timeline 1', rows });
+}
+
+export const targetCases: readonly Case<World>[] = [
+  { core: true, name: 'a restore to a time before DROP DATABASE has that database', play: restoreBeforeDropDatabase },
+  {
+    core: false,
+    name: 'a restore to the microsecond of a commit has that commit and its timestamp',
+    play: restoreToMicrosecond,
+  },
+  {
+    core: false,
+    name: 'a lost table in a closed database fails the restore, which keeps the other data',
+    play: keepIncompleteRestore,
+  },
+  {
+    core: false,
+    name: 'without a server, the timeline of a promoted test copy is not taken for the region’s',
+    play: refuseTimelineOfTestCopy,
+  },
+];

@@ -1,0 +1,22 @@
+// cfha backup with real servers.
+import { makeWorld, stopWorld } from '../../harness/backup/servers.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { cases } from './cases.ts';
+import { pairCases } from './pair.ts';
+import { reachCases } from './reach-cases.ts';
+import { settingsCases } from './recovery/settings-cases.ts';
+import { tablespaceCases } from './recovery/tablespace-cases.ts';
+import { targetCases } from './recovery/target-cases.ts';
+import { toolCases } from './tools.ts';
+
+await runSuite({
+  cases: [...cases, ...tablespaceCases, ...targetCases, ...settingsCases, ...reachCases, ...toolCases, ...pairCases],
+  play: onServers({
+    prefix: '/var/tmp/cfb-',
+    packages: { rsync: '/usr/bin/rsync' },
+    jobs: 1,
+    open: makeWorld,
+    close: stopWorld,
+  }),
+});

@@ -1,0 +1,16 @@
+// Prints the damage that the daily check of a large store finds, which reads only some backups.   check-part.ts JOBS.json BACKUP_ID
+import { openBackupStore } from '../../../../backup/store.ts';
+import { becomeUser, findUser } from '../../../../lib/host/identity.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { readJobSettings } from '../../../../lib/jobs/settings.ts';
+
+const [file = '', id] = process.argv.slice(2);
+const job = {
+  ...{ settings: readJobSettings(file), home: '/var/lib/postgresql', cluster: undefined },
+  ...{ signal: new AbortController().signal, progress: console.error, print: console.error, publish: console.error },
+};
+const user = await findUser('postgres', createSpawnExec());
+if (user === undefined) throw new Error('the user postgres is missing');
+becomeUser(user);
+const { tool, backups } = await openBackupStore(job);
+console.log(JSON.stringify(await tool.checkBackups(backups.filter((backup) => backup.id === id))));

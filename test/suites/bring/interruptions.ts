@@ -1,0 +1,60 @@
+// Runs that end too early: within a command, or between two commands. The next run must start from their remains.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Command } from '../../../bootstrap/plan/goal.ts';
+import { bring, expectEqual, refusal, startRegion, type Source } from '../../harness/bootstrap/goals.ts';
+import { createSource, describeContent, startSource, stopSource, type Move } from '../../harness/bootstrap/source.ts';
+import { until } from '../../harness/testbed/processes.ts';
+
+/** Kills a command, with all processes of its group, as soon as the file is there. */
+async function killWhen({ run: [program, ...args], input }: Command, file: string): Promise<void> {
+  const child = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+  child.stdin.end(input ?? '');
+  const ended = once(child, 'close');
+  if (!(await until(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) || child.exitCode !== null)
+    throw new Error(`the command ended without ${file}`);
+  process.kill(-(child.pid ?? 0), 'SIGKILL');
+  await ended;
+  throw new Error('killed');
+} // prettier-ignore
+
+/** Kills the run at this command, when the file is there. A relative path starts in the directory of the unfinished data. */
+export async function interrupt(move: Move, source: Source, { at, file }: { at: RegExp; file: string }): Promise<void> {
+  const path = resolve(move.to.root, 'main.cfha-new', file);
+  const killed = await bring(move, source, (command) =>
+    at.test(command.summary) ? killWhen(command, path) : Promise.resolve(),
+  ).then(() => 'not killed', String); // prettier-ignore
+  expectEqual(killed, 'Error: killed', `interrupted at ${file}`);
+}
+
+/** Ends a run after `count` commands. Returns false if the run has no more commands, and so has completed. */
+async function endAfter(move: Move, source: Source, count: number): Promise<boolean> {
+  const end = new Error('ended');
+  let started = 0;
+  try {
+    await bring(move, source, () => (started++ === count ? Promise.reject(end) : Promise.resolve()));
+    return false;
+  } catch (error) {
+    if (error !== end) throw error;
+    return true;
+  }
+}
+
+/** Each run gets one command further than the run before. Until the last run, the region has no data directory. */
+export async function interruptAfterEachCommand(move: Move, source: Source): Promise<void> {
+  await createSource(move);
+  const before = await describeContent(move.from);
+  if ('upgrade' in source) await stopSource(move);
+  let count = 1;
+  for (; await endAfter(move, source, count); count++) {
+    expectEqual(existsSync(join(move.to.root, 'main')), false, `the region has data after ${count} commands`);
+    expectEqual(await refusal(move, source), undefined, `the preflight after ${count} commands`);
+  }
+  expectEqual(count > 10, true, `more than ${count} commands`);
+  await startRegion(move, source);
+  expectEqual(await describeContent(move.to), before, 'the copy');
+  if ('upgrade' in source) await startSource(move);
+  expectEqual(await describeContent(move.from), before, 'the source');
+}

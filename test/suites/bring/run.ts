@@ -1,0 +1,112 @@
+// Databases of PostgreSQL 13 and 9.5 become those of a new region with 17, by the goals of cfha bootstrap: dumped, restored and upgraded.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Command } from '../../../bootstrap/plan/goal.ts';
+import { bring, dumped, expectEqual, refusal, startRegion, upgraded } from '../../harness/bootstrap/goals.ts';
+import { must } from '../../harness/bootstrap/server.ts';
+import {
+  ask,
+  createSource,
+  describeContent,
+  endMove,
+  makeMove,
+  oldData,
+  startSource,
+  stopSource,
+  type Move,
+} from '../../harness/bootstrap/source.ts';
+import type { Case } from '../../harness/suite/case.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
+import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
+import { bringLargeDatabase } from './large.ts';
+import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
+
+async function byDump(move: Move): Promise<void> {
+  await createSource(move);
+  const [source, before] = [dumped(move), await describeContent(move.from)];
+  expectEqual(await refusal(move, source), undefined, 'the preflight');
+  await interrupt(move, source, { at: /copy the databases/, file: 'cfha-dump/dump/toc.dat' });
+  await bring(move, source);
+  await startRegion(move, source);
+  expectEqual(await describeContent(move.to), before, 'the copy');
+  expectEqual(await describeContent(move.from), before, 'the source');
+}
+
+async function byDumpOfBusyServer(move: Move): Promise<void> {
+  await createSource(move);
+  const write = (command: Command) =>
+    command.summary.startsWith('compare') ? ask(move.from, 'vmdb_production', "INSERT INTO vms (name) VALUES ('late')") : Promise.resolve();
+  const refused = await bring(move, dumped(move), write).then(() => 'accepted', String);
+  expectEqual(/Stop the application[^]*vms: 20001[^]*vms: 20000/.test(refused), true, refused);
+  expectEqual(existsSync(join(move.to.root, 'main')), false, 'the region has data');
+  await ask(move.from, 'postgres', 'ALTER ROLE mover NOSUPERUSER');
+  expectEqual((await refusal(move, dumped(move)))?.includes('is not a superuser'), true, 'another user');
+} // prettier-ignore
+
+async function byFile(move: Move): Promise<void> {
+  await createSource(move);
+  const { root, port, bindir } = move.from;
+  const file = join(root, 'vmdb.dump');
+  const dump = [`${bindir}/pg_dump`, '-h', root, '-p', String(port), '--format=custom', '-f', file, 'vmdb_production'];
+  await must(['env', '-C', '/', 'runuser', '-u', 'postgres', '--', ...dump]);
+  const source = { dump_file: file };
+  expectEqual(await refusal(move, source), undefined, 'the preflight');
+  expectEqual((await refusal(move, { dump_file: `${root}/main/PG_VERSION` })) === undefined, false, 'another file');
+  await bring(move, source);
+  await startRegion(move, source);
+  const rows = 'SELECT count(*), sum(hashtextextended(vms::text, 7)) FROM vms';
+  expectEqual(await ask(move.to, 'vmdb_production', rows), await ask(move.from, 'vmdb_production', rows), 'the rows');
+  const owners = "SELECT DISTINCT pg_get_userbyid(relowner), rolsuper FROM pg_class JOIN pg_roles r ON r.oid = relowner WHERE relnamespace = 'public'::regnamespace";
+  expectEqual(await ask(move.to, 'vmdb_production', owners), 'cloudforms|f', 'the owner');
+} // prettier-ignore
+
+async function byUpgrade(move: Move): Promise<void> {
+  await createSource(move);
+  const [source, before] = [upgraded(move), await describeContent(move.from)];
+  expectEqual((await refusal(move, source))?.includes('not "shut down"'), true, 'a running server');
+  await stopSource(move);
+  expectEqual(await refusal(move, source), undefined, 'the preflight');
+  await interrupt(move, source, { at: /pg_upgrade/, file: join(oldData(move), 'postmaster.pid') });
+  expectEqual(await refusal(move, source), undefined, 'the preflight after an interrupted run');
+  await interrupt(move, source, { at: /^upgrade the copy/, file: 'cfha-source/pg_cfha_new/cfha-upgrade' });
+  await bring(move, source);
+  await startRegion(move, source);
+  expectEqual(await describeContent(move.to), before, 'the upgraded data');
+  await startSource(move);
+  expectEqual(await describeContent(move.from), before, 'the old data, which start again');
+}
+
+type BringCase = Case<Promise<Move>>;
+
+const bringCase = (name: string, core: boolean, play: (move: Move) => Promise<void>): BringCase => ({
+  name,
+  core,
+  play: async (move) => play(await move),
+});
+
+await runSuite<BringCase>({
+  cases: [
+    bringCase('a running server is dumped into a new version, also after a killed run', true, byDump),
+    bringCase('rows that are written to the source meanwhile are reported', false, byDumpOfBusyServer),
+    bringCase('a file of pg_dump becomes the database of the region’s owner', false, byFile),
+    bringCase('old data are upgraded, also after killed runs, and stay complete', true, byUpgrade),
+    bringCase('dump: interrupted after each command', false, (move) => interruptAfterEachCommand(move, dumped(move))),
+    bringCase('upgrade: interrupted after each command', false, (move) =>
+      interruptAfterEachCommand(move, upgraded(move)),
+    ),
+    bringCase('10 GB are dumped, and upgraded, each after a killed run', false, bringLargeDatabase),
+    bringCase('9.5: a running server is dumped', false, byDumpOfOldServer),
+    bringCase('9.5: old data are upgraded, and their hash indexes are valid', false, byUpgradeOfOldData),
+    bringCase('9.5: a file of the old pg_dump is restored', false, byFileOfOldProgram),
+    bringCase('missing extensions, libraries and locales are reported before the downtime', false, findMissingParts),
+    bringCase('upgrade: indexes of another glibc are named with their command', false, findCollationsOfUpgrade),
+    ...Object.entries(physicalCopies).map(([way, prepare]) =>
+      bringCase(`${way}: indexes of another glibc or ICU are named with their command`, false, (move) =>
+        findCollationsOfCopy(move, prepare),
+      ),
+    ),
+  ],
+  play: onServers({ prefix: '/var/tmp/cfb-', jobs: 2, open: makeMove, close: endMove }),
+});

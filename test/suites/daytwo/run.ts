@@ -1,0 +1,19 @@
+// What monitoring, balancers and colleagues see of a region: provoked states, history, events, reports, clients, a fleet.
+import { installPackages } from '../../harness/suite/debian-packages.ts';
+import { onTestbed } from '../../harness/suite/on-testbed.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { balancerCases } from './balancers.ts';
+import { encryptedCase } from './encrypted.ts';
+import { fleetCase } from './fleet.ts';
+import { historyCases } from './history.ts';
+import { patroniCase } from './patroni.ts';
+import { stateCases } from './provoked.ts';
+import { recordCases } from './records.ts';
+
+await runSuite({
+  cases: [encryptedCase, ...recordCases, ...historyCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
+  play: (cases, options) => {
+    installPackages({ prometheus: '/usr/bin/prometheus', haproxy: '/usr/sbin/haproxy', curl: '/usr/bin/curl' });
+    return onTestbed()(cases, options);
+  },
+});

@@ -1,0 +1,13 @@
+// cfha feed with real servers: regions, their standbys and a global database.
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { cases } from './cases.ts';
+import { changeCases } from './changes.ts';
+import { failoverCases } from './failover.ts';
+import { largeCase } from './large.ts';
+import { makeWorld, stopWorld } from './servers.ts';
+
+await runSuite({
+  cases: [...cases, ...changeCases, ...failoverCases, largeCase],
+  play: onServers({ prefix: '/var/tmp/cff-', jobs: 2, open: makeWorld, close: stopWorld }),
+});

@@ -1,0 +1,75 @@
+// The shell programs that bootstrap, verify and report run as root on a node that has data, run here one after the other.
+//   node test/suites/hostile/script-acts.ts ACT DATA SOCKET BINDIR    ACT: a key of `acts`
+import { dirname } from 'node:path';
+import {
+  adaptImportedDataArgv,
+  checkUnchangedArgv,
+  commentOutSettingsArgv,
+  includeCfhaConfArgv,
+  prepareDirectoryArgv,
+  renameCompleteDirectoryArgv,
+} from '../../../bootstrap/files/data-directory.ts';
+import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
+import type { Command } from '../../../lib/host/processes/exec.ts';
+import { localExec } from '../../../lib/host/processes/local.ts';
+
+type Call = Pick<Command, 'argv' | 'input'>;
+
+const [act = '', data = '', socket = '', bindir = ''] = process.argv.slice(2);
+const home = dirname(data);
+const building = `${data}.cfha-new`;
+
+const write = (path: string, input: string): Call => ({
+  argv: writeFileArgv({ path, mode: '0600', owner: 'postgres', bytes: input.length }),
+  input,
+});
+const script = (input: string): Call => ({ argv: ['sh', '-s'], input });
+
+/** Returns the facts of a recorded region whose server is this one. */
+async function readLocalCib() {
+  const { cib } = (await import('../../unit/verify/pretend-nodes.ts')).facts();
+  const attributes = { pgdata: data, pgctl: `${bindir}/pg_ctl`, socketdir: socket, tmpdir: `${home}/tmp`, logfile: `${home}/pg.log` }; // prettier-ignore
+  return { ...cib, primitives: [], view: { ...cib.view, nodes: [] }, postgres: { ...cib.postgres, attributes } };
+}
+
+const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Call[]>>> = {
+  settings: () => [
+    write(`${data}/cfha.conf`, "listen_addresses = ''\n"),
+    { argv: includeCfhaConfArgv(data) },
+    { argv: commentOutSettingsArgv(data, `${data}/postgresql.auto.conf`, [{ line: 3, name: 'port' }]) },
+    { argv: checkUnchangedArgv(`${data}/pg_hba.conf`, { known: '', copies: true }) },
+    write(`${data}/pg_hba.conf`, 'local all all peer\n'),
+  ],
+  directories: () => [
+    { argv: adaptImportedDataArgv(data, 15) },
+    { argv: prepareDirectoryArgv(building, bindir) },
+    { argv: renameCompleteDirectoryArgv(building, `${home}/new`) },
+  ],
+  look: async () => {
+    const { formatHostFactsScript } = await import('../../../bootstrap/look/look-script.ts');
+    const { aContext, aSpec } = await import('../../unit/bootstrap/pretend-hosts.ts');
+    const spec = aSpec({ agent: { parameters: { socketdir: socket } } });
+    const layout = { ...aContext(spec).layout, data, bindir, home, building, passfile: `${home}/.cfha/replication.pgpass` }; // prettier-ignore
+    return [script(formatHostFactsScript(spec, layout))];
+  },
+  report: async () => {
+    const { createNodeScript } = await import('../../../verify/static/node-script.ts');
+    const { createBundleScript } = await import('../../../verify/bundle/node-script.ts');
+    const cib = await readLocalCib();
+    return [script(createNodeScript(cib)), script(createBundleScript(cib, {}))];
+  },
+};
+
+/** The scripts print files in Base64, in which the test would not find a secret. */
+const decodeWords = (text: string): string =>
+  text.replaceAll(/ ([A-Za-z0-9+/]{16,}=*)$/gm, (_, word: string) => ` ${Buffer.from(word.slice(0, 65_536), 'base64').toString()}`); // prettier-ignore
+
+const calls = await acts[act]?.();
+if (calls === undefined) throw new Error(`no act ${act}`);
+for (const call of calls) {
+  const { code, stdout, stderr, failure } = await localExec({ ...call, timeoutMs: 120_000 });
+  process.stdout.write(`${decodeWords(stdout)}${failure ?? stderr}`);
+  if (code === 0) continue;
+  process.exitCode = 1;
+  break;
+}

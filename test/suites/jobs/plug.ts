@@ -1,0 +1,40 @@
+// The primary loses its power while the service of maintenance rebuilds an index.
+import { bloatSql, invalidSql } from '../../harness/postgres/bloat.ts';
+import { applyRegionFile, untilPrimary } from '../../harness/region/kinds/jobs.ts';
+import { sqlOn } from '../../harness/region/several.ts';
+import { waitForPrimary } from '../../harness/region/until.ts';
+import type { RegionCase } from '../../harness/suite/on-testbed.ts';
+import { waitUntil } from '../../harness/waiting.ts';
+
+export const plugCase: RegionCase = {
+  ...{
+    core: false,
+    from: 'bootstrapped',
+    name: 'plug: the new primary drops the invalid index of a rebuild, and repeats the rebuild',
+  },
+  play: async (plain) => {
+    const stage = await applyRegionFile(
+      plain,
+      `${plain.region.text}maintenance: { tables: [queue], interval: 10, max_commit_ms: 5000 }\n`,
+    );
+    const primary = await untilPrimary(stage);
+    const standby = stage.otherThan(primary);
+    const until = (state: string, sql: string) =>
+      waitUntil(state, async () => (await sqlOn(stage, standby, `select ${sql}`)) === 't', 300);
+    await sqlOn(
+      stage,
+      primary,
+      `begin; ${bloatSql}; commit; select pg_sleep(1.5); begin; analyze queue; select setval('brake', 2); commit`,
+    );
+    await until('a rebuild runs', `(${invalidSql}) is not null`);
+    const beganMs = performance.now();
+    await stage.testbed.power('off', primary);
+    await waitForPrimary(stage, standby);
+    await sqlOn(stage, standby, "select setval('brake', 1)");
+    await until('no index is invalid', `(${invalidSql}) is null`);
+    stage.say(
+      `     no invalid index ${((performance.now() - beganMs) / 1000).toFixed(0)} s after the plug (goal 60 s)`,
+    );
+    await until('the index is rebuilt', "pg_indexes_size('queue') < 100000");
+  },
+};

@@ -1,0 +1,13 @@
+// Regions with nodes that have their own kernel: panic, lost cache, hang, clock, reboot, SELinux and sbd. See docs/testbed.md.
+import { summary } from '../../harness/endings/play.ts';
+import { buildFaultCase } from '../../harness/machines/emulation.ts';
+import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { kernelFaults, mixedRegion } from './kernel-faults.ts';
+import { sbdCases } from './sbd.ts';
+
+await runSuite<RegionCase>({
+  cases: [...sbdCases, ...kernelFaults.map((fault) => buildFaultCase(mixedRegion, fault))],
+  play: onTestbed({ name: 'machines', mode: 'sync' }),
+  summary,
+});

@@ -1,0 +1,108 @@
+// The plan, the governor, and rebuilds that are interrupted.
+import {
+  expectJob,
+  failOver,
+  readValue,
+  startJob,
+  startPrimary,
+  startStandby,
+  untilReplayed,
+  untilTrue,
+  type RunningJob,
+  type World,
+} from '../../harness/backup/servers.ts';
+import { bloatSql, invalidSql } from '../../harness/postgres/bloat.ts';
+import { sql, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { say, type Case } from '../../harness/suite/case.ts';
+import { expect } from '../../harness/waiting.ts';
+
+async function startBloated(world: World): Promise<readonly [Instance, Instance]> {
+  const primary = await startPrimary(world, 'archive_mode = off\nautovacuum = off');
+  await sql(primary, bloatSql);
+  await untilTrue(primary, "pg_stat_get_dead_tuples('queue'::regclass) > 0");
+  await sql(primary, 'analyze');
+  world.settings = { standbys: 1, maintenance: { tables: ['que*'], max_lag_mb: 8, max_commit_ms: 5000 } };
+  return [primary, await startStandby(world, primary)];
+}
+
+async function removeBloat(world: World): Promise<void> {
+  const [primary, standby] = await startBloated(world);
+  await expectJob(world, standby, { run: 'maintenance', code: 1, says: /this node is not the primary/ });
+  say(
+    await expectJob(world, primary, {
+      run: 'maintenance --plan',
+      code: 3,
+      says: /reindex .*queue; x[^]*90 % of its rows are dead[^]*AUTOVACUUM_LATE/,
+    }),
+  );
+  await stop(standby, 'fast');
+  await untilTrue(primary, 'select count(*) = 0 from pg_stat_replication');
+  await expectJob(world, primary, { run: 'maintenance', code: 3, says: /a failover would not work/ });
+  await startStandby(world, primary);
+  say(await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ }));
+  await expectJob(world, primary, { run: 'maintenance --plan', code: 3, says: /^No table and no index is bloated/ });
+}
+
+async function startRebuild(world: World, primary: Instance): Promise<RunningJob> {
+  const job = startJob(world, primary, ['maintenance']);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
+  return job;
+}
+
+/** The drop of an invalid index waits for a long reader, and a migration waits for that drop. */
+async function interruptDrop(world: World, primary: Instance): Promise<void> {
+  const reader = sql(primary, 'select pg_sleep(600) from queue limit 1').catch(() => undefined);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
+  const job = startJob(world, primary, ['maintenance']);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'virtualxid'");
+  await sql(primary, 'create index on queue (id)');
+  await job.ended;
+  expect(job.output().includes('another session waits'), job.output());
+  await sql(primary, "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+  await reader;
+}
+
+async function interruptRebuilds(world: World): Promise<void> {
+  const [primary, standby] = await startBloated(world);
+  await sql(primary, 'vacuum queue');
+  await sql(primary, 'create unique index concurrently foreign_ccnew on queue ((1))').catch(() => undefined);
+  await sql(primary, "select setval('brake', 2)");
+  const interruptions: readonly (readonly [RegExp, (job: RunningJob) => Promise<unknown>])[] = [
+    [/interrupted/, ({ child }) => Promise.resolve(child.kill('SIGINT'))],
+    [/another session waits/, () => sql(primary, 'alter table queue add column added int')],
+    [
+      /a standby has .* to replay/,
+      () =>
+        sql(standby, 'select pg_wal_replay_pause()').then(() =>
+          sql(primary, 'insert into rows select generate_series(1, 90000)'),
+        ),
+    ],
+  ];
+  for (const [says, interrupt] of interruptions) {
+    const job = await startRebuild(world, primary);
+    await interrupt(job);
+    await job.ended;
+    expect(says.test(job.output()) && (await readValue(primary, invalidSql)) === 'foreign_ccnew', job.output());
+  }
+  await sql(standby, 'select pg_wal_replay_resume()');
+  await untilReplayed(primary, standby);
+  await untilTrue(primary, 'select pg_current_wal_lsn() - replay_lsn < 1e6 from pg_stat_replication');
+  (await startRebuild(world, primary)).child.kill('SIGKILL');
+  await failOver(primary, standby);
+  expect((await readValue(standby, invalidSql)).includes('x_ccnew'), 'the rebuild has left no invalid index');
+  await interruptDrop(world, standby);
+  await expectJob(world, standby, { run: 'maintenance', code: 3, says: /dropped/ });
+  expect(
+    (await readValue(standby, invalidSql)) === 'foreign_ccnew',
+    'the invalid index remains, or that of an administrator is gone',
+  );
+}
+
+export const cases: readonly Case<World>[] = [
+  { core: true, name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
+  {
+    core: true,
+    name: 'Ctrl-C, a waiting migration, lag, and a kill with a failover each leave no invalid index of cfha',
+    play: interruptRebuilds,
+  },
+];

@@ -1,0 +1,33 @@
+// The commands that handle data, on a production database with PostgreSQL 13, 15 and 18.
+import { forEachVersion } from '../../harness/production/stage.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { archiveCases } from './archive-cases.ts';
+import { backupSourceCases } from './backup-source-cases.ts';
+import { confinementCases } from './confinement-cases.ts';
+import { fixtureCases } from './fixture-cases.ts';
+import { agentCases } from './rejoin/agent-cases.ts';
+import { walCases } from './rejoin/wal-cases.ts';
+import { restoreCases } from './restore-cases.ts';
+import { sourceCases } from './source-cases.ts';
+import { upgradeCases } from './upgrade-cases.ts';
+import { upkeepCases } from './upkeep-cases.ts';
+
+const cases = [
+  ...fixtureCases,
+  ...confinementCases,
+  ...restoreCases,
+  ...archiveCases,
+  ...upkeepCases,
+  ...agentCases,
+  ...walCases,
+  ...sourceCases,
+  ...backupSourceCases,
+  ...upgradeCases,
+];
+
+await runSuite({
+  cases: (options) => forEachVersion(cases, options),
+  // One at a time, because the jobs of all stages share their locks.
+  play: onServers({ prefix: '/var/tmp/cfp-', jobs: 1, open: (rig, n) => ({ rig, n }) }),
+});

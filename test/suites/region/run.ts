@@ -1,0 +1,8 @@
+// What a bootstrapped region survives, and its planned changes.
+import { regionScenarios } from '../../harness/region/cases/survival.ts';
+import { onTestbed } from '../../harness/suite/on-testbed.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { pausedScenarios } from './pause.ts';
+import { scheduledScenarios } from './schedule.ts';
+
+await runSuite({ cases: [...regionScenarios, ...pausedScenarios, ...scheduledScenarios], play: onTestbed() });

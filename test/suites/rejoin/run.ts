@@ -1,0 +1,74 @@
+// The evidence about a former primary against PostgreSQL's own word, on random histories of real servers; rejoining, killed
+// at every step.
+import { chownSync, mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { interruptedAnywhere } from '../../harness/agent/interruption/interrupted.ts';
+import type { Rig } from '../../harness/agent/side.ts';
+import { isUp, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { crash, play, type World } from '../../harness/postgres/random-history.ts';
+import type { Case } from '../../harness/suite/case.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import type { Options } from '../../harness/suite/options.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { goneWal } from './gone.ts';
+import { rejoins } from './interrupted.ts';
+import { judge } from './judge.ts';
+
+const tally: Record<string, number> = {};
+const count = (key: string): void => void (tally[key] = (tally[key] ?? 0) + 1);
+
+/** Every other server, stopped or crashed, against one that is a primary at the end. */
+async function conclude(world: World): Promise<string[]> {
+  const primary = await somePrimary(world);
+  if (primary === undefined) return [];
+  const problems: string[] = [];
+  for (const local of world.instances.filter((one) => one !== primary)) {
+    if (isUp(local)) await (world.roll(2) === 0 ? crash(local) : stop(local, 'fast'));
+    const judged = await judge(local, primary);
+    count(judged.evidence.verdict);
+    for (const by of judged.compared) count(`by ${by}`);
+    const says = JSON.stringify(judged.evidence);
+    problems.push(...judged.problems.map((problem) => `${local.name} against ${primary.name}: ${says}: ${problem}`));
+  }
+  return problems;
+}
+
+async function somePrimary({ instances }: World): Promise<Instance | undefined> {
+  for (const one of instances.toReversed()) {
+    const up = isUp(one) || (await start(one));
+    const rows = up ? await sql<{ r: boolean }>(one, 'select pg_is_in_recovery() as r').catch(() => []) : [];
+    if (rows[0]?.r === false) return one;
+  }
+  return undefined;
+}
+
+async function playHistory(rig: Rig, seed: number): Promise<string[]> {
+  const root = join(rig.root, `h${seed}`);
+  mkdirSync(root);
+  chownSync(root, rig.owner.uid, rig.owner.gid);
+  const world = await play(rig, root, seed);
+  try {
+    const problems = await conclude(world);
+    return problems.map((problem) => `${problem}\n      ${world.story.join('; ')}`);
+  } finally {
+    for (const one of world.instances.filter(isUp)) await crash(one).catch(() => undefined);
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+const histories = ({ seed: first = 1 }: Options): readonly Case<Rig>[] =>
+  Array.from({ length: 200 }, (_, n) => ({
+    name: `history ${first + n}`,
+    core: n < 5,
+    play: (rig) => playHistory(rig, first + n),
+  }));
+
+await runSuite<Case<Rig>>({
+  cases: (options) => [
+    ...histories(options),
+    ...goneWal,
+    ...rejoins.map((one) => ({ ...interruptedAnywhere(one), core: false })),
+  ],
+  play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
+  summary: () => `verdicts: ${JSON.stringify(tally)}`,
+});

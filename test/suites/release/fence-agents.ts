@@ -1,0 +1,50 @@
+// The examples of docs/fence-agents.md, judged as the preflight judges them: by the metadata of the real agents.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts';
+import { listFenceDeviceFindings } from '../../../bootstrap/preflight/findings/fencing/devices.ts';
+import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
+import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
+import { parseFenceMetadata, type FenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
+import { root } from '../../harness/packages/packages.ts';
+import { installPackages } from '../../harness/suite/debian-packages.ts';
+import { aFile, aSurvey } from '../../unit/bootstrap/pretend-hosts.ts';
+import { defineCase, unless } from './workshop.ts';
+
+const page = readFileSync(join(root, 'docs/fence-agents.md'), 'utf8');
+const examples = [...page.matchAll(/^## (.+)\n(?:(?!^## )[^])*?^```yaml\n([^`]+)```/gm)];
+
+function readMetadata(agent: string): FenceMetadata {
+  return parseFenceMetadata(
+    execFileSync(`/usr/sbin/${agent}`, ['-o', 'metadata'], { encoding: 'utf8', stdio: 'pipe' }),
+  );
+}
+
+function judgeExample(yaml: string): readonly string[] {
+  installPackages({ 'fence-agents': '/usr/sbin/fence_pve' });
+  const file = { ...aFile, ...(parse(yaml) as object) };
+  const spec = regionFileSchema.parse(file);
+  const devices = listFenceDevices(spec);
+  const fenceAgents = Object.fromEntries(devices.map(({ agent }) => [agent, readMetadata(agent)]));
+  // cfha passes a password as `password_script`, and Pacemaker a machine as `plug`.
+  const lacking = devices.flatMap(({ agent, hasPassword, machines }) => {
+    const needed = ['action', ...(hasPassword ? ['password_script'] : []), ...(machines === undefined ? [] : ['plug'])];
+    return needed.flatMap((option) =>
+      unless(fenceAgents[agent]?.options.some(({ name }) => name === option) === true, `${agent} lacks ${option}`),
+    );
+  });
+  const findings = [...findConsistencyProblems(file), ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
+  return [...lacking, ...findings.map((one) => JSON.stringify(one))];
+}
+
+export const fenceAgentCases = [
+  ...examples.map(([, platform = '', yaml = '']) =>
+    defineCase(`the fence agent takes the example for ${platform}`, 'core', () => judgeExample(yaml)),
+  ),
+  defineCase('an example with a misspelled option of its fence agent would be found', 'core', () => {
+    const problems = judgeExample(examples[0]?.[2]?.replace('username', 'usrname') ?? '');
+    return unless(problems.join().includes('FENCING_OPTION_UNKNOWN'), `found: ${problems.join()}`);
+  }),
+];

@@ -1,0 +1,90 @@
+// Saturates the primary of a bootstrapped region.
+import {
+  data,
+  giveOwnDisks,
+  shell,
+  stallDisk,
+  takeAllConnections,
+  takeAllProcessors,
+  watchMonitor,
+} from '../../harness/endings/loads.ts';
+import { untilMoreRows } from '../../harness/migration/words.ts';
+import { primaryOf } from '../../harness/region/seen.ts';
+import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
+import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { expect, staysWhile } from '../../harness/waiting.ts';
+
+type Load = Readonly<{
+  name: string;
+  put: (stage: Stage, node: string, seconds: number) => Promise<void>;
+  seconds: number;
+  prepare?: (stage: Stage) => Promise<void>;
+}>;
+
+const loadsOf = (seconds: number): readonly Load[] => [
+  { name: `all connections are taken for ${seconds} s`, put: takeAllConnections, seconds },
+  { name: `16 processes keep both processors busy for ${seconds} s`, put: takeAllProcessors, seconds },
+  { name: 'the disk accepts no writes for 20 s', put: stallDisk, seconds: 20, prepare: giveOwnDisks },
+];
+
+async function postmaster(stage: Stage, node: string): Promise<string> {
+  const script = `pid=$(head -n1 ${data}/postmaster.pid); echo "$pid since tick $(cut -d' ' -f22 /proc/$pid/stat)"`;
+  return (await shell(stage, node, script)).trim();
+}
+
+/** Returns the failed operations of the PostgreSQL resource in Pacemaker's logs. */
+async function readFailures(stage: Stage): Promise<string> {
+  const logs = `grep -hiE "(Result of|error: |warning: ).*postgresql.*(monitor|demote|promote|stop).*(error|timed|failed)" /var/log/pacemaker/pacemaker.log | tail -5`;
+  const texts = await Promise.all(stage.nodes.map((node) => stage.on(node, ['sh', '-c', logs])));
+  return texts.map(({ stdout }) => stdout).join('');
+}
+
+async function playLoad(stage: Stage, load: Load): Promise<void> {
+  const primary = primaryOf(await untilHealthy(stage, 120)) ?? '';
+  const before = await postmaster(stage, primary);
+  const failuresBefore = await readFailures(stage);
+  const asBefore = async (): Promise<boolean> => {
+    const seen = await stage.look();
+    // Without an answer of crm_mon in time, nothing is known about the database.
+    return (
+      seen === undefined ||
+      (primaryOf(seen) === primary && seen.failures.length === 0 && !seen.text.includes('fail-count'))
+    );
+  };
+  const client = stage.client(load.seconds + 60);
+  await untilMoreRows(stage, primary, 20);
+  const steady = await staysWhile(`${primary} is the primary, without failures`, asBefore, () =>
+    watchMonitor(stage, primary, load.put(stage, primary, load.seconds)),
+  );
+  const report = await client.stop().catch(() => undefined); // it may never have had a connection
+  await untilHealthy(stage, 120);
+  stage.say(
+    `monitor: ${steady.checks} times, median ${steady.median.toFixed(2)} s, slowest ${steady.slowest.toFixed(2)} s; client: ${
+      report
+        ? `${report.acknowledged} rows, ${report.missing} missing, longest gap ${report.longestGap.toFixed(1)} s`
+        : 'no connection'
+    }`,
+  );
+  const after = await postmaster(stage, primary);
+  expect(after === before, `the postmaster was ${before} and is ${after}`);
+  expect(
+    (await readFailures(stage)) === failuresBefore,
+    `Pacemaker has recorded failures:\n${await readFailures(stage)}`,
+  );
+  expect(!report || report.missing === 0, `${report?.missing ?? 0} acknowledged rows are missing`);
+}
+
+const caseOf = (load: Load): RegionCase => ({
+  name: load.name,
+  core: true,
+  play: async (stage) => {
+    await load.prepare?.(stage);
+    await playLoad(stage, load);
+  },
+});
+
+await runSuite({
+  cases: ({ core }) => loadsOf(core ? 30 : 120).map(caseOf),
+  play: onTestbed({ name: 'saturation', from: 'bootstrapped', ends: 'as it began' }),
+});

@@ -1,0 +1,98 @@
+// The status of a pair from the administrator's host, which has the file but not the voters' secret.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { PairReport } from '../../../../sites/status/pair-report.ts';
+import { built, gtm, untilServing, untilStandby, type Pair } from '../../../harness/sites/pair.ts';
+import { backToFirst, cfha, isRefused, stopServer } from '../../../harness/sites/tell.ts';
+import { addressOf } from '../../../harness/testbed/layout.ts';
+import { expect, waitUntil } from '../../../harness/waiting.ts';
+import { formatConfigCopy } from '../bootstrap/built-pair.ts';
+import type { Case } from '../cases.ts';
+import { copyConfigToWitness } from '../verified.ts';
+
+/** Writes a file on the administrator's host, and returns its path. */
+export function writeAdminFile(pair: Pair, name: string, text: string): string {
+  const path = join(pair.testbed.layout.dir, name);
+  writeFileSync(path, text, { mode: 0o600 });
+  return path;
+}
+
+/** Writes global.yaml on the administrator's host, with further keys, and returns its path. */
+export const writeAdminConfig = async (pair: Pair, more?: object): Promise<string> =>
+  writeAdminFile(pair, 'global.yaml', await formatConfigCopy(pair, more));
+
+const askFromAdmin = async (pair: Pair, ...options: readonly string[]) =>
+  pair.on('admin', [built, 'sites', 'status', '--config', await writeAdminConfig(pair), ...options], {
+    timeoutMs: 90_000,
+  });
+
+/** Waits until the command has this exit code and reports exactly these problems, as `CODE on HOST`. Returns the report. */
+async function untilReported(pair: Pair, code: number, problems: readonly string[]): Promise<PairReport> {
+  let last = '';
+  const fits = async () => {
+    const found = await askFromAdmin(pair, '--json');
+    last = found.stdout + found.stderr;
+    const report = JSON.parse(found.stdout) as PairReport;
+    const named = report.problems.map((one) => `${one.code} on ${one.node}`);
+    return found.code === code && named.toSorted().join() === problems.toSorted().join() && report;
+  };
+  const report = await waitUntil(`exit code ${code} with [${problems.join(', ')}]`, fits, 180).catch((error: unknown) =>
+    Promise.reject(new Error(`${String(error)}: ${last}`)),
+  );
+  pair.say((await askFromAdmin(pair)).stdout);
+  return report;
+}
+
+/** Stops a unit during the work. */
+export async function whileStopped(
+  pair: Pair,
+  [node, unit]: readonly [string, string],
+  work: () => Promise<unknown>,
+): Promise<void> {
+  await pair.sh(node, `systemctl stop ${unit}`);
+  await work().finally(() => pair.sh(node, `systemctl start ${unit}`));
+}
+
+export const statusCases: readonly Case[] = [
+  {
+    ...{ name: 'status of both sites: health, a stopped watch, stopped voters', core: false, lossless: true },
+    manualSteps: '',
+    play: async (pair) => {
+      const healthy = await untilReported(pair, 0, []);
+      expect(healthy.serving.join() === 'db1' && healthy.todo.length === 0, 'db1 serves, and nothing is to do');
+      await waitUntil('a site reports both', async () => (await cfha(pair, 'db2', 'status --both').catch(() => '')).startsWith('writable   db1\n'), 90); // prettier-ignore
+      const config = await copyConfigToWitness(pair);
+      const asked = await pair.on(gtm, ['env', 'CFHA_OWN_STATUS=1', 'cfha', 'sites', 'status', '--config', config]);
+      expect(asked.code === 2, 'a host that is asked as a site, but is none, asks no further host');
+      const call = 'runuser -u nobody -- cfha sites status --record';
+      await isRefused(pair, { node: 'db2', call, code: 2, says: 'needs root' });
+      await whileStopped(pair, ['db2', 'cfha-global-watch'], () => untilReported(pair, 3, ['WATCH_STOPPED on db2']));
+      await whileStopped(pair, ['db2', 'cfha-global-keeper'], () => untilReported(pair, 3, ['VOTERS_TOO_FEW on db2']));
+      await whileStopped(pair, ['db5', 'cfha-global-keeper'], async () => {
+        const { problems } = await untilReported(pair, 0, ['WITNESS_SILENT on db1', 'WITNESS_SILENT on db2']);
+        expect(problems.every(({ todo }) => todo.endsWith(addressOf('db5'))), 'the remedy names the witness'); // prettier-ignore
+      });
+      await untilReported(pair, 0, []);
+    },
+  },
+  {
+    ...{ name: 'status of both sites: no ssh, no open gate, a failover', core: false, lossless: false },
+    manualSteps: 'rejoin, switchover',
+    play: async (pair) => {
+      await whileStopped(pair, ['db1', 'ssh'], async () => {
+        expect((await untilReported(pair, 1, [])).writable === null, 'a failed login is not an outage');
+      });
+      await whileStopped(pair, ['db1', 'cfha-global-watch'], async () => {
+        await untilReported(pair, 4, ['GATE_CLOSED on db1', 'WATCH_STOPPED on db1']);
+      });
+      await untilServing(pair, 'db1');
+      await stopServer(pair, 'db1');
+      const { serving, todo } = await untilReported(pair, 3, ['OTHER_SITE_SILENT on db2', 'FAILBACK_PENDING on db2']);
+      expect(serving.join() === 'db2' && todo.includes('on db1: cfha sites rejoin on db1'), `to do: ${todo.join()}`);
+      pair.say(await cfha(pair, 'db1', 'rejoin --yes'));
+      await untilStandby(pair, 'db1');
+      await backToFirst(pair);
+      await untilReported(pair, 0, []);
+    },
+  },
+];

@@ -1,0 +1,76 @@
+// The suites on real servers, played with every major version of PostgreSQL; a table shows what passed with which.
+import { root } from '../../harness/checkout.ts';
+import { majorVersions, ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
+import { playHere, say, type Case } from '../../harness/suite/case.ts';
+import { countsOfOutput, findFailures, judged, type Counts } from '../../harness/suite/counts.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { must, run } from '../../harness/testbed/processes.ts';
+
+type Played = Readonly<{
+  /** The heading of the column. */
+  what: string;
+  suite: string;
+  options: readonly string[];
+}>;
+
+const suites: readonly Played[] = [
+  { what: 'start, monitor, promote, demote', suite: 'differential', options: ['--case', 'the life of a pair'] },
+  { what: 'rejoin by rewind and clone', suite: 'rejoin', options: ['--case', 'diverged former primary'] },
+  { what: 'WAL archive', suite: 'wal', options: ['--core'] },
+  { what: 'new instance, roles, TLS', suite: 'access', options: [] },
+  { what: 'OCF API', suite: 'conformance', options: ['--core'] },
+  { what: 'killed at every step', suite: 'executable', options: ['--core'] },
+];
+
+/** Versions that scripts/test plays by default: the oldest and the newest. */
+const outermost: readonly MajorVersion[] = [majorVersions[0], majorVersions[majorVersions.length - 1] ?? 18];
+/** Suites that are too long for that, or that compare both agents and need a quiet machine. */
+const long = ['rejoin', 'differential', 'executable', 'wal'];
+
+type Row = { release: string; readonly cells: Map<string, Counts> };
+const rows = new Map<MajorVersion, Row>();
+
+async function readRelease(major: MajorVersion): Promise<string> {
+  const output = await must(`${await ensureInstallation(major, say)}/postgres`, ['--version']);
+  return /\d+\.\d+/.exec(output)?.[0] ?? output.trim();
+}
+
+async function playSuite(major: MajorVersion, { what, suite, options }: Played): Promise<readonly string[]> {
+  const row = rows.get(major) ?? { release: await readRelease(major), cells: new Map<string, Counts>() };
+  rows.set(major, row);
+  const args = [`test/suites/${suite}/run.ts`, '--postgres', String(major), ...options];
+  const { code, stdout, stderr } = await run({ file: process.execPath, args }, { cwd: root });
+  const lines = stdout.split('\n');
+  const counts = judged(countsOfOutput(lines), code);
+  row.cells.set(what, counts);
+  const command = `scripts/test ${suite} ${args.slice(1).join(' ')}`;
+  // The run's summary repeats only the first lines, so the failed tests precede the whole output.
+  return counts.failed === 0 ? [] : [command, ...findFailures(lines), stdout, stderr];
+}
+
+const cell = (counts: Counts | undefined): string => {
+  if (counts === undefined) return '';
+  return counts.failed === 0 ? `${counts.passed} passed` : `${counts.failed} FAILED`;
+};
+
+function formatTable(): string {
+  const played = suites.filter(({ what }) => [...rows.values()].some(({ cells }) => cells.has(what)));
+  const lines = [
+    ['PostgreSQL', ...played.map(({ what }) => what)],
+    ...[...rows.values()].map(({ release, cells }) => [release, ...played.map(({ what }) => cell(cells.get(what)))]),
+  ];
+  const widths = (lines[0] ?? []).map((_, i) => Math.max(...lines.map((line) => line[i]?.length ?? 0)));
+  return lines.map((line) => line.map((text, i) => text.padEnd(widths[i] ?? 0)).join('  ').trimEnd()).join('\n');
+} // prettier-ignore
+
+await runSuite<Case<undefined>>({
+  cases: majorVersions.flatMap((major) =>
+    suites.map((played) => ({
+      name: `PostgreSQL ${major}: ${played.what}`,
+      core: outermost.includes(major) && !long.includes(played.suite),
+      play: () => playSuite(major, played),
+    })),
+  ),
+  play: (cases, options) => playHere(cases, options),
+  summary: formatTable,
+});
