@@ -1,4 +1,14 @@
 // The checkout that is tested.
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
 export const root = join(import.meta.dirname, '../..');
+
+/** Results that outlast a run: those of the checks, and the ledgers of the full run. git ignores the folder. */
+export const resultsFolder = join(root, '.test-results');
+
+export const git = (...args: readonly string[]): string =>
+  execFileSync('git', ['-C', root, ...args], { encoding: 'utf8', maxBuffer: Infinity });
+
+/** The number of the commit selects the sample of the default run. */
+export const countCommits = (): number => Number(git('rev-list', '--count', 'HEAD'));

@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Level } from '../suite/entry.ts';
 import { callAgent } from './call.ts';
 import type { Deviation } from './compare.ts';
 import { beginTransition, forget, metaAttributes, nodesInRole, notifyEnvironment, record } from './pacemaker.ts';
@@ -34,8 +35,7 @@ export type Scenario = {
   readonly spelled?: Readonly<Record<string, string>>;
   readonly steps: readonly Step[];
   readonly deviates?: readonly Deviation[];
-  /** Part of the quick run. */
-  readonly core?: boolean;
+  readonly level?: Level;
 };
 
 type Extra = {

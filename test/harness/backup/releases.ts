@@ -7,6 +7,7 @@ import { postgresPrograms } from '../agent/programs.ts';
 import { ensureInstallation } from '../postgres/installations.ts';
 import { say, type Case } from '../suite/case.ts';
 import { aptOf, installPackages } from '../suite/debian-packages.ts';
+import type { Level } from '../suite/entry.ts';
 import { postgresVersions } from '../testbed/disks/rootfs.ts';
 import { whileLocked } from '../testbed/host/lock.ts';
 import { cacheRoot } from '../testbed/layout.ts';
@@ -63,8 +64,7 @@ type ToolCase = {
   readonly name: string;
   readonly play: (world: World) => Promise<void>;
   readonly releases?: readonly Release[];
-  /** The case is in the default run, with the installed release. */
-  readonly core?: true;
+  readonly level?: Level;
 };
 
 /** Plays a case with the tool of a release, and with the PostgreSQL of that release. */
@@ -89,6 +89,6 @@ async function playOnRelease(world: World, { tool, play }: ToolCase, release: Re
 export const onReleases = (one: ToolCase): readonly Case<World>[] =>
   (one.releases ?? ['installed', 'bullseye', 'trixie']).map((release) => ({
     name: `${one.tool} (${release}): ${one.name}`,
-    core: one.core === true && release === 'installed',
+    level: release === 'installed' ? (one.level ?? 'full') : 'full',
     play: (world) => playOnRelease(world, one, release),
   }));

@@ -66,7 +66,7 @@ async function play(stage: Stage): Promise<void> {
 export const everyFinding: RegionCase = {
   name: 'every finding, provoked, is reported with its code and its sentence, and nothing is changed',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

@@ -8,7 +8,7 @@ import { exposed, placesWith, secretsOf, watchCommandLines } from './secrets.ts'
 export const inOneGo: RegionCase = {
   name: 'bare servers become a healthy region; a second run executes nothing; passwords are nowhere to be seen',
   from: 'bare',
-  core: true,
+  level: 'default',
   ends: 'otherwise',
   play: async (stage) => {
     const secrets = secretsOf(stage);

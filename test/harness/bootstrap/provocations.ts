@@ -64,7 +64,7 @@ const networks: readonly Provocation[] = [
   { code: 'VIP_OFF_LINK', by: 'a router before the address', says: 'db2: 10.77.0.100 is in none of the networks of this host', there: 'ip route add 10.77.0.100/32 via 10.77.0.1' },
   { code: 'MACHINE_ID_SHARED', by: 'a copied machine', says: 'db1 and db2 have the same /etc/machine-id: one is a copy of the other', there: 'umount /etc/machine-id 2>/dev/null || true; echo 0123456789abcdef0123456789abcdef >/etc/machine-id', here: 'umount /etc/machine-id 2>/dev/null || true; echo 0123456789abcdef0123456789abcdef >/etc/machine-id' },
   { code: 'FENCING_UNKNOWN', by: 'a machine that the vCenter has not', says: 'db1: the fence device fencing has no machine "absent" for db2; the device lists dc1-db1-vm, dc1-db2-vm', file: [[/db2: [^ ,}]*(?= })/, 'db2: absent']] },
-  { code: 'SCHEDULING_DELAYED', by: 'a program that stands still for a second', says: 'db2: a process waited … ms for a processor, more than the 200 ms that a token timeout of 1000 ms allows: the node could be fenced although it is healthy', there: before('python3', 'cat >/run/program; /usr/bin/python3 /run/program & sleep 1; kill -STOP $!; sleep 1; kill -CONT $!; wait $!'), file: [['failover: safe', 'failover: fast']] },
+  { code: 'SCHEDULING_DELAYED', by: 'a program that stands still for a second', says: 'db2: a process waited … ms for a processor, more than the 200 ms that a token timeout of 1000 ms allows: the node could be fenced although it is healthy', there: before('python3', 'cat >/run/program; /usr/bin/python3 /run/program & sleep 1; kill -STOP $!; sleep 1; kill -CONT $!; wait $!'), file: [['failover: normal', 'failover: fast']] },
   { code: 'NODES_DIFFER', by: 'a file with one more node', says: "db2: the region's cluster has other nodes than the region file: db2 10.77.0.12", there: "printf 'totem {\\n version: 2\\n cluster_name: dc1\\n}\\nnodelist {\\n node {\\n ring0_addr: 10.77.0.12\\n name: db2\\n nodeid: 1\\n }\\n}\\n' >/etc/corosync/corosync.conf" },
   { code: 'HOST_FOREIGN_DATA', by: 'data of another instance', says: 'db2: /var/lib/postgresql/15/main contains files that cfha bootstrap did not create', there: `mkdir -p ${data}/base; echo 15 >${data}/PG_VERSION` },
 ];
@@ -193,7 +193,7 @@ const byHand: readonly Provocation[] = [
 
 // prettier-ignore
 const renamed: readonly Provocation[] = [
-  { code: 'RESOURCE_ELSEWHERE', by: 'another id in the region file', says: 'the PostgreSQL resource of this cluster has the id postgresql, not pg', file: [['failover: safe', 'failover: safe, resources: { postgresql: pg }']] },
+  { code: 'RESOURCE_ELSEWHERE', by: 'another id in the region file', says: 'the PostgreSQL resource of this cluster has the id postgresql, not pg', file: [['failover: normal', 'failover: normal, resources: { postgresql: pg }']] },
 ];
 
 const installation = { data, bindir: '/usr/lib/postgresql/15/bin' };

@@ -80,6 +80,6 @@ async function followPage(testbed: Testbed): Promise<void> {
 
 export const gettingStarted: Case<Testbed> = {
   name: 'getting started: the page’s commands lead from the .deb on bare servers to a passed drill',
-  core: false,
+  level: 'full',
   play: followPage,
 };

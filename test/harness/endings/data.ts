@@ -52,7 +52,7 @@ const clone: NonNullable<Ending['remedy']> = {
 export const standbyDataEndings: readonly Ending[] = [
   {
     name: 'the standby is down for longer than the primary retains WAL',
-    core: false,
+    level: 'full',
     remedy: clone,
     disrupt: async (stage, pair) => {
       await limitWal((text) => sql(stage, pair.primary, text));
@@ -63,7 +63,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'the standby runs, and the primary has removed WAL that it needs',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await limitWal((text) => sql(stage, primary, text));
@@ -81,7 +81,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'the standby is down for longer than its slot may retain WAL',
-    core: false,
+    level: 'full',
     parameters: { before: ['replication_slot_name=cfha'], after: ['replication_slot_name='] },
     disrupt: async (stage, pair) => {
       await limitWal((text) => sql(stage, pair.primary, text));
@@ -98,7 +98,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'the standby loses its power during a base backup',
-    core: false,
+    level: 'full',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
       await slowNetwork(stage, primary);
@@ -115,13 +115,13 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'the standby’s data directory is emptied',
-    core: false,
+    level: 'full',
     remedy: clone,
     disrupt: (stage, pair) => whileStopped(stage, pair, () => emptyData(stage, pair.standby)),
   },
   {
     name: 'the standby has the data of another system',
-    core: false,
+    level: 'full',
     recoversAlone: false,
     remedy: clone,
     disrupt: (stage, pair) =>
@@ -135,7 +135,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'cfha rejoin --clone of a standby',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       const said = await stage.must(primary, ['cfha', 'rejoin', standby, '--clone', '--yes']);
       expect(said.includes(`${standby} streams from ${primary}`), `no message that it streams:\n${said}`);
@@ -147,7 +147,7 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'the standby’s base backup takes longer than the timeout of start',
-    core: false,
+    level: 'full',
     seconds: 300,
     disrupt: async (stage, { primary, standby }) => {
       await slowNetwork(stage, primary);

@@ -27,14 +27,14 @@ async function bytesToLose(stage: Stage, on: string, node: string): Promise<stri
 export const divergenceEndings: readonly Ending[] = [
   {
     name: 'the former primary has diverged',
-    core: false,
+    level: 'full',
     maxLostRows: unsentRows,
     seconds: 180,
     disrupt: diverge,
   },
   {
     name: 'the former primary has diverged, and rejoin=manual',
-    core: false,
+    level: 'full',
     recoversAlone: false,
     maxLostRows: unsentRows,
     parameters: { before: ['rejoin=manual'], after: ['rejoin=rewind,clone'] },

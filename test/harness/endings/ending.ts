@@ -3,6 +3,7 @@ import { listContradictions, listsText } from '../lists/judge.ts';
 import { primaryOf, type Seen } from '../region/seen.ts';
 import { begin, type Stage } from '../region/stage.ts';
 import { untilMoreRows } from '../region/survived.ts';
+import type { Level } from '../suite/entry.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import type { Report } from '../testbed/client/gaps.ts';
 import { addressOf } from '../testbed/layout.ts';
@@ -13,7 +14,8 @@ export type Pair = Readonly<{ primary: string; standby: string }>;
 
 export type Ending = Readonly<{
   name: string;
-  core: boolean;
+  level: Level;
+  covers?: readonly string[];
   /** Disrupts the region. After that it must recover by itself. */
   disrupt: (stage: Stage, pair: Pair) => Promise<void>;
   /** Parameters of the resource during the ending, and after it. */

@@ -34,7 +34,7 @@ function createSwitchoverSeries(): Ending {
   const returnSeconds: number[] = [];
   return {
     name: `cfha switchover, ${switchovers} times`,
-    core: false,
+    level: 'full',
     disrupt: async (stage) => {
       for (let n = 0; n < switchovers; n++) returnSeconds[n] = await switchOver(stage);
     },
@@ -54,7 +54,7 @@ function createSwitchoverSeries(): Ending {
 const orderly: readonly Ending[] = [
   {
     name: 'cfha switchover',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { standby }) => {
       await stage.must(standby, ['cfha', 'switchover', '--yes']);
     },
@@ -62,7 +62,7 @@ const orderly: readonly Ending[] = [
   createSwitchoverSeries(),
   {
     name: 'cfha switchover is cancelled: the standby does not receive the end of the WAL',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await sql(stage, primary, "alter system set wal_sender_timeout = '4s'");
       await sql(stage, primary, 'select pg_reload_conf()');
@@ -78,12 +78,12 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'the standby’s node is stopped and started',
-    core: false,
+    level: 'full',
     disrupt: (stage, pair) => whileStopped(stage, pair, () => Promise.resolve()),
   },
   {
     name: 'the primary’s node is stopped and started',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await stopNode(stage, standby, primary);
       await waitForPrimary(stage, standby);
@@ -92,7 +92,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'both nodes are stopped, the standby first',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await stopNode(stage, primary, standby);
       await stopNode(stage, primary, primary);
@@ -101,7 +101,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'both nodes are stopped, the primary first',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await stopNode(stage, standby, primary);
       await waitForPrimary(stage, standby);
@@ -111,16 +111,16 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'pcs cluster stop --all, start --all',
-    core: true,
+    level: 'default',
     disrupt: async (stage, { primary }) => {
       await pcs(stage, primary, 'cluster', 'stop', '--all');
       await pcs(stage, primary, 'cluster', 'start', '--all');
     },
   },
-  { name: 'both servers are rebooted', core: false, seconds: 180, disrupt: rebootBoth },
+  { name: 'both servers are rebooted', level: 'full', seconds: 180, disrupt: rebootBoth },
   {
     name: 'the resource is disabled and enabled',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary }) => {
       await pcs(stage, primary, 'resource', 'disable', 'postgresql-clone', '--wait=90');
       await pcs(stage, primary, 'resource', 'enable', 'postgresql-clone');
@@ -128,7 +128,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'the primary’s node is put into standby and back',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await stage.must(primary, ['cfha', 'standby', primary, '--yes']);
       await waitForPrimary(stage, standby);
@@ -137,7 +137,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'the primary’s node is banned and cleared',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       await stage.must(primary, ['crm_resource', '--ban', '--resource=postgresql-clone', `--node=${primary}`]);
       await waitForPrimary(stage, standby);
@@ -146,7 +146,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'PostgreSQL is restarted in maintenance mode',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary }) => {
       await pcs(stage, primary, 'property', 'set', 'maintenance-mode=true');
       await shell(
@@ -159,7 +159,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'both are restarted one by one, as for a minor upgrade',
-    core: false,
+    level: 'full',
     disrupt: async (stage, { primary, standby }) => {
       for (const node of [standby, primary]) {
         await stage.must(node, ['cfha', 'standby', node, '--yes']);
@@ -172,7 +172,7 @@ const orderly: readonly Ending[] = [
 const failures: readonly Ending[] = [
   {
     name: 'the primary’s postmaster is killed',
-    core: false,
+    level: 'full',
     maxLostRows: 1, // a commit may be acknowledged while the WAL sender has died already
     disrupt: async (stage, { primary, standby }) => {
       await shell(stage, primary, `kill -9 $(head -n1 ${data}/postmaster.pid)`);
@@ -181,7 +181,7 @@ const failures: readonly Ending[] = [
   },
   {
     name: 'the primary’s postmaster is frozen',
-    core: false,
+    level: 'full',
     maxLostRows: 1,
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
@@ -191,7 +191,7 @@ const failures: readonly Ending[] = [
   },
   {
     name: 'the primary’s plug is pulled',
-    core: false,
+    level: 'full',
     maxLostRows: 1,
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
@@ -201,7 +201,7 @@ const failures: readonly Ending[] = [
   },
   {
     name: 'the primary’s network is cut and healed',
-    core: false,
+    level: 'full',
     maxLostRows: 1,
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
@@ -215,7 +215,7 @@ const failures: readonly Ending[] = [
 const disks: readonly Ending[] = [
   ...(['standby', 'primary'] as const).map((which): Ending => ({
     name: `the disk of the ${which} is full`,
-    core: false,
+    level: 'full',
     recoversAlone: false,
     maxLostRows: 1,
     remedy: { says: 'free space, cleanup', act: (stage, { standby }) => freeDisk(stage, standby) },

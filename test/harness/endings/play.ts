@@ -1,19 +1,19 @@
 // Endings as tests, and the table of their results.
 import type { Stage } from '../region/stage.ts';
+import type { Entry } from '../suite/entry.ts';
 import type { RegionCase } from '../suite/on-testbed.ts';
 import { playEnding, type Ending, type Row } from './ending.ts';
 
 const rows: Row[] = [];
 
 /** Returns the test that plays an ending. */
-export const caseOf = ({ name, core, ...ending }: Ending): RegionCase =>
-  rowCase({ name, core }, (stage) => playEnding(stage, { name, core, ...ending }));
+export function caseOf(ending: Ending): RegionCase {
+  const { name, level, covers } = ending;
+  return rowCase({ name, level, covers, labels: ['data-safety'] }, (stage) => playEnding(stage, ending));
+}
 
 /** Returns the test that a row of the table judges. */
-export const rowCase = (
-  about: Pick<RegionCase, 'name' | 'core'>,
-  play: (stage: Stage) => Promise<Row>,
-): RegionCase => ({
+export const rowCase = (about: Entry, play: (stage: Stage) => Promise<Row>): RegionCase => ({
   ...about,
   ends: 'as it began',
   play: async (stage) => {

@@ -15,7 +15,7 @@ import { ask, patience, pauseMs } from './waits.ts';
 /** Returns the stage for emulated nodes. `edit` changes the text of the region file. */
 export function withEmulation(stage: Stage, name: string, edit = (text: string) => text): Stage {
   const text = stage.region.text
-    .replace('failover: safe', '$&, token: 15000')
+    .replace('failover: normal', 'failover: safe, token: 15000')
     .replace('postgres:\n', 'verify: { max_gap: 300, max_recovery: 900 }\n$&')
     .replace('fence_vmware_soap', 'fence_vmware_rest')
     .replace('ssl_insecure: 1', '$&, shell_timeout: 30, pcmk_monitor_timeout: 120, pcmk_reboot_timeout: 180')
@@ -136,14 +136,14 @@ let present: Setting | undefined;
 
 /** Returns the test that a region recovers from a fault by itself, and loses no acknowledged row. */
 export function buildFaultCase(setting: Setting, { name, primary, disrupt }: Fault): RegionCase {
-  return rowCase({ name, core: false }, async (plain) => {
+  return rowCase({ name, level: 'full' }, async (plain) => {
     const stage = setting.adapt(plain);
     const isReady = present === setting;
     present = undefined;
     if (!isReady) await setting.begin(stage).then(() => waitUntilAllStream(stage));
     if (primary !== undefined) await makePrimary(stage, primary);
     const pair = await readPair(stage);
-    const row = await playWithClient(stage, { name, core: false, disrupt, seconds: patience }, pair);
+    const row = await playWithClient(stage, { name, level: 'full', disrupt, seconds: patience }, pair);
     if (row.wrong.length > 0) return row;
     present = setting;
     await setting.check?.(stage);

@@ -5,6 +5,7 @@ import type { Rig } from '../agent/side.ts';
 import { makeFolder, makeWorld, stopWorld, type World } from '../backup/servers.ts';
 import { ensureInstallation, type MajorVersion } from '../postgres/installations.ts';
 import { say, type Case } from '../suite/case.ts';
+import type { Level } from '../suite/entry.ts';
 import type { Options } from '../suite/options.ts';
 
 /** `rig.programs` are those of `major`. */
@@ -14,8 +15,9 @@ export type ProductionCase = Readonly<{
   name: string;
   /** The versions that the case is played with; 13, 15 and 18 if left out. */
   versions?: readonly MajorVersion[];
-  /** The version with which the default run plays it. */
-  core?: MajorVersion;
+  /** `sampled` if left out. A case of every default run is played there with PostgreSQL 15, and sampled with the others. */
+  level?: Level;
+  covers?: readonly string[];
   play: (stage: Stage) => Promise<void>;
 }>;
 
@@ -30,7 +32,8 @@ export function forEachVersion(cases: readonly ProductionCase[], { postgres }: O
       .filter(({ versions }) => versions?.includes(major) ?? true)
       .map((one) => ({
         name: `PostgreSQL ${major}: ${one.name}`,
-        core: one.core === major,
+        level: one.level === 'default' && major !== 15 ? 'sampled' : (one.level ?? 'sampled'),
+        covers: one.covers,
         play: async ({ rig, n }: Slot, { seed, keep }: Options): Promise<void> => {
           const programs = await ensureInstallation(major, say);
           const stage = { ...makeWorld({ ...rig, programs }, n), major, seed };

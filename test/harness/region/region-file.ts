@@ -58,7 +58,7 @@ const replication = {
 } as const satisfies Record<Mode, string>;
 
 function regionYaml(testbed: Testbed, passwords: RegionFile['passwords'], kind: Kind): string {
-  const { mode = 'async', parameters = {}, failover = 'safe' } = kind;
+  const { mode = 'async', parameters = {}, failover = 'normal' } = kind;
   const definition = testbed.definition();
   const nodes = testbed.nodes().map((name) => `  - { name: ${name}, address: ${addressOf(name)} }`);
   const machines = testbed.nodes().map((name) => `${name}: ${definition ? vmName(definition, name) : name}`);
@@ -67,7 +67,6 @@ nodes:
 ${nodes.join('\n')}
 ssh: { user: root, identity: ${testbed.layout.key} }
 vip: { address: ${vipAddress}, prefix: ${prefixLength} }
-# All nodes share the processors of this machine, so each may stand still for seconds.
 cluster: { failover: ${failover} }
 fencing:
   agent: fence_vmware_soap

@@ -18,8 +18,6 @@ type Servers<World> = Readonly<{
   /** Makes the world of test `n`. */
   open: (rig: Rig, n: number) => World;
   close?: (world: World) => Promise<void>;
-  /** Tests that have failed are played again, one at a time, and then count. */
-  playsFailedAgain?: true;
 }>;
 
 const always = { postgresql: '/usr/lib/postgresql', 'resource-agents': upstreamAgent };
@@ -36,17 +34,10 @@ export function onServers<World>(servers: Servers<World>): Suite<Case<World>>['p
     }
     const { postgres } = options;
     const rig = makeRig(root, postgres === undefined ? undefined : await ensureInstallation(postgres, say));
-    const failed: Case<World>[] = [];
-    const play = async (one: Case<World>, n: number): Promise<readonly string[]> => {
+    return playAll(cases, { ...options, jobs: options.jobs ?? servers.jobs }, (one, n) => {
       const world = servers.open(rig, n);
-      const problems = await playCase(one, world, options).finally(() => servers.close?.(world));
-      if (problems.length > 0) failed.push(one);
-      return problems;
-    };
-    const counts = await playAll(cases, options.jobs ?? servers.jobs, play);
-    if (servers.playsFailedAgain !== true || counts.failed === 0) return counts;
-    const again = await playAll([...failed], 1, (one, n) => play(one, cases.length + n));
-    return { passed: counts.passed + again.passed, failed: again.failed };
+      return playCase(one, world, options).finally(() => servers.close?.(world));
+    });
   };
 }
 

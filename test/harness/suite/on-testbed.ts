@@ -2,7 +2,7 @@
 import { showEvidence } from '../region/evidence.ts';
 import { begin, ensureExecutable, openStage, stageOn, type Stage, type State, type Wanted } from '../region/stage.ts';
 import { openTestbed, type Testbed } from '../testbed/testbed.ts';
-import { playAll, playCase, say, type Case } from './case.ts';
+import { isOutOfTime, playAll, playCase, say, type Case } from './case.ts';
 import { sum, type Counts } from './counts.ts';
 import type { Options } from './options.ts';
 
@@ -24,6 +24,7 @@ export function onTestbed({ name = 'test', ...common }: Needs & { name?: string 
   return async (cases, options) => {
     const all: Counts[] = [];
     for (const suffix of new Set(cases.map(suffixOf))) {
+      if (all.length > 0 && isOutOfTime(options)) break;
       const own = cases.filter((one) => suffixOf(one) === suffix).map((one) => ({ ...common, ...one }));
       const place = { name: (options.name ?? name) + suffix, keep: options.keep && suffix === '' };
       const play = async () => playEach(await openStage(place.name, say, own[0]), own, options);
@@ -39,7 +40,7 @@ const suffixOf = ({ nodes, suite }: Needs): string => [nodes, suite].map((part) 
 /** Gives each test a testbed that is not up yet. `name`: the testbed's, by default. */
 export function onNewTestbeds(name: string) {
   return (cases: readonly Case<Testbed>[], options: Options): Promise<Counts> =>
-    playAll(cases, 1, (one) =>
+    playAll(cases, { ...options, jobs: 1 }, (one) =>
       withTestbed({ name: options.name ?? name, keep: options.keep }, async (testbed) => {
         await testbed.down({ wipe: true });
         return playCase(one, testbed, options);
@@ -69,7 +70,7 @@ export async function withTestbed<T>({ name, keep }: Place, play: (testbed: Test
 /** Loads the state of a test if the one before has left another, or another region. */
 function playEach({ testbed }: Stage, cases: readonly RegionCase[], options: Options): Promise<Counts> {
   let present = '';
-  return playAll(cases, 1, async (one) => {
+  return playAll(cases, { ...options, jobs: 1 }, async (one) => {
     say(`-- ${one.name}`);
     const { mode, parameters, failover, from, ends } = one;
     const stage = stageOn(testbed, say, one);
@@ -78,9 +79,9 @@ function playEach({ testbed }: Stage, cases: readonly RegionCase[], options: Opt
       if (from !== undefined && present !== wanted) await begin(stage, from);
       return (await one.play(stage, options)) ?? [];
     };
-    const problems = await playCase({ ...one, play }, stage, options);
-    present = problems.length === 0 && ends === 'as it began' ? wanted : '';
-    if (problems.length > 0) await showEvidence(stage);
-    return problems;
+    const verdict = await playCase({ ...one, play }, stage, options);
+    present = verdict === 'passed' && ends === 'as it began' ? wanted : '';
+    if (verdict === 'failed') await showEvidence(stage);
+    return verdict;
   });
 }

@@ -1,31 +1,38 @@
 // The options that every suite has.
+import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { countCommits } from '../checkout.ts';
 import { majorVersions, type MajorVersion } from '../postgres/installations.ts';
+import { labels, type Choice } from './entry.ts';
+import type { Instalment } from './ledger.ts';
 
 export const usage = `scripts/test SUITE [OPTION]...
 
-  --case TEXT  the tests whose names contain the text; may be given more than once
-  --core       the tests that scripts/test plays by default
-  --seed N     the seed of tests that choose by chance
-  --jobs N     the number of tests at a time; always 1 on each testbed
-  --postgres N the major version of PostgreSQL, 13 to 18, of suites without a testbed; otherwise Debian's newest
-  --name NAME  the testbed's name
-  --keep       keep the testbed, or the files of the servers
-  --list       print the names of the tests`;
+  --case TEXT      the tests whose names contain the text; may be given more than once
+  --label LABEL    the tests with this label: ${labels.join(', ')}
+  --level default  the tests of the default run (also: --core)
+  --sample N       the sample of the default run; otherwise that of this commit
+  --seed N         the seed of tests that choose by chance
+  --jobs N         the number of tests at a time; always 1 on each testbed
+  --postgres N     the major version of PostgreSQL, 13 to 18, of suites without a testbed; otherwise Debian's newest
+  --name NAME      the testbed's name
+  --keep           keep the testbed, or the files of the servers
+  --list [--json]  print the tests with their levels and labels`;
 
-export type Options = Readonly<{
-  case: readonly string[];
-  core: boolean;
-  seed?: number | undefined;
-  jobs?: number | undefined;
-  postgres?: MajorVersion | undefined;
-  name?: string | undefined;
-  keep: boolean;
-  list: boolean;
-  help: boolean;
-  /** Those of the suite's own flags that are given. */
-  flags: readonly string[];
-}>;
+export type Options = Choice &
+  Readonly<{
+    seed?: number | undefined;
+    jobs?: number | undefined;
+    postgres?: MajorVersion | undefined;
+    name?: string | undefined;
+    keep: boolean;
+    list: boolean;
+    json: boolean;
+    help: boolean;
+    instalment?: Instalment | undefined;
+    /** Those of the suite's own flags that are given. */
+    flags: readonly string[];
+  }>;
 
 /** Reads the options of a suite, and its own `flags`. Throws if one is unknown or has a value that is no number. */
 export function readOptions(argv: readonly string[], flags: readonly string[] = []): Options {
@@ -36,6 +43,11 @@ export function readOptions(argv: readonly string[], flags: readonly string[] = 
       ...own,
       case: { type: 'string', multiple: true, default: [] },
       core: { type: 'boolean', default: false },
+      level: { type: 'string' },
+      label: { type: 'string' },
+      sample: { type: 'string' },
+      instalment: { type: 'string' },
+      json: { type: 'boolean', default: false },
       seed: { type: 'string' },
       jobs: { type: 'string' },
       postgres: { type: 'string' },
@@ -45,35 +57,33 @@ export function readOptions(argv: readonly string[], flags: readonly string[] = 
       help: { type: 'boolean', short: 'h', default: false },
     },
   });
+  const instalment = readInstalment(values.instalment);
   return {
     ...values,
+    level: readOneOf('level', values.level, ['default', 'full']) ?? (values.core ? 'default' : 'full'),
+    label: readOneOf('label', values.label, labels),
+    sample: readNumber('sample', values.sample) ?? countCommits(),
+    instalment,
+    names: instalment?.names,
     seed: readNumber('seed', values.seed),
     jobs: readNumber('jobs', values.jobs),
-    postgres: readMajorVersion(values.postgres),
+    postgres: readOneOf('postgres', values.postgres, majorVersions),
     flags: flags.filter((name) => (values as Readonly<Record<string, unknown>>)[name] === true),
   };
 }
 
-function readNumber(name: string, text: string | undefined): number | undefined {
+export function readNumber(name: string, text: string | undefined): number | undefined {
   if (text !== undefined && !/^[1-9]\d*$/.test(text)) throw new Error(`--${name} ${text}: expected a positive number`);
   return text === undefined ? undefined : Number(text);
 }
 
-function readMajorVersion(text: string | undefined): MajorVersion | undefined {
-  const found = majorVersions.find((major) => String(major) === text);
+export function readOneOf<const T>(name: string, text: string | undefined, allowed: readonly T[]): T | undefined {
+  const found = allowed.find((one) => String(one) === text);
   if (text !== undefined && found === undefined)
-    throw new Error(`--postgres ${text}: expected one of ${majorVersions.join(', ')}`);
+    throw new Error(`--${name} ${text}: expected one of ${allowed.join(', ')}`);
   return found;
 }
 
-export type Entry = Readonly<{ name: string; core: boolean }>;
-
-/** The tests that `--case` and `--core` leave. Throws if there are none. */
-export function chooseCases<C extends Entry>(cases: readonly C[], options: Options): readonly C[] {
-  const chosen = cases.filter(
-    ({ name, core }) =>
-      (core || !options.core) && (options.case.length === 0 || options.case.some((text) => name.includes(text))),
-  );
-  if (chosen.length === 0) throw new Error(`no test has such a name; --list prints them`);
-  return chosen;
+function readInstalment(file: string | undefined): Instalment | undefined {
+  return file === undefined ? undefined : (JSON.parse(readFileSync(file, 'utf8')) as Instalment);
 }

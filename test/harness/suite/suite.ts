@@ -1,10 +1,15 @@
 // Runs a suite: a list of tests and the stage on which they are played. scripts/test reads the last line.
-import { say } from './case.ts';
+import { isOutOfTime, say } from './case.ts';
 import { countsLine, type Counts } from './counts.ts';
-import { chooseCases, readOptions, usage, type Entry, type Options } from './options.ts';
+import { chooseCases, type Entry, type Label } from './entry.ts';
+import { readOptions, usage, type Options } from './options.ts';
 
 export type Suite<C extends Entry> = Readonly<{
   cases: readonly C[] | ((options: Options) => readonly C[]);
+  /** The labels of all its tests. */
+  labels?: readonly Label[];
+  /** How many of the sampled tests, or groups of them, the default run plays; 1 if left out. */
+  sampleSize?: number;
   /** Plays the chosen tests. Returns undefined if another process has printed their counts. */
   play: (cases: readonly C[], options: Options) => Promise<Counts | undefined>;
   /** Returns the text that is printed before the counts. */
@@ -20,15 +25,35 @@ export async function runSuite<C extends Entry>(suite: Suite<C>, argv = process.
   try {
     const options = readOptions(argv, Object.keys(suite.flags ?? {}));
     if (options.help) return say(helpText(suite.flags));
-    const chosen = chooseCases(typeof suite.cases === 'function' ? suite.cases(options) : suite.cases, options);
-    if (options.list) return chosen.forEach(({ name, core }) => say(`${name}${core ? ' [core]' : ''}`));
-    conclude(await suite.play(chosen, options), suite.summary);
+    const chosen = chooseCases(listCases(suite, options), options, suite.sampleSize);
+    if (options.list) return say(formatList(chosen, options));
+    if (chosen.length === 0) throw new Error('no test has such a name, label or level; --list prints them');
+    const counts = await suite.play(chosen, options);
+    if (counts !== undefined) conclude(failUnplayed(counts, chosen, options), suite.summary);
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exitCode = 2;
   } finally {
     limitTimeToExit(suite.exitLimitMs);
   }
+}
+
+function listCases<C extends Entry>({ cases, labels = [] }: Suite<C>, options: Options): readonly C[] {
+  const all = typeof cases === 'function' ? cases(options) : cases;
+  return all.map((one) => ({ ...one, labels: [...labels, ...(one.labels ?? [])] }));
+}
+
+function formatList(cases: readonly Entry[], { json }: Options): string {
+  if (json) return JSON.stringify(cases, ['name', 'level', 'labels', 'covers']);
+  return cases.map(({ name, level, labels = [] }) => `${name} [${[level, ...labels].join(', ')}]`).join('\n');
+}
+
+/** A stage that leaves out a chosen test must not make the suite pass. */
+function failUnplayed(counts: Counts, chosen: readonly Entry[], options: Options): Counts {
+  const unplayed = chosen.length - counts.passed - counts.failed - counts.skipped;
+  if (unplayed <= 0 || isOutOfTime(options)) return counts;
+  say(`FAIL ${unplayed} of the chosen tests were not played`);
+  return { ...counts, failed: counts.failed + unplayed };
 }
 
 /** Fails a suite that has played its tests, but cannot exit. Without this limit, a forgotten child process would block the whole run. */
@@ -44,13 +69,12 @@ function failForLeftovers(): void {
   process.exit(1);
 }
 
-function conclude(counts: Counts | undefined, summary?: () => string): void {
-  if (counts === undefined) return;
+function conclude(counts: Counts, summary?: () => string): void {
   if (summary) say(`\n${summary()}\n`);
   say(countsLine(counts));
-  process.exitCode = counts.failed > 0 || counts.passed === 0 ? 1 : 0;
+  process.exitCode = counts.failed > 0 ? 1 : 0;
 }
 
 function helpText(flags: Readonly<Record<string, string>> = {}): string {
-  return [usage, ...Object.entries(flags).map(([name, meaning]) => `  --${name.padEnd(11)}${meaning}`)].join('\n');
+  return [usage, ...Object.entries(flags).map(([name, meaning]) => `  --${name.padEnd(15)}${meaning}`)].join('\n');
 }

@@ -93,20 +93,20 @@ export const clusterCases: readonly RegionCase[] = [
     name: 'the role ha_cluster changes nothing in the cluster with the variables of cfha export',
     from: 'bootstrapped',
     ends: 'as it began',
-    core: false,
+    level: 'full',
     play: describesCluster,
   },
   {
     name: 'the role ha_cluster removes the records of the data, and the agent writes them again',
     from: 'bootstrapped',
     ends: 'as it began',
-    core: false,
+    level: 'full',
     play: recordsAgain,
   },
   {
     name: 'what the role ha_cluster removes without these variables is named by --check, and repaired by bootstrap',
     from: 'bootstrapped',
-    core: false,
+    level: 'full',
     play: async (stage) => {
       await repairsCluster(stage);
       await renamed(stage);

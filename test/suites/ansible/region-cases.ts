@@ -57,7 +57,7 @@ export const regionCases: readonly RegionCase[] = [
   {
     name: 'the playbook of the documentation builds a region, changes nothing in its second run, and repairs drift',
     from: 'bare',
-    core: true,
+    level: 'full',
     play,
   },
 ];

@@ -229,38 +229,38 @@ async function playHistory(world: World, seed: number): Promise<void> {
 
 export const cases: readonly Case<World>[] = [
   {
-    core: true,
+    level: 'default',
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
   },
   {
-    core: true,
+    level: 'default',
     name: 'the new primary archives the segments that the lost one had not archived',
     play: restoreUnarchived,
   },
   {
-    core: true,
+    level: 'default',
     name: 'a changed byte in a backup or in WAL, a missing segment and an old backup are each reported',
     play: findDamage,
   },
   {
-    core: false,
+    level: 'full',
     name: 'an expired backup stays while the next one is damaged',
     play: keepBeforeDamage,
   },
   {
-    core: false,
+    level: 'full',
     name: 'wrong requests change nothing, and a killed command leaves no server',
     play: refuseAndInterrupt,
   },
   {
-    core: false,
+    level: 'full',
     name: 'PostgreSQL 17: a backup is incremental, unless its full backup is damaged',
     play: restoreIncremental,
   },
-  { core: false, name: 'after 1 GB of WAL a restore between two rows has exactly the first', play: restoreGigabyte },
+  { level: 'full', name: 'after 1 GB of WAL a restore between two rows has exactly the first', play: restoreGigabyte },
   ...Array.from({ length: 20 }, (_, n) => ({
-    core: false,
+    level: 'full' as const,
     name: `history ${n + 1}: backups, failovers and prunes leave the promised points restorable`,
     play: (world: World) => playHistory(world, n + 1),
   })),

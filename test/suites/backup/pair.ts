@@ -325,7 +325,7 @@ async function restoreWithoutOwnArchive(world: World): Promise<void> {
 
 const onPair = (name: string, play: (world: World) => Promise<void>): Case<World> => ({
   name: `pair: ${name}`,
-  core: false,
+  level: 'full',
   play,
 });
 

@@ -141,18 +141,22 @@ async function followManualRecovery(world: World): Promise<void> {
 
 export const reachCases: readonly Case<World>[] = [
   {
-    core: false,
+    level: 'full',
     name: 'a check that cannot ask the server does not vouch for the archive’s end',
     play: checkWithoutServer,
   },
-  { core: false, name: 'backups work after a manual recovery to before a failover', play: followManualRecovery },
-  { core: true, name: 'a backup without any later WAL is not called intact', play: findDiscardedWal },
+  { level: 'full', name: 'backups work after a manual recovery to before a failover', play: followManualRecovery },
+  { level: 'default', name: 'a backup without any later WAL is not called intact', play: findDiscardedWal },
   {
-    core: false,
+    level: 'full',
     name: 'a segment that archive_command has discarded after the last marker is reported',
     play: findLaterDiscardedWal,
   },
-  { core: false, name: 'the list promises no time before a gap', play: listGap },
-  { core: false, name: 'the markers of another database cluster are ignored', play: ignoreForeignMarkers },
-  { core: false, name: 'a backup with a time in the future hides nothing, and expires', play: surviveBackupFromFuture },
+  { level: 'full', name: 'the list promises no time before a gap', play: listGap },
+  { level: 'full', name: 'the markers of another database cluster are ignored', play: ignoreForeignMarkers },
+  {
+    level: 'full',
+    name: 'a backup with a time in the future hides nothing, and expires',
+    play: surviveBackupFromFuture,
+  },
 ];

@@ -16,6 +16,7 @@ import {
   type Move,
 } from '../../harness/bootstrap/source.ts';
 import type { Case } from '../../harness/suite/case.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physicalCopies } from './findings.ts';
@@ -80,30 +81,30 @@ async function byUpgrade(move: Move): Promise<void> {
 
 type BringCase = Case<Promise<Move>>;
 
-const bringCase = (name: string, core: boolean, play: (move: Move) => Promise<void>): BringCase => ({
+const bringCase = (name: string, level: Level, play: (move: Move) => Promise<void>): BringCase => ({
   name,
-  core,
+  level,
   play: async (move) => play(await move),
 });
 
 await runSuite<BringCase>({
   cases: [
-    bringCase('a running server is dumped into a new version, also after a killed run', true, byDump),
-    bringCase('rows that are written to the source meanwhile are reported', false, byDumpOfBusyServer),
-    bringCase('a file of pg_dump becomes the database of the region’s owner', false, byFile),
-    bringCase('old data are upgraded, also after killed runs, and stay complete', true, byUpgrade),
-    bringCase('dump: interrupted after each command', false, (move) => interruptAfterEachCommand(move, dumped(move))),
-    bringCase('upgrade: interrupted after each command', false, (move) =>
+    bringCase('a running server is dumped into a new version, also after a killed run', 'default', byDump),
+    bringCase('rows that are written to the source meanwhile are reported', 'full', byDumpOfBusyServer),
+    bringCase('a file of pg_dump becomes the database of the region’s owner', 'full', byFile),
+    bringCase('old data are upgraded, also after killed runs, and stay complete', 'default', byUpgrade),
+    bringCase('dump: interrupted after each command', 'full', (move) => interruptAfterEachCommand(move, dumped(move))),
+    bringCase('upgrade: interrupted after each command', 'full', (move) =>
       interruptAfterEachCommand(move, upgraded(move)),
     ),
-    bringCase('10 GB are dumped, and upgraded, each after a killed run', false, bringLargeDatabase),
-    bringCase('9.5: a running server is dumped', false, byDumpOfOldServer),
-    bringCase('9.5: old data are upgraded, and their hash indexes are valid', false, byUpgradeOfOldData),
-    bringCase('9.5: a file of the old pg_dump is restored', false, byFileOfOldProgram),
-    bringCase('missing extensions, libraries and locales are reported before the downtime', false, findMissingParts),
-    bringCase('upgrade: indexes of another glibc are named with their command', false, findCollationsOfUpgrade),
+    bringCase('10 GB are dumped, and upgraded, each after a killed run', 'full', bringLargeDatabase),
+    bringCase('9.5: a running server is dumped', 'full', byDumpOfOldServer),
+    bringCase('9.5: old data are upgraded, and their hash indexes are valid', 'full', byUpgradeOfOldData),
+    bringCase('9.5: a file of the old pg_dump is restored', 'full', byFileOfOldProgram),
+    bringCase('missing extensions, libraries and locales are reported before the downtime', 'full', findMissingParts),
+    bringCase('upgrade: indexes of another glibc are named with their command', 'full', findCollationsOfUpgrade),
     ...Object.entries(physicalCopies).map(([way, prepare]) =>
-      bringCase(`${way}: indexes of another glibc or ICU are named with their command`, false, (move) =>
+      bringCase(`${way}: indexes of another glibc or ICU are named with their command`, 'full', (move) =>
         findCollationsOfCopy(move, prepare),
       ),
     ),

@@ -1,5 +1,5 @@
-// Builds the executable and starts it in the ways that its surroundings do.
-import { execFileSync, spawnSync } from 'node:child_process';
+// Starts the built executable in the ways that its surroundings do.
+import { spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,10 +73,6 @@ function checks(call: ReturnType<typeof caller>): readonly Check[] {
   ];
 }
 
-execFileSync(process.execPath, [join(root, 'scripts/build.ts')], {
-  cwd: root,
-  stdio: ['ignore', 'inherit', 'inherit'],
-});
 const folder = mkdtempSync(join(tmpdir(), 'cfha-smoke-'));
 try {
   const results = checks(caller(folder)).map(([title, seen, holds]) => {
@@ -88,7 +84,7 @@ try {
   const megabytes = Math.round(statSync(join(root, 'dist/cfha')).size / 1e6);
   process.stdout.write(`dist/cfha: ${megabytes} MB\n`);
   const failed = results.filter((good) => !good).length;
-  process.stdout.write(`${countsLine({ passed: results.length - failed, failed })}\n`);
+  process.stdout.write(`${countsLine({ passed: results.length - failed, failed, skipped: 0 })}\n`);
   process.exitCode = failed > 0 ? 1 : 0;
 } finally {
   rmSync(folder, { recursive: true, force: true });

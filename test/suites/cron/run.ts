@@ -75,6 +75,6 @@ async function play(testbed: Testbed): Promise<void> {
 }
 
 await runSuite({
-  cases: [{ name: 'cron promotes the second site, and the failback needs only sudo cfha', core: false, play }],
+  cases: [{ name: 'cron promotes the second site, and the failback needs only sudo cfha', level: 'full', play }],
   play: onNewTestbeds('cron'),
 });

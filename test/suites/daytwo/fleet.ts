@@ -65,7 +65,7 @@ async function watchPlug(stage: Stage, status: readonly string[]): Promise<void>
 export const fleetCase: RegionCase = {
   ...{
     name: 'fleet: one status of three regions and a pair while a region is dark; --watch names the phases',
-    core: false,
+    level: 'full',
     nodes: 8,
   },
   play: async (stage) => {

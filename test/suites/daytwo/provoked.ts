@@ -77,8 +77,8 @@ export const stateCases = Object.entries(states).flatMap(([group, all]) =>
   all.map((state) =>
     monitoredCase(
       `state of the ${group}: ${state.name}`,
-      (region, { core }) => playState(region, state, !core),
-      state.core,
+      (region, { level }) => playState(region, state, level === 'full'),
+      state.level,
     ),
   ),
 );

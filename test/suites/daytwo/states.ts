@@ -3,6 +3,7 @@ import { getPath, untilFits, untilGreen, untilStatus, type Monitored } from '../
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { bin, data, pcs, shell, stopNode } from '../../harness/region/words.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 import { switchAddress, vipAddress } from '../../harness/testbed/layout.ts';
 
 type Act = (region: Monitored) => Promise<unknown>;
@@ -21,7 +22,7 @@ export type ProvokedState = Readonly<{
   on?: 'standby';
   provoke: readonly Act[];
   undo: readonly Act[];
-  core?: true;
+  level?: Level;
 }>;
 
 type Role = 'primary' | 'standby';
@@ -111,7 +112,7 @@ const ofServers: readonly ProvokedState[] = [
       check: ['warnings', 1],
       alerts: ['SettingsDrift'],
     },
-    ...{ provoke: [set('primary', "wal_keep_size = '2GB'")], undo: [reset('primary')], core: true },
+    ...{ provoke: [set('primary', "wal_keep_size = '2GB'")], undo: [reset('primary')], level: 'default' },
   },
   {
     ...{

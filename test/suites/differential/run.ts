@@ -14,7 +14,7 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
 const caseOf = (scenario: Scenario): Case<Rig> => ({
   name: scenario.name,
-  core: scenario.core === true,
+  level: scenario.level ?? 'full',
   play: async (rig) => {
     const { problems, ms, writes } = await play(rig, scenario, everywhere);
     say(`     ${scenario.name}: upstream ${seconds(ms.upstream)}, ours ${seconds(ms.ours)}; writes ${writes}`);
@@ -24,6 +24,5 @@ const caseOf = (scenario: Scenario): Case<Rig> => ({
 
 await runSuite({
   cases: allScenarios().map(caseOf),
-  // On a busy machine a server can be late for what a scenario expects of it.
-  play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 3, open: (rig) => rig, playsFailedAgain: true }),
+  play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 3, open: (rig) => rig }),
 });

@@ -46,7 +46,7 @@ async function playSteps(plain: Stage, shape: Shape, chosen: typeof steps): Prom
 
 const buildCase = (shape: Shape, chosen: typeof steps): RegionCase => ({
   name: `${shape.name}: ${chosen.map(({ name }) => name).join(', ')}`,
-  core: shape === shapes.el9Pgdg,
+  level: shape === shapes.el9Pgdg ? 'default' : 'full',
   suite: shape.release.suite === 'bookworm' ? undefined : shape.release.suite,
   play: (stage) => playSteps(stage, shape, chosen),
 });
@@ -58,10 +58,10 @@ function formatTable(): string {
 }
 
 await runSuite<RegionCase>({
-  cases: ({ core }) => [
-    ...Object.values(shapes).map((shape) => buildCase(shape, core ? coreSteps : steps)),
+  cases: ({ level }) => [
+    ...Object.values(shapes).map((shape) => buildCase(shape, level === 'default' ? coreSteps : steps)),
     {
-      core: false,
+      level: 'full',
       from: 'bare',
       name: 'root_squash: an archive that postgres owns needs no chown',
       play: prepareSquashedArchive,
@@ -69,7 +69,7 @@ await runSuite<RegionCase>({
   ],
   play: (cases, options) => {
     // Before a stage takes the executable, because the build of the packages may replace it.
-    if (!options.core) buildPackagesOnce();
+    if (options.level === 'full') buildPackagesOnce();
     return onTestbed({ name: 'el', mode: 'sync' })(cases, options);
   },
   summary: formatTable,

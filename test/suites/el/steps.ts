@@ -24,7 +24,7 @@ const tool = packageTools.dnf;
 /** Returns the stage with the paths of the shape, and with a region file that installs the packages. */
 export function adaptStage(stage: Stage, shape: Shape): Stage {
   const text = stage.region.text
-    .replace('failover: safe', '$&, failure_timeout: 20')
+    .replace('failover: normal', '$&, failure_timeout: 20')
     .replace('postgres:\n', `$&  ${logKey}\n`);
   return withPackageInstallation(withShape(withRegionFile(stage, 'logged.yaml', text), shape));
 }

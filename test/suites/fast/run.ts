@@ -207,49 +207,49 @@ async function answerMonitors(stage: Stage, primary: string): Promise<void> {
 
 const cases: readonly RegionCase[] = [
   {
-    core: true,
+    level: 'default',
     failover: 'safe',
     mode: 'sync',
     name: 'killed: the watcher reports a dead postmaster, once',
     play: reportDeath,
   },
   {
-    core: false,
+    level: 'full',
     failover: 'safe',
     name: 'monitors: the watcher answers them, and the agent runs for a step, a stopped watcher and a new executable',
     play: (stage) => expectNoAction(stage, (primary) => answerMonitors(stage, primary)),
   },
-  { core: false, name: 'frozen: the watcher kills a stopped primary, and no node is fenced', play: killFrozenServer },
-  { core: false, name: 'plug: a machine that is off is fenced once, without the delay', play: skipDelay },
+  { level: 'full', name: 'frozen: the watcher kills a stopped primary, and no node is fenced', play: killFrozenServer },
+  { level: 'full', name: 'plug: a machine that is off is fenced once, without the delay', play: skipDelay },
   {
-    core: false,
+    level: 'full',
     name: 'power-on: the device switches a machine off, and the watcher on again',
     play: switchOnByWatcher,
   },
   {
-    core: false,
+    level: 'full',
     name: 'token: the ping timeouts of a running region follow its token timeout',
     play: changeTokenTimeout,
   },
   {
-    core: false,
+    level: 'full',
     name: 'cuts: of two nodes that can both fence, the primary always survives',
     play: (stage, { flags }) => cutRepeatedly(stage, flags.includes('short') ? 3 : 20),
   },
   {
-    core: false,
+    level: 'full',
     name: 'planned: a restart, a switchover and a shutdown are no failures',
     play: (stage) => expectNoAction(stage, (primary) => changeByPlan(stage, primary)),
   },
   {
-    core: false,
+    level: 'full',
     name: 'slow: a short stop, a stalled disk and used-up connections are no failures',
     play: surviveSlowness,
   },
-  { core: false, name: 'maintenance: the watcher reports nothing', play: leaveMaintenanceAlone },
-  { core: false, name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
+  { level: 'full', name: 'maintenance: the watcher reports nothing', play: leaveMaintenanceAlone },
+  { level: 'full', name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
   ...(['normal', 'fast'] as const).map((failover): RegionCase => ({
-    ...{ core: false, failover, name: `saturation, ${failover}: only the crashes are answered, and no row is lost` },
+    ...{ level: 'full', failover, name: `saturation, ${failover}: only the crashes are answered, and no row is lost` },
     play: (stage, { flags, seed = Date.now() % 100_000 }) =>
       saturate(stage, {
         seed,

@@ -303,38 +303,54 @@ async function changeTables(world: World): Promise<readonly string[]> {
 
 export const cases: readonly Case<World>[] = [
   {
-    core: true,
+    level: 'default',
     name: 'PostgreSQL 15: two regions are merged, excluded tables stay empty, and a second init changes nothing',
     play: (world) => mergeRegions(world, 15),
   },
   {
-    core: false,
+    level: 'full',
     name: 'PostgreSQL 17: two regions are merged, excluded tables stay empty, and a second init changes nothing',
     play: (world) => mergeRegions(world, 17),
   },
   {
-    core: true,
+    level: 'default',
     name: 'init --plan reports all problems at once and changes nothing',
     play: findProblems,
   },
-  { core: true, name: 'a set-up of ManageIQ is taken over without a new copy, paused and resumed', play: takeOver },
   {
-    core: true,
+    level: 'default',
+    name: 'a set-up of ManageIQ is taken over without a new copy, paused and resumed',
+    play: takeOver,
+  },
+  {
+    level: 'default',
     name: 'remove leaves no slot, origin or role, and a region can be copied again',
     play: removeAndReplace,
   },
   {
-    core: true,
+    level: 'default',
     name: 'verify finds six planted differences, and none of the rows that are on their way',
     play: findDifferences,
   },
-  { core: false, name: 'a superuser who checks row filters calls no trigger of a table’s owner', play: callNoTrigger },
-  { core: false, name: 'init --update-tables adds and removes tables of a running feed', play: changeTables },
   {
-    core: false,
+    level: 'full',
+    name: 'a superuser who checks row filters calls no trigger of a table’s owner',
+    play: callNoTrigger,
+  },
+  { level: 'full', name: 'init --update-tables adds and removes tables of a running feed', play: changeTables },
+  {
+    level: 'full',
     name: 'skip shows the transaction that stops a feed, and repair copies its rows',
     play: skipTransaction,
   },
-  { core: true, name: 'repair continues a feed that has lost its slot, without a copy of all rows', play: repairLoss },
-  { core: true, name: 'a rejected login is reported with its reason, and no log has the password', play: rejectLogin },
+  {
+    level: 'default',
+    name: 'repair continues a feed that has lost its slot, without a copy of all rows',
+    play: repairLoss,
+  },
+  {
+    level: 'default',
+    name: 'a rejected login is reported with its reason, and no log has the password',
+    play: rejectLogin,
+  },
 ];

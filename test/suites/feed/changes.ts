@@ -177,25 +177,25 @@ async function preserveGlobalColumns(world: World): Promise<void> {
 }
 
 export const changeCases: readonly Case<World>[] = [
-  { core: true, name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
+  { level: 'default', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
   {
-    core: false,
+    level: 'full',
     name: 'repair preserves columns that only the global database has, and its refusal opens no gap',
     play: preserveGlobalColumns,
   },
-  { core: false, name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
+  { level: 'full', name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
-    core: true,
+    level: 'default',
     name: 'neither a TRUNCATE nor repair --watch empties a global table; repair copies 20 MB of wide rows',
     play: protectGlobalRows,
   },
   {
-    core: true,
+    level: 'default',
     name: 'apply-ddl changes columns under writes; a table is added, dropped and resynchronised',
     play: applyStatements,
   },
   {
-    core: true,
+    level: 'default',
     name: 'an old slot after a promotion and a killed repair are reported, and repair --watch ends both',
     play: killRepairs,
   },

@@ -112,12 +112,12 @@ async function failOverGlobal(world: World): Promise<readonly string[]> {
 
 export const failoverCases: readonly Case<World>[] = [
   {
-    core: true,
+    level: 'default',
     name: 'PostgreSQL 17: status reports that the standby has the slot, and the feed continues after a failover',
     play: failOver,
   },
   {
-    core: false,
+    level: 'full',
     name: 'PostgreSQL 15: the global database fails over, and the regions send again what its standby lacks',
     play: failOverGlobal,
   },

@@ -79,7 +79,7 @@ async function verifyTenTimes(world: World): Promise<void> {
 }
 
 export const largeCase: Case<World> = {
-  core: false,
+  level: 'full',
   name: 'verify finds exactly six planted differences among ten million rows under writes, ten times',
   play: verifyTenTimes,
 };

@@ -21,7 +21,7 @@ const write = ({ instance }: Served): Promise<unknown> =>
 
 const roles: Case<Site> = {
   name: 'a primary and its standby; the promotion is seen within a second, and the end of the old primary',
-  core: true,
+  level: 'default',
   play: async (site) => {
     const one = await primary(site);
     const two = await standbyOf(site, one);
@@ -59,7 +59,7 @@ async function answersWhile(one: Served, count: number): Promise<Probed[]> {
 
 const frozen: Case<Site> = {
   name: 'a frozen postmaster, a frozen session, a frozen server: 503 within a second each time, and 200 when it thaws',
-  core: true,
+  level: 'default',
   play: async (site) => {
     const one = await primary(site);
     const [row] = await sql<{ pid: number }>(one.instance, `select pid from pg_stat_activity where application_name = 'cfha serve'`); // prettier-ignore
@@ -94,7 +94,7 @@ const frozen: Case<Site> = {
 
 const lagging: Case<Site> = {
   name: 'a standby whose replay is paused, in bytes and in seconds; one that has lost its primary',
-  core: true,
+  level: 'default',
   play: async (site) => {
     const one = await primary(site);
     const two = await standbyOf(site, one);
@@ -122,7 +122,7 @@ const lagging: Case<Site> = {
 
 const taken: Case<Site> = {
   name: 'all connections used up: 200 as long as the kept session answers; 503 with the reason where there is none',
-  core: false,
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     await untilAnswer(one, '/primary', 200);
@@ -162,7 +162,7 @@ const taken: Case<Site> = {
 
 const unwritable: Case<Site> = {
   name: 'a primary that may not write is none; one whose commits wait for a standby is one',
-  core: false,
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const set = async (name: string, value: string): Promise<void> => {
@@ -209,7 +209,7 @@ function ticksOf(main: number): number {
 
 const cheap: Case<Site> = {
   name: '100 probes a second cost the server nothing: some questions a second, and a write every five',
-  core: true,
+  level: 'default',
   play: async (site) => {
     const one = await primary(site);
     await untilAnswer(one, '/primary', 200);
@@ -246,7 +246,7 @@ const cheap: Case<Site> = {
 
 const gated: Case<Site> = {
   name: 'a gate that is closed, that hangs, or that cannot be asked: no primary, and in time',
-  core: false,
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const never = new Promise<boolean>(() => undefined);
@@ -272,7 +272,7 @@ const gated: Case<Site> = {
 
 const powerless: Case<Site> = {
   name: 'the role of cfha serve: it sees and proves what the owner does, on both servers, and may do nothing else',
-  core: true,
+  level: 'default',
   play: async (site) => {
     const one = await primary(site);
     await sql(one.instance, healthRoleSql);
@@ -312,7 +312,7 @@ const ended = (child: ChildProcess): Promise<number> =>
 
 const lifecycle: Case<Site> = {
   name: 'it exits with 0 after SIGTERM, with 1 where it cannot listen, and it answers before its server runs',
-  core: false,
+  level: 'full',
   play: async (site) => {
     const one = await primary(site);
     const second = await ended(serve(one.instance, one.port));

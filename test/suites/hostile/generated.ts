@@ -3,133 +3,112 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { postmaster } from '../../harness/agent/servers.ts';
 import type { Rig } from '../../harness/agent/side.ts';
-import { seeded } from '../../harness/random.ts';
+import { say, type Case } from '../../harness/suite/case.ts';
+import { takeSample, type Level } from '../../harness/suite/entry.ts';
+import type { Options } from '../../harness/suite/options.ts';
+import { expect } from '../../harness/waiting.ts';
 import { attempt, callAgent, undo, type Attempt } from './attempt.ts';
 import { lines, type Line } from './lines.ts';
-import { allScenes } from './other-scenes.ts';
 import { isDirectory, shapes, type Shape } from './paths/shapes.ts';
 import { pathsIn, programsOfRoot, straceArgv, targetsOf, thinWalkedTrees } from './paths/trace.ts';
 import { makeVictims, type Victims } from './paths/victims.ts';
 import { notRun } from './proofs.ts';
-import { chosenFrom } from './sample.ts';
 import type { Scene } from './scenes.ts';
-import { freeze, restore, type Stage } from './stage.ts';
+import { endProcesses, freeze, restore, type Stage } from './stage.ts';
 
-export type Extent = {
-  readonly core: boolean;
-  readonly seed: number;
-  /** By the name of a case. */
-  readonly isChosen: (name: string) => boolean;
-  readonly paths: boolean;
-  /** Only what has a name, and nothing by chance. */
-  readonly lines: boolean;
-};
+/** What the tests of a scene share. `paths`: those that its action touches. `programs`: the problems with root's programs. */
+type Prepared = Touched & { readonly stage: Stage; readonly victims: Victims };
 
-/** What is counted: a test is an action with one shape, at all paths. */
-export type ReportCase = (name: string, problems: readonly string[], tried: number) => void;
+/** Returns a scene in the state before its action. */
+export type Prepare = (scene: Scene) => Promise<Prepared>;
 
-type Tally = { readonly paths: Set<string>; readonly actions: Set<string>; tried: number };
-
-export async function playGenerated(rig: Rig, extent: Extent, report: ReportCase): Promise<string> {
+/** Each scene is frozen and traced once, when its first test asks for it. */
+export function prepareOnce(rig: Rig, showsPaths: boolean): Prepare {
   const victims = makeVictims(rig.root);
-  const tally: Tally = { paths: new Set(), actions: new Set(), tried: 0 };
-  for (const [n, scene] of allScenes.entries()) {
-    if (!namesOf(scene).some(extent.isChosen)) continue;
-    if (isLeftOut(scene, extent)) continue;
-    await playScene({ rig, scene, n, victims, tally, report }, extent).catch((error: unknown) =>
-      report(scene.name, [String(error)], 0),
-    );
-  }
-  const [paths, actions] = [tally.paths.size, tally.actions.size];
-  return `${paths} paths x ${shapes.length} shapes x ${actions} actions: ${tally.tried} calls`;
+  const scenes = new Map<Scene, Promise<Prepared>>();
+  const prepare = async (scene: Scene, folder: string): Promise<Prepared> => {
+    await endProcesses();
+    const stage = await freeze(rig, scene, folder);
+    const touched = await touchedBy(stage);
+    if (showsPaths) say(touched.paths.map((path) => `      ${nameIn(stage, path)}`).join('\n'));
+    await expectUndisturbedExit(stage);
+    return { ...touched, stage, victims };
+  };
+  return async (scene) => {
+    const preparing = scenes.get(scene) ?? prepare(scene, join(rig.root, `s${scenes.size}`));
+    scenes.set(scene, preparing);
+    const prepared = await preparing.catch((cause: unknown) => {
+      throw new Error(`${notRun}: ${String(cause)}`, { cause });
+    });
+    await restore(prepared.stage);
+    return prepared;
+  };
 }
 
-function isLeftOut(scene: Scene, { core, lines: named }: Extent): boolean {
-  return linesOf(scene).length === 0 && (named || (core && scene.inCore === 0));
-}
+type Play = (prepared: Prepared, options: Options) => Promise<readonly string[]>;
 
-const nameOf = (scene: Scene, shape: Shape): string => `${scene.name}: ${shape.name}`;
-export const formatUndisturbedName = (scene: string): string => `${scene}: without an attacker`;
-const programsNameOf = (scene: Scene): string => `${scene.name}: root runs no program of PostgreSQL’s`;
-const linesOf = (scene: Scene): readonly Line[] => lines.filter((line) => line.scene === scene.name);
-
-/** The names of the tests of a scene. */
-export function namesOf(scene: Scene): readonly string[] {
+/** Returns the tests of a scene: its named attacks, and one for each shape. */
+export function casesOf(scene: Scene): readonly Case<Prepare>[] {
+  const define = (name: string, play: Play, level: Level = 'sampled'): Case<Prepare> => ({
+    name,
+    level,
+    group: scene.name,
+    play: async (prepare, options) => play(await prepare(scene), options),
+  });
   return [
-    ...linesOf(scene).map(({ name }) => name),
-    programsNameOf(scene),
-    ...shapes.map((shape) => nameOf(scene, shape)),
+    ...lines.filter((line) => line.scene === scene.name).map((line) => define(line.name, (on) => playLine(on, line))),
+    define(`${scene.name}: root runs no program of PostgreSQL’s`, ({ programs }) => Promise.resolve(programs)),
+    define(`${scene.name}: a sample of shapes and paths`, playSample),
+    ...shapes.map((shape) =>
+      define(`${scene.name}: ${shape.name}`, (on) => playAttempts(on, attemptsOf(shape, on.paths)), 'full'),
+    ),
   ];
-}
-
-type Playing = {
-  readonly rig: Rig;
-  readonly scene: Scene;
-  readonly n: number;
-  readonly victims: Victims;
-  readonly tally: Tally;
-  readonly report: ReportCase;
-};
-
-async function playScene(playing: Playing, extent: Extent): Promise<void> {
-  const { rig, scene, n, victims, tally, report } = playing;
-  const stage = await freeze(rig, scene, join(rig.root, `s${n}`));
-  const { paths, programs } = await touchedBy(stage);
-  tally.actions.add(scene.name);
-  if (extent.paths) console.log(paths.map((path) => `      ${nameIn(stage, path)}`).join('\n'));
-  for (const path of paths) tally.paths.add(nameIn(stage, path));
-  await restore(stage);
-  report(formatUndisturbedName(scene.name), await wrongUndisturbed(stage), 1);
-  report(programsNameOf(scene), programs, 1);
-  await playLines(playing, stage, { paths, isChosen: extent.isChosen });
-  const all = extent.lines ? [] : shapes.flatMap((shape) => attemptsOf(shape, paths));
-  const chosen = extent.core ? chosenFrom(all, { count: scene.inCore, random: seeded(extent.seed + n) }) : all;
-  for (const shape of shapes) {
-    const own = chosen.filter((each) => each.shape === shape && extent.isChosen(nameOf(scene, shape)));
-    if (own.length === 0) continue;
-    tally.tried += own.length;
-    report(nameOf(scene, shape), await playShape(stage, victims, own), own.length);
-  }
-  await restore(stage);
 }
 
 const nameIn = (stage: Stage, path: string): string => relative(stage.side.root, path);
 
-type Choice = Pick<Extent, 'isChosen'> & { readonly paths: readonly string[] };
+function playSample(prepared: Prepared, { sample }: Options): Promise<readonly string[]> {
+  const all = shapes.flatMap((shape) => attemptsOf(shape, prepared.paths));
+  const nameOf = ({ shape, path }: Attempt): string => `${shape.name} ${nameIn(prepared.stage, path)}`;
+  const names = takeSample(all.map(nameOf), 4, sample);
+  return playAttempts(
+    prepared,
+    all.filter((one) => names.includes(nameOf(one))),
+  );
+}
 
-const placeOf = ({ side }: Stage, { otherwise }: Line): string | undefined =>
-  otherwise === undefined ? undefined : join(side.root, otherwise);
-
-async function playLines(
-  { scene, victims, report }: Playing,
-  stage: Stage,
-  { paths, isChosen }: Choice,
-): Promise<void> {
-  for (const line of linesOf(scene).filter(({ name }) => isChosen(name))) {
-    const path = paths.find((each) => line.at.test(nameIn(stage, each))) ?? placeOf(stage, line);
-    const { shape, undisturbed, times = 1 } = line;
-    const calls = path === undefined ? [] : Array.from({ length: times }, () => ({ path, shape, undisturbed }));
-    report(line.name, path === undefined ? [`${notRun}: no path of the action is ${line.at.source}`] : await playShape(stage, victims, calls), calls.length); // prettier-ignore
-  }
+async function playLine(prepared: Prepared, line: Line): Promise<readonly string[]> {
+  const { stage, paths } = prepared;
+  const { at, otherwise, shape, undisturbed, times = 1 } = line;
+  const path = paths.find((each) => at.test(nameIn(stage, each))) ?? (otherwise && join(stage.side.root, otherwise));
+  if (path === undefined) return [`${notRun}: no path of the action is ${at.source}`];
+  return playAttempts(
+    prepared,
+    Array.from({ length: times }, () => ({ path, shape, undisturbed })),
+  );
 }
 
 function attemptsOf(shape: Shape, paths: readonly string[]): readonly Attempt[] {
   return paths.filter((path) => shape.ofDirectories !== true || isDirectory(path)).map((path) => ({ path, shape }));
 }
 
-/** What is wrong without any hostile path: then nothing is tested. */
-async function wrongUndisturbed(stage: Stage): Promise<readonly string[]> {
+/** If the action fails without any hostile path, its failure under attack proves nothing. */
+async function expectUndisturbedExit(stage: Stage): Promise<void> {
   const { exit, output } = await callAgent(stage);
-  return exit === stage.scene.exit ? [] : [`exit code ${String(exit)}, not ${stage.scene.exit}: ${output.trim()}`];
+  expect(
+    exit === stage.scene.exit,
+    `without an attacker: exit code ${String(exit)}, not ${stage.scene.exit}: ${output.trim()}`,
+  );
 }
 
-async function playShape(stage: Stage, victims: Victims, attempts: readonly Attempt[]): Promise<readonly string[]> {
+async function playAttempts({ stage, victims }: Prepared, attempts: readonly Attempt[]): Promise<readonly string[]> {
+  if (attempts.length === 0) return [`${notRun}: the action touches no path that can have this shape`];
   const problems: string[] = [];
-  let clean = false;
+  let clean = true;
   for (const one of attempts) {
     if (!clean) await restore(stage);
     const found = await attempt(stage, victims, one);
-    problems.push(...found.map((problem) => `${relative(stage.side.root, one.path)}: ${problem}`));
+    problems.push(...found.map((problem) => `${relative(stage.side.root, one.path)}, ${one.shape.name}: ${problem}`));
     clean = stage.scene.looksOnly === true && found.length === 0 && goesOn(stage, one.path);
   }
   return problems;

@@ -36,7 +36,6 @@ const ofPair = (name: string, one: string, more: Partial<Scene> = {}): Scene => 
   node: 'n2',
   exit: 0,
   limitMs: 20_000,
-  inCore: 2,
   program: (side) => [...program('pair-acts.ts'), one, specOf(side)],
   ...more,
 });
@@ -49,7 +48,6 @@ const ofScripts = (name: string, one: string, more: Partial<Scene> = {}): Scene 
   node: 'n1',
   exit: 0,
   limitMs: 70_000,
-  inCore: 0,
   program: (side) => [...program('script-acts.ts'), one, dataFolder(side, 'n1'), socketFolder(side, 'n1'), side.rig.programs], // prettier-ignore
   ...more,
 });
@@ -57,10 +55,10 @@ const ofScripts = (name: string, one: string, more: Partial<Scene> = {}): Scene 
 const running = { before: [act('start', 'n1'), act('promote', 'n1')], looksOnly: true } as const;
 
 const otherScenes: readonly Scene[] = [
-  ofPair('a look at its server', 'look', { inCore: 4 }),
-  ofPair('the files of a standby', 'settle', { before: [...both, act('stop', 'n2')], inCore: 4 }),
+  ofPair('a look at its server', 'look'),
+  ofPair('the files of a standby', 'settle', { before: [...both, act('stop', 'n2')] }),
   ofPair('a copy of the other site takes the place of the data', 'copy', { before: [...both, act('stop', 'n2')] }),
-  ofScripts('bootstrap: programs on a node that has data', 'settings', { inCore: 3 }),
+  ofScripts('bootstrap: programs on a node that has data', 'settings'),
   ofScripts('bootstrap: a data directory is adapted, and a new one is made', 'directories'),
   ofScripts('bootstrap: the look at a running server', 'look', running),
   ofScripts('verify and report: the look at a running server', 'report', running),

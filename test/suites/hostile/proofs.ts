@@ -167,12 +167,13 @@ type Report = { readonly testResults: readonly { readonly name: string; readonly
 /** The first words of a problem without any test result. */
 export const notRun = 'not run';
 
-/** Returns what does not hold of each, in one run of jest. */
-export function problemsOf(chosen: readonly Proof[]): ReadonlyMap<string, readonly string[]> {
-  const report = runJest([...new Set(chosen.map(({ file }) => file))]);
-  return new Map(
-    chosen.map((proof) => [proof.name, proof.says.flatMap((says) => problemOf(report, proof.file, says))]),
-  );
+const reports = new Map<string, Report>();
+
+/** Returns what does not hold. Jest runs each file once. */
+export function findProblems({ file, says }: Proof): readonly string[] {
+  const report = reports.get(file) ?? runJest([file]);
+  reports.set(file, report);
+  return says.flatMap((text) => problemOf(report, file, text));
 }
 
 function problemOf(report: Report, file: string, says: string): readonly string[] {

@@ -6,10 +6,8 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symli
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from '../../harness/checkout.ts';
-import { formatUndisturbedName } from './generated.ts';
-import { lines } from './lines.ts';
 import { mechanisms, reversed, type Mechanism } from './mechanisms.ts';
-import { notRun, proofs } from './proofs.ts';
+import { notRun } from './proofs.ts';
 
 const { values: options } = parseArgs({ options: { case: { type: 'string', multiple: true, default: [] } } });
 
@@ -30,19 +28,12 @@ function copySources(): string {
 
 type CaseResult = { readonly name: string; readonly result: 'failed' | 'passed' | 'not run'; readonly problem: string };
 
-/** True if the action of the case also fails without an attacker: then its failure proves nothing. */
-function failsUndisturbed(name: string, output: readonly string[]): boolean {
-  const scene = lines.find((line) => line.name === name)?.scene ?? '';
-  return output.some((line) => line.startsWith(`FAILED ${formatUndisturbedName(scene)}`));
-}
-
 /** Reads the output of test/suites/hostile/run.ts. */
 function resultOf(name: string, output: readonly string[]): CaseResult {
-  const at = output.findIndex((line) => line.slice(7).startsWith(`${name} (`));
+  const at = output.findIndex((line) => line.slice(5).startsWith(`${name} (`));
   const problem = output[at + 1]?.trim() ?? '';
-  if (at < 0 || failsUndisturbed(name, output) || problem.startsWith(notRun))
-    return { name, result: 'not run', problem };
-  const hasFailed = output[at]?.startsWith('FAILED') === true;
+  if (at < 0 || problem.includes(notRun)) return { name, result: 'not run', problem };
+  const hasFailed = output[at]?.startsWith('FAIL') === true;
   return hasFailed ? { name, result: 'failed', problem } : { name, result: 'passed', problem: '' };
 }
 
@@ -59,9 +50,8 @@ async function tryWithout({ reversals, cases }: Mechanism): Promise<readonly Cas
       const file = join(copy, reversal.file);
       writeFileSync(file, reversed(readFileSync(file, 'utf8'), reversal));
     }
-    const areUnitTests = cases.every((name) => proofs.some((proof) => proof.name === name));
-    const built = areUnitTests ? '' : await run('scripts/build.ts');
-    const output = await run('test/suites/hostile/run.ts', '--lines', ...cases.flatMap((name) => ['--case', name]));
+    const built = await run('scripts/build.ts');
+    const output = await run('test/suites/hostile/run.ts', '--sample=1', ...cases.flatMap((name) => ['--case', name]));
     const results = cases.map((name) => resultOf(name, output.split('\n')));
     if (results.some(({ result }) => result === 'not run')) process.stderr.write(built + output);
     return results;

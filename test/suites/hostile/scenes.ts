@@ -33,8 +33,6 @@ export type Scene = {
   readonly limitMs: number;
   /** The action changes nothing: one server serves many calls. */
   readonly looksOnly?: true;
-  /** The number of calls in the default run, drawn by the seed. Named cases are always played. */
-  readonly inCore: number;
 };
 
 /** The servers write their logs where a Debian server does not, and the agent looks for their last words. */
@@ -58,7 +56,7 @@ function giveLog(side: Side): Promise<void> {
   return Promise.resolve(chownSync(join(dataFolder(side, 'n1'), 'log'), uid, gid));
 }
 
-const quick = { limitMs: 8000, inCore: 6 } as const;
+const quick = { limitMs: 8000 } as const;
 
 /** The server is stopped: a call needs no start of a server before it. */
 const stopped: readonly Scene[] = [
@@ -74,7 +72,6 @@ const stopped: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'methods',
     parameters: two(),
     before: both,
@@ -105,7 +102,6 @@ const stopped: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'demote after a crash',
     parameters: two(),
     before: [...first, killServer('n1')],
@@ -149,7 +145,6 @@ const running: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'status',
     parameters: two(),
     before: both,
@@ -160,7 +155,6 @@ const running: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'notification before a promotion',
     parameters: two(),
     before: [...transition('start', 'n1'), ...transition('start', 'n2'), monitor('n1'), monitor('n2')],
@@ -181,7 +175,6 @@ const running: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'notification that a standby has started, in mode sync',
     parameters: pair('sync', logging),
     before: [...both, monitor('n1')],
@@ -192,7 +185,6 @@ const running: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'notification that a primary was demoted',
     parameters: two(),
     before: both,
@@ -207,7 +199,6 @@ const running: readonly Scene[] = [
 const changing: readonly Scene[] = [
   {
     ...quick,
-    inCore: 2,
     name: 'stop of a primary',
     parameters: two(),
     before: both,
@@ -217,7 +208,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 2,
     name: 'demote of a primary, in mode sync',
     parameters: pair('sync', logging),
     before: [...both, monitor('n1')],
@@ -227,7 +217,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 2,
     name: 'promote',
     parameters: two({ replication_slot_name: 'slot' }),
     before: [act('start', 'n1')],
@@ -237,7 +226,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 2,
     name: 'start in mode sync',
     parameters: pair('sync', logging),
     before: [probe('n1')],
@@ -247,7 +235,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'start without replication',
     parameters: logging,
     before: [],
@@ -257,7 +244,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 2,
     name: 'start after the operating system went down',
     parameters: two(),
     before: [...first, killServer('n1')],
@@ -267,7 +253,6 @@ const changing: readonly Scene[] = [
   },
   {
     ...quick,
-    inCore: 0,
     name: 'start of a standby',
     parameters: two(),
     before: first,
@@ -280,7 +265,6 @@ const changing: readonly Scene[] = [
 /** The last words of the server's own log are part of why it does not start. */
 const dying: Scene = {
   ...quick,
-  inCore: 2,
   name: 'start of a server that dies',
   parameters: logging,
   before: [
@@ -296,7 +280,6 @@ const dying: Scene = {
 
 const rejoining = (way: 'rewind' | 'clone'): Scene => ({
   ...quick,
-  inCore: 0,
   limitMs: 30_000,
   name: `start of a diverged former primary: ${way}`,
   parameters: two({ rejoin: way, config: '@node/postgresql.conf' }),

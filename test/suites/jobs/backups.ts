@@ -85,7 +85,7 @@ async function restoreRegion(stage: Stage, primary: string): Promise<void> {
 
 export const backupCase: RegionCase = {
   ...{
-    core: false,
+    level: 'full',
     from: 'bootstrapped',
     name: 'the units back up, prove, rebuild and scan; the region is set back to a time, and returns',
   },

@@ -137,7 +137,7 @@ async function replaceServers(
 }
 
 export const disasterCase: RegionCase = {
-  core: false,
+  level: 'full',
   name: 'disaster: one command brings back a region that was lost 30 s after a switchover; a test copy leaves its archive unchanged',
   play: (plain) =>
     withDisks(plain.testbed, async (disks) => {

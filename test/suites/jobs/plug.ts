@@ -8,7 +8,7 @@ import { waitUntil } from '../../harness/waiting.ts';
 
 export const plugCase: RegionCase = {
   ...{
-    core: false,
+    level: 'full',
     from: 'bootstrapped',
     name: 'plug: the new primary drops the invalid index of a rebuild, and repeats the rebuild',
   },

@@ -85,7 +85,7 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
 
 export const poolerCase: RegionCase = {
   ...{
-    core: false,
+    level: 'full',
     from: 'bootstrapped',
     name: 'poolers: no client sees an error in ten switchovers, a cancelled one, and a killed one',
   },

@@ -99,9 +99,9 @@ async function interruptRebuilds(world: World): Promise<void> {
 }
 
 export const cases: readonly Case<World>[] = [
-  { core: true, name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
+  { level: 'default', name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
   {
-    core: true,
+    level: 'default',
     name: 'Ctrl-C, a waiting migration, lag, and a kill with a failover each leave no invalid index of cfha',
     play: interruptRebuilds,
   },

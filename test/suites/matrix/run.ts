@@ -4,7 +4,7 @@ import { addFeedKeys } from '../../harness/platforms/feed.ts';
 import { platforms, type Platform } from '../../harness/platforms/platforms.ts';
 import { listChains, type Step } from '../../harness/platforms/steps.ts';
 import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { playAll } from '../../harness/suite/case.ts';
+import { inLanes, isOutOfTime } from '../../harness/suite/case.ts';
 import { sum, type Counts } from '../../harness/suite/counts.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
@@ -23,19 +23,21 @@ const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root))
 function adaptStage(stage: Stage, platform: Platform): Stage {
   const text = addFeedKeys(stage)
     .replace('synchronous_standbys: 1', 'synchronous_standbys: 2')
-    .replace('failover: safe', '$&, failure_timeout: 20');
+    .replace('failover: normal', '$&, failure_timeout: 20');
   return platform.adapt(withRegionFile(stage, 'matrix.yaml', text));
 }
 
-function defineCell(platform: Platform, step: Step, before: Step | undefined): Cell {
+function defineCell(platform: Platform, step: Step, chain: readonly Step[]): Cell {
+  const before = chain[chain.indexOf(step) - 1];
   const name = nameCell(platform, step);
   return {
-    ...{ name, platform, core: false, suite: platform.suite, nodes: platform.nodes },
+    ...{ name, platform, level: 'full', suite: platform.suite, nodes: platform.nodes },
+    chain: nameCell(platform, chain[0] ?? step),
     mode: platform.nodes === 2 ? 'sync' : 'quorum',
     play: async (stage) => {
       results.set(name, failed);
       const hasStart = before === undefined || (results.get(nameCell(platform, before)) ?? failed) !== failed;
-      expect(hasStart, `not played: the test needs the tests before it; use --case '${platform.name}:'`);
+      expect(hasStart, 'not played: a test before it has failed');
       const text = await step.play(adaptStage(stage, platform), { platform, packages: buildPackagesOnce() });
       results.set(name, text ?? 'ok');
     },
@@ -47,10 +49,10 @@ async function playPlatforms(cells: readonly Cell[], options: Options): Promise<
   // Before a stage takes the executable, because the build of the packages may replace it.
   buildPackagesOnce();
   const counts: Counts[] = [];
-  await playAll(platforms, options.jobs ?? 1, async (platform, index) => {
+  await inLanes([...platforms.entries()], options.jobs ?? 1, async ([index, platform]) => {
+    if (isOutOfTime(options)) return;
     const own = cells.filter((cell) => cell.platform === platform);
     counts.push(await onTestbed()(own, { ...options, name: `${options.name ?? 'matrix'}${index}` }));
-    return [];
   });
   return sum(counts);
 }
@@ -67,7 +69,7 @@ function formatTable(): string {
 
 await runSuite({
   cases: platforms.flatMap((platform) =>
-    listChains(platform.nodes).flatMap((chain) => chain.map((step, n) => defineCell(platform, step, chain[n - 1]))),
+    listChains(platform.nodes).flatMap((chain) => chain.map((step) => defineCell(platform, step, chain))),
   ),
   play: playPlatforms,
   summary: formatTable,

@@ -8,10 +8,10 @@ import { beginMixed, mixed } from './mixed.ts';
 
 await runSuite({
   cases: [
-    ...casesOf({ name: 'drill', core: true, begin: beginDrill, steps: drill }),
-    ...casesOf({ name: 'adopt', core: false, begin: beginAdoption, steps: adoption }),
-    ...casesOf({ name: 'mixed', core: false, begin: beginMixed, steps: mixed }),
-    ...casesOf({ name: 'kills', core: false, begin: beginDrill, steps: kills }),
+    ...casesOf({ name: 'drill', level: 'default', begin: beginDrill, steps: drill }),
+    ...casesOf({ name: 'adopt', level: 'full', begin: beginAdoption, steps: adoption }),
+    ...casesOf({ name: 'mixed', level: 'full', begin: beginMixed, steps: mixed }),
+    ...casesOf({ name: 'kills', level: 'full', begin: beginDrill, steps: kills }),
   ],
   play: onTestbed({ name: 'migration' }),
 });

@@ -106,6 +106,6 @@ async function provoke(machine: Machine, { preparation = '', prefix = '', comman
 
 export const firstSteps = obstacles.map((obstacle): Case<Testbed> => ({
   name: `refused in one sentence: ${obstacle.name}`,
-  core: false,
+  level: 'full',
   play: async ({ layout }) => provoke(await createMachine(layout, 'bookworm'), obstacle),
 }));

@@ -22,7 +22,7 @@ const releases = [
 
 export const readmeCommands = releases.map(([release, suite]): Case<Testbed> => ({
   name: `the demo and the tests pass on a bare ${release}`,
-  core: false,
+  level: 'full',
   play: async ({ layout }, { flags }) => {
     const machine = await createMachine(layout, suite);
     return [

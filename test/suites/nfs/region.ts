@@ -80,7 +80,7 @@ async function playRegion(plain: Stage): Promise<void> {
 
 export const regionCase: RegionCase = {
   name: 'region: Pacemaker promotes a standby whose NFS server hangs, with a soft and a hard mount',
-  core: false,
+  level: 'full',
   mode: 'sync',
   play: playRegion,
 };

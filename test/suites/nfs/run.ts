@@ -22,7 +22,7 @@ async function begin(stage: Stage): Promise<void> {
 
 const buildCase = ({ name, play }: (typeof faults)[number]): RegionCase => ({
   name,
-  core: false,
+  level: 'full',
   play: async (stage) => {
     if (!isArchiving) await begin(stage);
     isArchiving = false;

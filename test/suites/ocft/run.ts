@@ -1,55 +1,40 @@
 // Upstream's own tests, unmodified, against our agent: ocft's cases of pgsql, ocf-tester, and every schema of metadata that
-// Debian packages ship.   scripts/with-node test/suites/ocft/run.ts
+// Debian packages ship.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parameters } from '../../../meta/parameters.ts';
 import { ourAgent, upstreamAgent } from '../../harness/agent/programs.ts';
+import { playIn, type Case } from '../../harness/suite/case.ts';
 import { aptOf, installPackages } from '../../harness/suite/debian-packages.ts';
+import type { Level } from '../../harness/suite/entry.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { expect } from '../../harness/waiting.ts';
 
 const here = import.meta.dirname;
 const tools = join(here, '../../harness/agent/tools');
-const count = { passed: 0, failed: 0, skipped: 0 };
-
-function check(name: string, ok: boolean, output: string): void {
-  console.log(`${ok ? 'ok    ' : 'FAILED'} ${name}`);
-  if (!ok) console.log(output.replaceAll(/^/gm, '    '));
-  if (ok) count.passed += 1;
-  else count.failed += 1;
-}
-
-function skip(name: string): void {
-  console.log(`skipped ${name}`);
-  count.skipped += 1;
-}
 
 function run(file: string, words: readonly string[], input = ''): { status: number; output: string } {
   const { status, stdout, stderr } = spawnSync(file, words, { encoding: 'utf8', input, timeout: 300_000 });
   return { status: status ?? 1, output: `${stdout}${stderr}` };
 }
 
-/** The cases of ocft, one test each. There are eleven: fewer means that it stopped on the way. */
-function ocft(agent: string, place: 'heartbeat' | 'custom'): void {
-  const { output } = run(join(here, 'ocft.sh'), [agent, place]);
-  const cases = output.split('\n').flatMap((line) => {
-    const found = /^\w+: (.*) - (.*)$/.exec(line);
-    return found === null ? [] : [{ name: found[1] ?? '', ok: found[2] === 'OK.' }];
-  });
-  const where = place === 'heartbeat' ? 'in the place of ocf:heartbeat:pgsql' : 'as ocf:custom:cfpgsql';
-  for (const { name, ok } of cases) check(`ocft, ${where}: ${name}`, ok, output);
-  if (cases.length !== 11) check(`ocft, ${where}: all eleven cases`, false, output);
+/** ocft has eleven cases for pgsql: fewer means that it stopped on the way. */
+function ocft(place: 'heartbeat' | 'custom'): void {
+  const { output } = run(join(here, 'ocft.sh'), [ourAgent(), place]);
+  const verdicts = [...output.matchAll(/^\w+: .* - (.*)$/gm)].map(([, verdict]) => verdict);
+  expect(verdicts.length === 11 && verdicts.every((verdict) => verdict === 'OK.'), output);
 }
 
 function tester(mode: string, options: readonly string[]): void {
   const { status, output } = run(join(here, 'ocf-tester.sh'), [ourAgent(), mode, tools, ...options]);
-  check(`ocf-tester, rep_mode=${mode}${options.length === 0 ? '' : `, ${options.join(' ')}`}`, status === 0, output);
+  expect(status === 0, output);
 }
 
 /** Upstream's agent fails it in both modes: docs/deviations.md says which of ours make the difference. */
 function testerOfUpstream(mode: string): void {
   const { status, output } = run(join(here, 'ocf-tester.sh'), [upstreamAgent, mode, tools]);
-  check(`ocf-tester, rep_mode=${mode}: upstream's agent does not pass`, status !== 0, output);
+  expect(status !== 0 && /^\* rc=/m.test(output), output);
 }
 
 type Schema = { readonly name: string; readonly from: string; readonly path: string };
@@ -83,33 +68,42 @@ function metadata(folder: string): void {
   const { status, output } = run(ourAgent(), ['meta-data']);
   const file = join(folder, 'metadata.xml');
   writeFileSync(file, output);
-  check('metadata: printed', status === 0, output);
+  expect(status === 0, output);
   const dtd = run('bash', ['-c', `cd /usr/share/resource-agents && xmllint --noout --valid - <${file}`]);
-  check('metadata: valid against ra-api-1.dtd of resource-agents', dtd.status === 0, dtd.output);
+  expect(dtd.status === 0, dtd.output);
   for (const { name, from, path } of schemas(folder)) {
     const answer = run('xmllint', ['--noout', '--relaxng', path, file]);
-    check(`metadata: valid against ${name} of ${from}`, answer.status === 0, answer.output);
+    expect(answer.status === 0, `${name} of ${from}: ${answer.output}`);
   }
 }
 
-installPackages({
-  postgresql: '/usr/lib/postgresql',
-  'resource-agents': upstreamAgent,
-  'libxml2-utils': '/usr/bin/xmllint',
-  iproute2: '/usr/sbin/ip',
+const define = (name: string, level: Level, check: (folder: string) => void): Case<string> => ({
+  name,
+  level,
+  play: (folder) => Promise.resolve(check(folder)),
 });
-const folder = mkdtempSync(join(tmpdir(), 'cfu-'));
-try {
-  ocft(ourAgent(), 'heartbeat');
-  ocft(ourAgent(), 'custom');
-  tester('none', []);
-  testerOfUpstream('none');
-  if ('demote_to' in parameters) tester('async', ['demote_to=standby']);
-  else skip('ocf-tester, rep_mode=async: demote ends stopped, as with pgsql; no parameter makes it a standby');
-  testerOfUpstream('async');
-  metadata(folder);
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
-console.log(`Tests: ${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped`);
-if (count.failed > 0) process.exitCode = 1;
+
+await runSuite({
+  cases: [
+    define('ocft passes in the place of ocf:heartbeat:pgsql', 'sampled', () => ocft('heartbeat')),
+    define('ocft passes as ocf:custom:cfpgsql', 'sampled', () => ocft('custom')),
+    define('ocf-tester passes with rep_mode=none', 'sampled', () => tester('none', [])),
+    define('ocf-tester passes with rep_mode=async and demote_to=standby', 'sampled', () =>
+      tester('async', ['demote_to=standby']),
+    ),
+    ...['none', 'async'].map((mode) =>
+      define(`ocf-tester refuses upstream’s agent with rep_mode=${mode}`, 'full', () => testerOfUpstream(mode)),
+    ),
+    define('the metadata are valid against each schema that Debian ships', 'sampled', metadata),
+  ],
+  play: async (cases, options) => {
+    installPackages({
+      postgresql: '/usr/lib/postgresql',
+      'resource-agents': upstreamAgent,
+      'libxml2-utils': '/usr/bin/xmllint',
+      iproute2: '/usr/sbin/ip',
+    });
+    const folder = mkdtempSync(join(tmpdir(), 'cfu-'));
+    return playIn(folder, cases, options).finally(() => rmSync(folder, { recursive: true }));
+  },
+});

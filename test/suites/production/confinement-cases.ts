@@ -91,7 +91,7 @@ async function confineTablespace(stage: Stage): Promise<void> {
 
 export const confinementCases: readonly ProductionCase[] = [
   { name: 'confinement: programs behind a link are visible', versions: [15], play: showLinkedPrograms },
-  { name: 'confinement: no path or link leads a write outside', versions: [15], core: 15, play: confineWrites },
+  { name: 'confinement: no path or link leads a write outside', versions: [15], level: 'default', play: confineWrites },
   { name: 'confinement: a view that cannot be made runs nothing', versions: [15], play: refuseViews },
   { name: 'confinement: a new tablespace gets a private directory, or none', play: confineTablespace },
 ];

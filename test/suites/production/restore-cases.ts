@@ -126,7 +126,7 @@ async function restoreIncremental(stage: Stage): Promise<void> {
 export const restoreCases: readonly ProductionCase[] = [
   {
     name: 'restore: a time after a late tablespace has the full content, and the primary is unchanged',
-    core: 15,
+    level: 'default',
     play: restoreBesidePrimary,
   },
   { name: 'restore: a standby’s backup reaches times before and after a failover', play: restoreAcrossFailover },

@@ -89,7 +89,11 @@ async function handleManyRelations(stage: Stage): Promise<void> {
 
 export const upkeepCases: readonly ProductionCase[] = [
   { name: 'scan: a changed byte is named in each tablespace, and in odd databases', play: findDamagedPages },
-  { name: 'maintenance: indexes shrink in odd databases, and stay in their tablespaces', core: 15, play: removeBloat },
+  {
+    name: 'maintenance: indexes shrink in odd databases, and stay in their tablespaces',
+    level: 'default',
+    play: removeBloat,
+  },
   {
     name: 'many relations: backup, restore, prove, scan and maintenance end',
     versions: [15],

@@ -15,7 +15,7 @@ const status = async (stage: Stage, node: string): Promise<string> => (await sta
 const rebooted: RegionCase = {
   name: 'a pause ends by itself, although the node that began it was restarted meanwhile',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const primary = await primaryOf(stage);
@@ -36,7 +36,7 @@ const rebooted: RegionCase = {
 const killed: RegionCase = {
   name: 'the primary is killed in a pause: nothing reacts, cfha resume shows the failover beforehand',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const primary = await primaryOf(stage);

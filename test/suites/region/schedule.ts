@@ -20,7 +20,7 @@ async function resultOf(stage: Stage, node: string): Promise<string> {
 const takesPlace: RegionCase = {
   name: 'a scheduled switchover takes place at its time',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const { promoted } = await untilHealthy(stage, 180);
@@ -35,7 +35,7 @@ const takesPlace: RegionCase = {
 const cancelled: RegionCase = {
   name: 'a scheduled switchover is cancelled, because the standby does not stream at that time',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const { promoted } = await untilHealthy(stage, 180);

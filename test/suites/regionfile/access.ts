@@ -124,7 +124,7 @@ async function applications(stage: Stage): Promise<void> {
 export const accessCases: readonly RegionCase[] = [
   {
     name: 'a second role, an exporter and a backup host that an administrator added keep their access',
-    core: true,
+    level: 'default',
     play: async (stage) => {
       await linesStay(stage);
       await invalidLine(stage);
@@ -133,7 +133,7 @@ export const accessCases: readonly RegionCase[] = [
   },
   {
     name: 'a second database with its own owner, and what ManageIQ’s set-up does, work before and after a failover',
-    core: false,
+    level: 'full',
     play: applications,
   },
 ];

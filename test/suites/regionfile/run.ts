@@ -1,7 +1,7 @@
 // The region file on a running region: settings, what an administrator adds by hand, applications, and TLS.
 import { tlsCases } from '../../harness/region/kinds/tls.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { onTestbed } from '../../harness/suite/on-testbed.ts';
+import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { accessCases } from './access.ts';
@@ -19,8 +19,8 @@ async function changeVirtualIp(stage: Stage): Promise<void> {
   expect(addresses.includes('10.77.0.101/') && !addresses.includes('10.77.0.100/'), addresses);
 }
 
-const virtualIpCase = {
-  core: false,
+const virtualIpCase: RegionCase = {
+  level: 'full',
   name: 'virtual IP: a used address is refused, and a free one is set',
   play: changeVirtualIp,
 };

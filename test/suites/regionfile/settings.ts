@@ -113,24 +113,24 @@ async function changesByHand(stage: Stage): Promise<void> {
 export const settingsCases: readonly RegionCase[] = [
   {
     name: 'a longer timeout and settings of an administrator stay and are reported; --remove-foreign removes the settings',
-    core: false,
+    level: 'full',
     play: changesByHand,
   },
   {
     name: 'a setting changes by a reload, a limit is raised and lowered by restarts: the primary stays the primary',
-    core: true,
+    level: 'default',
     play: (stage) => change(stage, coreChanges),
   },
   {
     name: 'a parameter of the agent leaves the cluster with its key in the region file',
-    core: false,
+    level: 'full',
     play: parameterGoes,
   },
   ...allChanges.map((changes, i): RegionCase => {
     const restarts = changes.filter((one) => one.needsRestart).length;
     return {
       name: `changes of settings, part ${String(i + 1)}: ${String(changes.length)}, ${String(restarts)} of them by restarts, one after the other`,
-      core: false,
+      level: 'full',
       play: (stage) => change(stage, changes),
     };
   }),

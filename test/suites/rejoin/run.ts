@@ -59,7 +59,7 @@ async function playHistory(rig: Rig, seed: number): Promise<string[]> {
 const histories = ({ seed: first = 1 }: Options): readonly Case<Rig>[] =>
   Array.from({ length: 200 }, (_, n) => ({
     name: `history ${first + n}`,
-    core: n < 5,
+    level: n < 5 ? 'default' : 'full',
     play: (rig) => playHistory(rig, first + n),
   }));
 
@@ -67,7 +67,7 @@ await runSuite<Case<Rig>>({
   cases: (options) => [
     ...histories(options),
     ...goneWal,
-    ...rejoins.map((one) => ({ ...interruptedAnywhere(one), core: false })),
+    ...rejoins.map((one) => ({ ...interruptedAnywhere(one), level: 'full' as const })),
   ],
   play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
   summary: () => `verdicts: ${JSON.stringify(tally)}`,

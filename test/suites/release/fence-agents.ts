@@ -41,9 +41,9 @@ function judgeExample(yaml: string): readonly string[] {
 
 export const fenceAgentCases = [
   ...examples.map(([, platform = '', yaml = '']) =>
-    defineCase(`the fence agent takes the example for ${platform}`, 'core', () => judgeExample(yaml)),
+    defineCase(`the fence agent takes the example for ${platform}`, 'default', () => judgeExample(yaml)),
   ),
-  defineCase('an example with a misspelled option of its fence agent would be found', 'core', () => {
+  defineCase('an example with a misspelled option of its fence agent would be found', 'default', () => {
     const problems = judgeExample(examples[0]?.[2]?.replace('username', 'usrname') ?? '');
     return unless(problems.join().includes('FENCING_OPTION_UNKNOWN'), `found: ${problems.join()}`);
   }),

@@ -137,14 +137,14 @@ function verifyArchive(workshop: Workshop): readonly string[] {
 }
 
 export const packageCases = [
-  defineCase('lintian finds no error or warning', 'whole', ({ packages }) =>
+  defineCase('lintian finds no error or warning', 'full', ({ packages }) =>
     lint(['lintian', '--allow-root', '--fail-on', 'error,warning', packages().deb]),
   ),
-  defineCase('rpmlint finds no error', 'whole', ({ packages }) =>
+  defineCase('rpmlint finds no error', 'full', ({ packages }) =>
     lint(['rpmlint', '--rpmlintrc', join(root, 'packaging/cfha.rpmlintrc'), packages().rpm]),
   ),
-  defineCase('the SBOM and the notices have all that esbuild has bundled, and Node.js', 'whole', checkLicences),
-  defineCase('the commands of install.md accept the signed archive, and refuse a changed one', 'whole', verifyArchive),
-  defineCase('two checkouts give the same files, except for the start-up snapshot', 'whole', compareCheckouts),
-  defineCase('the packages for arm64 hold an executable that starts as cfha and as the agent', 'whole', startArm64),
+  defineCase('the SBOM and the notices have all that esbuild has bundled, and Node.js', 'full', checkLicences),
+  defineCase('the commands of install.md accept the signed archive, and refuse a changed one', 'full', verifyArchive),
+  defineCase('two checkouts give the same files, except for the start-up snapshot', 'full', compareCheckouts),
+  defineCase('the packages for arm64 hold an executable that starts as cfha and as the agent', 'full', startArm64),
 ];

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { playAll, playCase } from '../../harness/suite/case.ts';
+import { playIn } from '../../harness/suite/case.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { completionCases } from './completion.ts';
 import { fenceAgentCases } from './fence-agents.ts';
@@ -16,7 +16,7 @@ await runSuite({
     const folder = mkdtempSync(join(tmpdir(), 'cfha-release-'));
     const workshop = openWorkshop(folder);
     try {
-      return await playAll(cases, 1, (one) => playCase(one, workshop, options));
+      return await playIn(workshop, cases, options);
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync, type SpawnSyncOptions } from 'node:child_proce
 import { join } from 'node:path';
 import { makePackages, root, type Packages } from '../../harness/packages/packages.ts';
 import type { Case } from '../../harness/suite/case.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 
 export type Workshop = Readonly<{
   /** A folder for temporary files. */
@@ -29,10 +30,10 @@ export function openWorkshop(folder: string): Workshop {
 /** Returns a test from a function that returns its problems. */
 export function defineCase(
   name: string,
-  extent: 'core' | 'whole',
+  level: Level,
   findProblems: (workshop: Workshop) => readonly string[],
 ): Case<Workshop> {
-  return { name, core: extent === 'core', play: (workshop) => Promise.resolve(findProblems(workshop)) };
+  return { name, level, play: (workshop) => Promise.resolve(findProblems(workshop)) };
 }
 
 /** Runs a program, and returns its exit code and all that it has printed. Throws if the program does not start. */

@@ -5,6 +5,6 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 
 const onRelease = (suite: string): readonly RegionCase[] =>
-  [inOneGo, ...regionScenarios].map((one) => ({ ...one, suite, name: `${suite}: ${one.name}`, core: false }));
+  [inOneGo, ...regionScenarios].map((one) => ({ ...one, suite, name: `${suite}: ${one.name}`, level: 'full' }));
 
 await runSuite({ cases: [...onRelease('bullseye'), ...onRelease('trixie')], play: onTestbed() });

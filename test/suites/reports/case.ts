@@ -1,5 +1,6 @@
 // A report of what broke another tool, as a case: on what it is played, what happened before, and what has to hold now.
 import type { Cluster, ClusterSpec } from '../../harness/agent/cluster.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 import type { Region } from './region.ts';
 
 /** Says something while a case is played. */
@@ -31,8 +32,7 @@ type About = Readonly<{
   title: string;
   /** One sentence: what happened before the fix. */
   before: string;
-  /** Played by default; the others only when the part is run whole. */
-  core: boolean;
+  level: Level;
 }>;
 
 export type FunctionCase = About &

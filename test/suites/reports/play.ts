@@ -20,10 +20,10 @@ export const labelOf = ({ number, kind, setup, title }: Case): string =>
 
 /** Returns the test of a case, which adds a result. `play` returns what happens now. */
 function testOf<World>(one: Case, play: (world: World) => Promise<string>): Test<World> {
-  const { number, kind, setup, title, before, core } = one;
+  const { number, kind, setup, title, before, level } = one;
   return {
     name: labelOf(one),
-    core,
+    level,
     play: async (world) => {
       const start = performance.now();
       const outcome = await limitTime(minutes[setup], () => play(world)).then(

@@ -1,5 +1,5 @@
 // What came of the cases, as a table.
-import { sum, type Counts } from '../../harness/suite/counts.ts';
+import { countVerdicts, type Counts } from '../../harness/suite/counts.ts';
 import type { Setup } from './case.ts';
 
 export type Result = Readonly<{
@@ -35,5 +35,5 @@ function firstLine(text: string): string {
 }
 
 export function countsOf(results: readonly Result[]): Counts {
-  return sum(results.map(({ good }) => (good ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 })));
+  return countVerdicts(results.map(({ good }) => (good ? 'passed' : 'failed')));
 }

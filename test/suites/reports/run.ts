@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { isEnclosed } from '../../harness/postgres/rig.ts';
 import { playHere, type Case as Test } from '../../harness/suite/case.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
+import type { Level } from '../../harness/suite/entry.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
@@ -34,7 +35,7 @@ async function playEnclosed(tests: readonly Test<Servers>[], options: Options): 
   }
 }
 
-type Entry = Readonly<{ name: string; core: boolean; report: Case }>;
+type Entry = Readonly<{ name: string; level: Level; report: Case }>;
 
 async function play(chosen: readonly Entry[], options: Options): Promise<Counts | undefined> {
   const select = <S extends Setup>(setup: S) =>
@@ -54,7 +55,7 @@ async function play(chosen: readonly Entry[], options: Options): Promise<Counts 
 }
 
 await runSuite({
-  cases: (await readCases()).map((report) => ({ name: labelOf(report), core: report.core, report })),
+  cases: (await readCases()).map((report) => ({ name: labelOf(report), level: report.level, report })),
   play,
   summary: () => tableText(results),
 });

@@ -77,7 +77,7 @@ async function playLoad(stage: Stage, load: Load): Promise<void> {
 
 const caseOf = (load: Load): RegionCase => ({
   name: load.name,
-  core: true,
+  level: 'full',
   play: async (stage) => {
     await load.prepare?.(stage);
     await playLoad(stage, load);
@@ -85,6 +85,6 @@ const caseOf = (load: Load): RegionCase => ({
 });
 
 await runSuite({
-  cases: ({ core }) => loadsOf(core ? 30 : 120).map(caseOf),
+  cases: loadsOf(120).map(caseOf),
   play: onTestbed({ name: 'saturation', from: 'bootstrapped', ends: 'as it began' }),
 });

@@ -12,9 +12,9 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 async function check([name, program]: readonly [string, string]): Promise<Counts> {
   const args = ['--shell=sh', '--format=gcc', `--exclude=${meant.join(',')}`, '-'];
   const { code, stdout } = await run({ file: 'shellcheck', args }, { input: program });
-  if (code === 0) return { passed: 1, failed: 0 };
+  if (code === 0) return { passed: 1, failed: 0, skipped: 0 };
   say(`FAIL ${name}\n${stdout}`);
-  return { passed: 0, failed: 1 };
+  return { passed: 0, failed: 1, skipped: 0 };
 }
 
 installPackages({ shellcheck: '/usr/bin/shellcheck' });

@@ -41,7 +41,7 @@ function repeats(): Promise<readonly string[]> {
   return Promise.resolve(told() === first ? [] : ['seed 7 told two stories']);
 }
 
-const cases: readonly Omit<Case<undefined>, 'core'>[] = [
+const cases: readonly Omit<Case<undefined>, 'level'>[] = [
   { name: 'a seed tells the same story again', play: repeats },
   { name: 'the agent’s rules hold in 20000 schedules', play: () => holds(20_000, {}) },
   { name: 'the rules hold in 2000 schedules with ANY 2', play: () => holds(2000, { mode: 'any2' }) },
@@ -76,4 +76,4 @@ const cases: readonly Omit<Case<undefined>, 'core'>[] = [
   },
 ];
 
-await runSuite({ cases: cases.map((one) => ({ ...one, core: true })), play: playHere });
+await runSuite({ cases: cases.map((one) => ({ ...one, level: 'default' })), play: playHere });

@@ -9,6 +9,7 @@ import {
   type SiteNode,
 } from '../../harness/sites/pair.ts';
 import { backToFirst, cfha, failBack, freeze, servesWhileCut, serverStopped, serves, stopServer, thaw, thereAndBack } from '../../harness/sites/tell.ts'; // prettier-ignore
+import type { Level } from '../../harness/suite/entry.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
@@ -18,7 +19,8 @@ import { rejoinDivergedStandby } from './divergence.ts';
 
 export type Case = Readonly<{
   name: string;
-  core: boolean;
+  level: Level;
+  covers?: readonly string[];
   /** How the traffic manager finds out where clients go; as the reference's, by a connection, if left out. */
   check?: Check;
   /** The longest time without an acknowledged insert that is as it must be, in seconds, on a machine that is very busy. */
@@ -37,7 +39,7 @@ export type Case = Readonly<{
 }>;
 
 const aWreck = (name: string, check: Check): Case => ({
-  ...{ name, check, core: false, lossless: false, manualSteps: 'rejoin, switchover' },
+  ...{ name, check, level: 'full', lossless: false, manualSteps: 'rejoin, switchover' },
   play: async (pair) => {
     await freeze(pair, 'db1');
     await untilServing(pair, 'db2');
@@ -56,7 +58,7 @@ const gaveWay = async (pair: Pair): Promise<number> =>
 export const cases: readonly Case[] = [
   {
     name: 'database of the first site stopped (5.1.3.4)',
-    core: false,
+    level: 'full',
     gap: 60,
     lossless: true,
     manualSteps: 'rejoin, switchover',
@@ -70,7 +72,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'switchover there and back',
-    core: false,
+    level: 'full',
     gap: 10,
     openings: { db1: 2, db2: 1 },
     lossless: true,
@@ -79,7 +81,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'first site isolated, and back',
-    core: true,
+    level: 'default',
     lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
@@ -93,7 +95,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'the standby promoted by hand (pg_promote)',
-    core: true,
+    level: 'default',
     gap: 10,
     openings: { db1: 1, db2: 0 },
     lossless: true,
@@ -110,14 +112,14 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'the former primary is made a standby by hand, without a rewind',
-    core: false,
+    level: 'full',
     lossless: false,
     manualSteps: 'rejoin, switchover',
     play: rejoinDivergedStandby,
   },
   {
     name: 'first site’s plug pulled, and back',
-    core: false,
+    level: 'full',
     lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
@@ -135,7 +137,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'only the line between the sites cut',
-    core: false,
+    level: 'full',
     gap: 10,
     lossless: true,
     manualSteps: '',
@@ -143,7 +145,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'two of three witnesses lost',
-    core: false,
+    level: 'full',
     gap: 10,
     lossless: true,
     manualSteps: '',
@@ -157,7 +159,7 @@ export const cases: readonly Case[] = [
   aWreck('a wreck that listens, HTTP check', 'http'),
   {
     name: 'switchover there and back, HTTP check',
-    core: false,
+    level: 'full',
     check: 'http',
     gap: 10,
     openings: { db1: 2, db2: 1 },
@@ -166,7 +168,7 @@ export const cases: readonly Case[] = [
     play: thereAndBack,
   },
   {
-    ...{ name: 'second site lost while the first is its standby', core: false, lossless: false },
+    ...{ name: 'second site lost while the first is its standby', level: 'full', lossless: false },
     manualSteps: 'rejoin, failover, rejoin',
     play: async (pair) => {
       await stopServer(pair, 'db1');
@@ -189,7 +191,7 @@ export const cases: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'switchover there and back, looking every 60 s', core: false, gap: 10, lossless: true },
+    ...{ name: 'switchover there and back, looking every 60 s', level: 'full', gap: 10, lossless: true },
     ...{ openings: { db1: 2, db2: 1 }, manualSteps: 'switchover twice' },
     setting: {
       apply: (pair) => lookEvery(pair, 60),
@@ -209,7 +211,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'every procedure by its old name, with the failback by the two-step copy (5.1.3.1 to 5.1.3.7)',
-    core: true,
+    level: 'default',
     lossless: true,
     manualSteps: 'release, initialize twice',
     play: failBackByOldNames,

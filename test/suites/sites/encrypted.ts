@@ -52,7 +52,7 @@ async function giveUpTls(pair: Pair): Promise<void> {
 
 export const encrypted: Case = {
   name: 'with database.ca: a copy, and a switchover there and back, over TLS alone',
-  core: false,
+  level: 'full',
   lossless: true,
   manualSteps: 'rejoin, switchover twice',
   play: async (pair) => {

@@ -2,11 +2,13 @@
 // bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare and migration run on a hand-made
 // pair.
 import { layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
-import { say, playAll } from '../../harness/suite/case.ts';
+import { isOutOfTime, playHere, say, Skip } from '../../harness/suite/case.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
+import type { Entry } from '../../harness/suite/entry.ts';
 import { onNewTestbeds, withTestbed } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import type { Testbed } from '../../harness/testbed/testbed.ts';
 import { archiveCases } from './archive/cases.ts';
 import { buildPair } from './bootstrap/built-pair.ts';
 import { bootstrapCases } from './bootstrap/cases.ts';
@@ -23,13 +25,15 @@ import { regionCases } from './region/cases.ts';
 import { verifications } from './verified.ts';
 import { witnessCases } from './witnesses.ts';
 
-type Entry = Readonly<{ name: string; core: boolean; test?: Case; fault?: Fault }>;
+type SiteEntry = Entry & Readonly<{ test?: Case }>;
 
-const entriesOf = (part: string, tests: readonly Case[]): readonly Entry[] =>
-  tests.map((test) => ({ name: `${part}: ${test.name}`, core: test.core, test }));
+const entriesOf = (part: string, tests: readonly Case[]): readonly SiteEntry[] =>
+  tests.map((test) => ({ name: `${part}: ${test.name}`, level: test.level, covers: test.covers, test }));
 
-const entries: readonly Entry[] = [
-  ...comparedFaults.map((fault) => ({ name: `compare: ${fault.name}`, core: false, fault })),
+const comparison = { name: 'compare: the reference’s rules and ours suffer the same faults', level: 'full' } as const;
+
+const entries: readonly SiteEntry[] = [
+  comparison,
   ...entriesOf('cases', [...cases, encrypted]),
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
   ...entriesOf('faults', faults),
@@ -46,7 +50,6 @@ const rows: Row[] = [];
 
 async function byReference(pair: Pair, list: readonly Fault[]): Promise<readonly Compared[]> {
   const rows: Compared[] = [];
-  if (list.length === 0) return rows;
   await setUpReference(pair);
   for (const one of list) {
     rows.push(await suffer(pair, one, 'reference'));
@@ -66,71 +69,69 @@ async function byOurs(pair: Pair, list: readonly Fault[]): Promise<readonly Comp
   return rows;
 }
 
-/** Compares all with the reference's rules first, because these need a pair of their own. */
-async function compare(pair: Pair, list: readonly Fault[]): Promise<Counts> {
-  const theirs = await byReference(pair, list);
+async function setUpOurs(pair: Pair): Promise<void> {
   await setUp(pair);
   await untilStandby(pair, 'db2');
   say('the pair is set up');
-  if (list.length === 0) return none;
-  const all = [...theirs, ...(await byOurs(pair, list))].toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0)); // prettier-ignore
-  const wrong = wrongIn(all);
-  say(`\n${comparedText(all)}\n${wrong.map((line) => `FAIL: ${line}`).join('\n')}`);
-  return { passed: Math.max(0, list.length - wrong.length), failed: wrong.length };
 }
 
-function playTests(pair: Pair, chosen: readonly Entry[]): Promise<Counts> {
+/** Plays the reference's rules first, because these need a pair of their own. */
+async function compare(pair: Pair): Promise<readonly string[]> {
+  const theirs = await byReference(pair, comparedFaults);
+  await setUpOurs(pair);
+  const all = [...theirs, ...(await byOurs(pair, comparedFaults))].toSorted((a, b) => a.name.localeCompare(b.name));
+  say(`\n${comparedText(all)}`);
+  return wrongIn(all);
+}
+
+function playTests(pair: Pair, chosen: readonly SiteEntry[], options: Options): Promise<Counts> {
   let last: Row | undefined;
-  return playAll(
-    chosen.flatMap(({ test }) => test ?? []),
-    1,
-    async (test) => {
-      // A new test would start with the remains of the one before.
-      if (last?.ended === false) return ['not played: the test before it has not ended'];
-      await test.setting?.apply(pair);
-      last = await play(pair, test);
-      rows.push(last);
-      if (last.ended) await test.setting?.undo(pair);
-      return last.wrong;
-    },
-  );
+  const playTest = async (test: Case): Promise<readonly string[]> => {
+    if (last?.ended === false) throw new Skip('a test before it has left the pair in an unknown state');
+    await test.setting?.apply(pair);
+    last = await play(pair, test);
+    rows.push(last);
+    if (last.ended) await test.setting?.undo(pair);
+    return last.wrong;
+  };
+  const tests = chosen.map(({ test, ...entry }) => ({ ...entry, play: () => (test ? playTest(test) : compare(pair)) }));
+  return playHere(tests, options);
 }
 
-async function playOnBuiltPair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
-  if (chosen.length === 0) return none;
-  return withTestbed({ name, keep }, async (testbed) => {
+async function playOnPair(
+  chosen: readonly SiteEntry[],
+  options: Options,
+  make: (testbed: Testbed) => Promise<Pair>,
+): Promise<Counts> {
+  if (chosen.length === 0 || isOutOfTime(options)) return none;
+  return withTestbed({ name: options.name ?? 'global', keep: options.keep }, async (testbed) => {
     await testbed.down({ wipe: true });
-    return playTests(await buildPair(testbed), chosen);
+    return playTests(await make(testbed), chosen, options);
   });
 }
 
 const needsHandMadePair = ({ name }: Entry): boolean => /^(compare|migration):/.test(name);
 
-async function playOnHandMadePair(chosen: readonly Entry[], { name = 'global', keep }: Options): Promise<Counts> {
-  if (chosen.length === 0) return none;
-  return withTestbed({ name, keep }, async (testbed) => {
-    await testbed.down({ wipe: true });
-    await testbed.up({ nodes: nodeCount, say });
-    const pair = pairOn(testbed, { guarded: true, interval: 1 }, (line) => say(line.trimEnd()));
-    await layOut(pair);
-    const compared = await compare(
-      pair,
-      chosen.flatMap(({ fault }) => fault ?? []),
-    );
-    return sum([compared, await playTests(pair, chosen)]);
-  });
+async function makePairByHand(testbed: Testbed, isCompared: boolean): Promise<Pair> {
+  await testbed.up({ nodes: nodeCount, say });
+  const pair = pairOn(testbed, { guarded: true, interval: 1 }, (line) => say(line.trimEnd()));
+  await layOut(pair);
+  if (!isCompared) await setUpOurs(pair);
+  return pair;
 }
 
-await runSuite<Entry>({
+await runSuite<SiteEntry>({
   cases: entries,
   play: async (chosen, options) => {
-    const fromBare = [...bootstrapCases, ...regionCases].filter((one) => chosen.includes(one));
-    const handMade = await playOnHandMadePair(chosen.filter(needsHandMadePair), options);
+    const isChosen = ({ name }: Entry): boolean => chosen.some((one) => one.name === name);
     const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one));
+    const fromBare = [...bootstrapCases, ...regionCases].filter(isChosen);
     return sum([
-      handMade,
-      await playOnBuiltPair(onBuiltPair, options),
-      await onNewTestbeds('global')(fromBare, options),
+      await playOnPair(chosen.filter(needsHandMadePair), options, (testbed) =>
+        makePairByHand(testbed, isChosen(comparison)),
+      ),
+      await playOnPair(onBuiltPair, options, buildPair),
+      isOutOfTime(options) ? none : await onNewTestbeds('global')(fromBare, options),
     ]);
   },
   summary: () => (rows.length > 0 ? tableText(rows) : ''),

@@ -27,7 +27,7 @@ async function installWithConfig(pair: Pair, node: string): Promise<void> {
 }
 
 const oneFile: Case = {
-  ...{ name: 'witnesses with one file', core: false, gap: 10, lossless: true, manualSteps: 'witness install' },
+  ...{ name: 'witnesses with one file', level: 'full', gap: 10, lossless: true, manualSteps: 'witness install' },
   play: async (pair) => {
     // db4 becomes a bare host, and db5 is converted.
     for (const node of ['db4', 'db5'])
@@ -66,7 +66,7 @@ async function confirmOff(pair: Pair, node: SiteNode, other: SiteNode): Promise<
 const withWitnesses: Case = {
   ...{
     name: 'confirm-off with witnesses',
-    core: false,
+    level: 'full',
     lossless: false,
     manualSteps: 'switchover, confirm-off, rejoin',
   },
@@ -114,7 +114,7 @@ async function staysClosed(pair: Pair, node: SiteNode, role: string): Promise<vo
 }
 
 const withoutWitnesses: Case = {
-  ...{ name: 'confirm-off without witnesses', core: false, lossless: false },
+  ...{ name: 'confirm-off without witnesses', level: 'full', lossless: false },
   manualSteps: 'confirm-off twice, rejoin, switchover',
   play: async (pair) => {
     await installWithoutWitnesses(pair);

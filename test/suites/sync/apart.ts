@@ -64,7 +64,7 @@ export async function countRowsMeanwhile(stage: Stage, node: string): Promise<nu
 
 export const partition: Ending = {
   name: 'the servers are partitioned, and the standby fences the primary late',
-  core: false,
+  level: 'full',
   seconds: 240,
   disrupt: (stage, pair) =>
     partitionWithLateFencing(stage, pair, async ({ primary }) => {

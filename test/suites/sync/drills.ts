@@ -42,7 +42,7 @@ async function powerOn(stage: Stage, order: readonly string[]): Promise<void> {
 export const drills: readonly Ending[] = [
   {
     name: 'network cut, the standby is fenced',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await stage.testbed.net('cut', standby);
@@ -54,7 +54,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'network cut, the primary is fenced',
-    core: true,
+    level: 'default',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await stage.testbed.net('cut', primary);
@@ -66,7 +66,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'network cut and healed before a node is fenced',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { standby }) => {
       await stage.testbed.net('cut', standby);
@@ -75,7 +75,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'network cut, and the fence device is unreachable',
-    core: false,
+    level: 'full',
     seconds: 240,
     disrupt: async (stage, pair) => {
       await setFenceDeviceReachable(stage, false);
@@ -90,7 +90,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'standby’s PostgreSQL frozen',
-    core: false,
+    level: 'full',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
       await stage.must(standby, ['pkill', '-STOP', '-u', 'postgres', 'postgres']);
@@ -99,7 +99,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'standby’s plug pulled',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, standby);
@@ -109,7 +109,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'primary’s plug pulled',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, primary);
@@ -119,7 +119,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'primary’s plug pulled while the standby catches up',
-    core: false,
+    level: 'full',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, standby);
@@ -138,7 +138,7 @@ export const drills: readonly Ending[] = [
   },
   ...[true, false].map((standbyFirst): Ending => ({
     name: `both plugs pulled, the ${standbyFirst ? 'standby' : 'primary'} returns first`,
-    core: false,
+    level: 'full',
     seconds: 240,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, primary);

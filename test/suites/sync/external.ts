@@ -27,7 +27,7 @@ const synchronousNames = 'show synchronous_standby_names';
 
 export const external: Ending = {
   name: 'a standby outside the cluster hangs',
-  core: false,
+  level: 'full',
   seconds: 180,
   disrupt: async (stage, { primary, standby }) => {
     await shell(stage, standby, createExternalStandby(stage));

@@ -6,7 +6,7 @@ import { drills } from './drills.ts';
 import { external, externalName } from './external.ts';
 import { playUpstream, upstreamName } from './upstream.ts';
 
-const upstream: RegionCase = { ...rowCase({ name: upstreamName, core: false }, playUpstream), from: 'bare' };
+const upstream: RegionCase = { ...rowCase({ name: upstreamName, level: 'full' }, playUpstream), from: 'bare' };
 
 const outside: RegionCase = { ...caseOf(external), parameters: { external_standby_node_list: externalName } };
 

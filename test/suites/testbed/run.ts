@@ -296,7 +296,7 @@ async function killedAfter(ms: number, argv: readonly string[]): Promise<void> {
 
 const caseOf = ([name, holds, extent]: Check): Case<undefined> => ({
   name,
-  core: extent !== 'whole',
+  level: extent !== 'whole' ? 'default' : 'full',
   play: async () => ((await holds()) ? [] : ['it does not hold']),
 });
 

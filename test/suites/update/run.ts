@@ -159,14 +159,14 @@ async function linkWal(stage: Stage): Promise<void> {
 
 const cases: readonly RegionCase[] = [
   {
-    core: false,
+    level: 'full',
     from: 'bootstrapped',
     name: 'rolling: a failed command stops the update, and the next run reboots both nodes without a loss',
     play: updateNodes,
   },
   {
     ...{
-      core: false,
+      level: 'full',
       from: 'bare',
       name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
     },
@@ -176,13 +176,13 @@ const cases: readonly RegionCase[] = [
     },
   },
   {
-    ...{ core: false, from: 'bare', name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL' },
+    ...{ level: 'full', from: 'bare', name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL' },
     play: async (stage) => {
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, replaceVolumes);
     },
   },
-  { core: false, from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
+  { level: 'full', from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
 
 await runSuite({ cases, play: onTestbed() });

@@ -28,7 +28,7 @@ async function healthyPair(stage: Stage): Promise<Pair> {
 export const someDrills: readonly Case<Stage>[] = [
   {
     name: 'every check holds on a region of cfha bootstrap',
-    core: true,
+    level: 'default',
     play: async (stage) => {
       await healthyPair(stage);
       expectPassed(await verify(stage, '--static'));
@@ -36,7 +36,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'on a node without the region file, all checks but DRIFT run, and drills are refused',
-    core: true,
+    level: 'default',
     play: async (stage) => {
       const { primary } = await healthyPair(stage);
       const { code, stdout } = await stage.on(primary, ['cfha', 'verify', '--static', '--all']);
@@ -48,7 +48,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'the drill switchover leaves the region unchanged',
-    core: true,
+    level: 'default',
     play: async (stage) => {
       await healthyPair(stage);
       expectPassed(await verify(stage, '--yes', '--only', 'replication,switchover'));
@@ -56,7 +56,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'no drill is played without a confirmation',
-    core: true,
+    level: 'default',
     play: async (stage) => {
       await healthyPair(stage);
       const { code, drills } = await verify(stage, '--only', 'crash');
@@ -68,7 +68,7 @@ export const someDrills: readonly Case<Stage>[] = [
 export const everyDrill: readonly Case<Stage>[] = [
   {
     name: 'every drill holds within 20 minutes, and the region is unchanged',
-    core: false,
+    level: 'full',
     play: async (stage) => {
       await begin(stage, 'bootstrapped');
       const start = performance.now();
@@ -146,7 +146,7 @@ const expectDrillHeld = async (stage: Stage, name: string): Promise<void> => {
 export const particularDrills: readonly Case<Stage>[] = [
   {
     name: 'the drill archive holds with a shared WAL archive',
-    core: false,
+    level: 'full',
     play: async (stage) => {
       await begin(stage, 'bootstrapped');
       await withSharedArchive(stage, () => expectDrillHeld(stage, 'archive'));
@@ -154,7 +154,7 @@ export const particularDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'the drill disk holds with a separate disk for the WAL',
-    core: false,
+    level: 'full',
     play: async (stage) => {
       await begin(stage, 'bootstrapped');
       await withSmallDisks(stage, () => expectDrillHeld(stage, 'disk'));
@@ -162,7 +162,7 @@ export const particularDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'the drill vip holds if Pacemaker restores the address at once',
-    core: false,
+    level: 'full',
     play: async (stage) => {
       const { primary } = await healthyPair(stage);
       try {
@@ -196,7 +196,7 @@ const coreFaults = 5;
 
 export const plantedCases: readonly Case<Stage>[] = faults.map((fault, n) => ({
   name: `planted: ${fault.name}`,
-  core: n < coreFaults,
+  level: n < coreFaults ? 'default' : 'full',
   play: async (stage) => {
     const pair = await healthyPair(stage);
     await fault.plant(stage, pair);
@@ -229,7 +229,7 @@ async function expectNoTrace(stage: Stage): Promise<void> {
 function interruptedCase(drill: string, signal: 'SIGINT' | 'SIGKILL'): Case<Stage> {
   return {
     name: `interrupted: ${drill}, ${signal} at a random moment`,
-    core: false,
+    level: 'full',
     play: async (stage) => {
       await healthyPair(stage);
       const child = stage.testbed.start('admin', [stage.cfha, 'verify', stage.region.path, '--yes', '--only', drill], {

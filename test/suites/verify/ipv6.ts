@@ -23,7 +23,7 @@ async function bootstrapAndVerify(region: Stage): Promise<void> {
 
 export const encryptedIpv6: RegionCase = {
   name: 'every drill holds on a region with IPv6 and TLS alone, and no start-up packet is in clear text',
-  core: false,
+  level: 'full',
   from: 'bare',
   ends: 'otherwise',
   play: async (stage) => {

@@ -2,7 +2,7 @@
 import { root } from '../../harness/checkout.ts';
 import { majorVersions, ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import { playHere, say, type Case } from '../../harness/suite/case.ts';
-import { countsOfOutput, findFailures, judged, type Counts } from '../../harness/suite/counts.ts';
+import { countsOfOutput, findUnpassed, judged, type Counts } from '../../harness/suite/counts.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { must, run } from '../../harness/testbed/processes.ts';
 
@@ -16,10 +16,10 @@ type Played = Readonly<{
 const suites: readonly Played[] = [
   { what: 'start, monitor, promote, demote', suite: 'differential', options: ['--case', 'the life of a pair'] },
   { what: 'rejoin by rewind and clone', suite: 'rejoin', options: ['--case', 'diverged former primary'] },
-  { what: 'WAL archive', suite: 'wal', options: ['--core'] },
+  { what: 'WAL archive', suite: 'wal', options: ['--level=default'] },
   { what: 'new instance, roles, TLS', suite: 'access', options: [] },
-  { what: 'OCF API', suite: 'conformance', options: ['--core'] },
-  { what: 'killed at every step', suite: 'executable', options: ['--core'] },
+  { what: 'OCF API', suite: 'conformance', options: ['--level=default'] },
+  { what: 'killed at every step', suite: 'executable', options: ['--level=default'] },
 ];
 
 /** Versions that scripts/test plays by default: the oldest and the newest. */
@@ -45,7 +45,7 @@ async function playSuite(major: MajorVersion, { what, suite, options }: Played):
   row.cells.set(what, counts);
   const command = `scripts/test ${suite} ${args.slice(1).join(' ')}`;
   // The run's summary repeats only the first lines, so the failed tests precede the whole output.
-  return counts.failed === 0 ? [] : [command, ...findFailures(lines), stdout, stderr];
+  return counts.failed === 0 ? [] : [command, ...findUnpassed(lines), stdout, stderr];
 }
 
 const cell = (counts: Counts | undefined): string => {
@@ -67,7 +67,7 @@ await runSuite<Case<undefined>>({
   cases: majorVersions.flatMap((major) =>
     suites.map((played) => ({
       name: `PostgreSQL ${major}: ${played.what}`,
-      core: outermost.includes(major) && !long.includes(played.suite),
+      level: outermost.includes(major) && !long.includes(played.suite) ? 'default' : 'full',
       play: () => playSuite(major, played),
     })),
   ),

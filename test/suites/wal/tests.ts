@@ -25,7 +25,7 @@ function age(site: Site, names: readonly string[], days = 30): void {
 }
 
 const standbyFromArchive: Case<Site> = {
-  core: true,
+  level: 'default',
   name: '25 segments are archived, and a standby made of the archive alone has every row',
   play: async (site) => {
     const one = await primary(site);
@@ -63,7 +63,7 @@ const standbyFromArchive: Case<Site> = {
 };
 
 const twoPrimaries: Case<Site> = {
-  core: true,
+  level: 'default',
   name: 'two primaries on one timeline: the first one’s file stays, the second one says what differs',
   play: async (site) => {
     const one = await primary(site);
@@ -96,7 +96,7 @@ const twoPrimaries: Case<Site> = {
 };
 
 const fullDisk: Case<Site> = {
-  core: true,
+  level: 'default',
   name: 'a full disk: a clean failure, nothing half, and all is archived when there is room',
   play: async (site) => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=5m,mode=700', 'tmpfs', site.archive]);
@@ -123,7 +123,7 @@ const fullDisk: Case<Site> = {
 };
 
 const pruning: Case<Site> = {
-  core: true,
+  level: 'default',
   name: 'prune keeps what a base backup and a slot need, and what is young; a standby from the kept backup has every row',
   play: async (site) => {
     const one = await primary(site);
@@ -172,7 +172,7 @@ const backupsIn = (site: Site): string[] =>
   execFileSync('ls', [site.archive], { encoding: 'utf8' }).split('\n').filter((name) => name.endsWith('.backup')); // prettier-ignore
 
 const unmounted: Case<Site> = {
-  core: false,
+  level: 'full',
   name: 'an archive that is not mounted: a standby continues, a recovery stops, and both complete when it is mounted',
   play: async (site) => {
     const one = await primary(site);
@@ -207,7 +207,7 @@ const unmounted: Case<Site> = {
 };
 
 const damaged: Case<Site> = {
-  core: false,
+  level: 'full',
   name: 'a truncated segment in the archive is never replayed, by a standby or a recovery',
   play: async (site) => {
     const one = await primary(site);
@@ -238,7 +238,7 @@ const damaged: Case<Site> = {
 };
 
 const killed: Case<Site> = {
-  core: false,
+  level: 'full',
   name: 'servers that crash again and again while they archive: every segment is there, whole, once',
   play: async (site) => {
     const one = await primary(site);
@@ -259,7 +259,7 @@ const killed: Case<Site> = {
 };
 
 const byHand: Case<Site> = {
-  core: false,
+  level: 'full',
   name: 'called by hand: root is refused, settings are read, mistakes are explained',
   play: async (site) => {
     const one = await primary(site);

@@ -1,192 +1,98 @@
-// scripts/test: selects the parts and their extent, and counts the results. Runs the quick checks two at a time, then the other fast parts
-// one after the other. Then the suites on the testbed run beside those on local servers. Last come the suites that need the host alone.
+// scripts/test: builds the executable, runs the chosen parts, and prints their counts.
 import { spawnSync } from 'node:child_process';
-import { parseArgs } from 'node:util';
-import { countsLine, sum, type Counts } from '../../harness/suite/counts.ts';
-import { buildExecutable, cleanUp, formerNames, parts, usesTestbed, type Part } from './parts.ts';
-import { perform, root, runQuietly, type Outcome } from './perform.ts';
+import { readCheckout } from '../../harness/cache/sources.ts';
+import { root } from '../../harness/checkout.ts';
+import { say } from '../../harness/suite/case.ts';
+import { countsLine, none, sum } from '../../harness/suite/counts.ts';
+import { findPart, readCommandLine, type Request } from './command-line.ts';
+import { readStandings } from './full/instalment.ts';
+import { formatStatus, hasPassed } from './full/standing.ts';
+import { runInLanes } from './lanes.ts';
+import { sharedTestbeds, type Part } from './parts.ts';
+import { formatResult, type Result } from './perform.ts';
+import { choosePlayer, type Player } from './players.ts';
+import { mustRunNode, stopSignals } from './process.ts';
 import { recordRun } from './report.ts';
 
-const usage = `scripts/test [--fast | --only NAME | --matrix | --full | --list] [--record]
-scripts/test SUITE [--case TEXT] [--core] [--keep] [--seed N]...
+const describe = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-  (nothing)    every fast part, and the core of every other part that has one: 35 to 70 minutes on two cores
-  --fast       the parts that need no testbed: three to eight minutes
-  --only NAME  one part, whole, with the parts NAME-…; may be given more than once
-  --matrix     every platform of docs/support.md; the same as --only matrix
-  --full       every part, whole, however long
-  --record     write the counts, the commit, the machine and the duration to docs/test-report.md
-  --list       the names of the parts
-  SUITE        a part that is a suite, with options of its own: scripts/test SUITE --help
+const fail = (part: Part, reason: string): Result => ({
+  part,
+  counts: { ...none, failed: 1 },
+  remarks: [reason],
+  seconds: 0,
+});
 
-A part that cannot run here fails. The last line is always "Tests: N passed, N failed".`;
-
-type Choice = Readonly<{ chosen: readonly Part[]; whole: boolean }>;
-
-function read(argv: readonly string[]): Choice | string {
-  const { values } = parseArgs({
-    args: [...argv],
-    options: {
-      fast: { type: 'boolean' },
-      full: { type: 'boolean' },
-      matrix: { type: 'boolean' },
-      only: { type: 'string', multiple: true, default: [] },
-      record: { type: 'boolean' },
-      list: { type: 'boolean' },
-      help: { type: 'boolean', short: 'h' },
-    },
+async function playParts({ parts, extent }: Request, play: Player): Promise<readonly Result[]> {
+  const interruption = new AbortController();
+  // The parts that run get the signal as well, and end.
+  for (const signal of stopSignals) process.on(signal, () => interruption.abort());
+  const results: Result[] = [];
+  const unfinished = new Set(parts);
+  await runInLanes(parts, ['whole', 'full'].includes(extent), async (part) => {
+    const result = interruption.signal.aborted
+      ? fail(part, 'interrupted')
+      : await play(part).catch((error: unknown) => fail(part, describe(error)));
+    if (result !== undefined) results.push(result);
+    unfinished.delete(part);
+    if (![...unfinished].some(({ testbed }) => testbed === part.testbed)) await removeSharedTestbed(part);
   });
-  if (values.help) return usage;
-  if (values.list) return parts.map((part) => `${part.name.padEnd(14)}${part.title}`).join('\n');
-  const names = [...values.only, ...(values.matrix ? ['matrix'] : [])].map((name) => formerNames[name] ?? name);
-  const unknown = names.find((name) => !parts.some((part) => part.name === name));
-  if (unknown !== undefined) throw new Error(`no part ${unknown}; scripts/test --list`);
-  if (names.length > 0)
-    return {
-      chosen: parts.filter((part) => names.some((name) => `${part.name}-`.startsWith(`${name}-`))),
-      whole: true,
-    };
-  if (values.fast) return { chosen: parts.filter((part) => part.fast), whole: false };
-  const whole = values.full ?? false;
-  return { chosen: parts.filter(({ core }) => whole || core !== undefined), whole };
-}
-
-type Result = Outcome & Readonly<{ part: Part; seconds: number }>;
-
-const heading = (part: Part): string => `== ${part.name}: ${part.title}\n`;
-
-async function timed(part: Part, whole: boolean): Promise<Result> {
-  const start = performance.now();
-  const outcome = await perform(part, whole);
-  return { part, ...outcome, seconds: (performance.now() - start) / 1000 };
-}
-
-async function shown(part: Part, whole: boolean): Promise<Result> {
-  if (interrupted) return notRun(part);
-  process.stdout.write(heading(part));
-  const result = await timed(part, whole);
-  process.stdout.write(`   ${summary(result)}\n`);
-  return result;
-}
-
-/** The checks that print nothing while they run, each on one processor: two at a time. */
-async function runChecks(checks: readonly Part[], whole: boolean): Promise<readonly Result[]> {
-  const waiting = [...checks];
-  const results: Result[] = [];
-  const lane = async (): Promise<void> => {
-    for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
-      const result = interrupted ? notRun(part) : await timed(part, whole);
-      process.stdout.write(`${heading(part)}   ${summary(result)}\n`);
-      results.push(result);
-    }
-  };
-  await Promise.all([lane(), lane()]);
   return results;
 }
 
-async function runInOrder(chosen: readonly Part[], whole: boolean): Promise<readonly Result[]> {
-  const results: Result[] = [];
-  for (const part of chosen) results.push(await shown(part, whole));
-  return results;
+async function removeSharedTestbed({ testbed }: Part): Promise<void> {
+  const name = sharedTestbeds.find((one) => one === testbed);
+  if (name !== undefined && process.getuid?.() === 0)
+    await mustRunNode('test/harness/testbed/main.ts', 'down', '--wipe', '--name', name);
 }
 
-/**
- * Two at a time: suites on a testbed wait most of the time for its nodes, and suites on local servers use the processors meanwhile. The
- * testbed of all parts serves one suite at a time. A suite with a testbed of its own fits beside either, and starts when a lane is free.
- */
-async function runSuites(suites: readonly Part[], whole: boolean): Promise<readonly Result[]> {
-  const results: Result[] = [];
-  const either = suites.filter(({ testbed }) => testbed === 'own');
-  const lane = async (own: readonly Part[]): Promise<void> => {
-    for (const part of own) results.push(await shown(part, whole));
-    for (let part = either.shift(); part !== undefined; part = either.shift()) results.push(await shown(part, whole));
-  };
-  await Promise.all([
-    lane(suites.filter(({ testbed }) => testbed === 'shared')),
-    lane(suites.filter(({ testbed }) => testbed === undefined)),
-  ]);
-  return results;
+/** Repeats what has not passed, because the output above it is thousands of lines long. */
+function printSummary(results: readonly Result[]): void {
+  say('== all parts');
+  for (const result of results) say(`   ${result.counts.failed > 0 ? 'FAIL' : 'ok  '} ${formatResult(result)}`);
+  const remarks = results.flatMap(({ part, remarks }) => remarks.map((line) => `   ${part.name}: ${line}`));
+  if (remarks.length > 0) say(['== failed or skipped', ...remarks].join('\n'));
 }
 
-let interrupted = false;
-
-function notRun(part: Part): Result {
-  return { part, counts: { passed: 0, failed: 1 }, failures: ['interrupted'], seconds: 0 };
+async function printStatus(parts: readonly Part[]): Promise<number> {
+  const standings = await readStandings(parts, readCheckout());
+  say(formatStatus(standings));
+  return hasPassed(standings) ? 0 : 1;
 }
 
-function summary({ part, counts, seconds }: Result): string {
-  return `${part.name}: ${counts.passed} passed, ${counts.failed} failed, ${seconds.toFixed(1)} s`;
+async function run(request: Request): Promise<number> {
+  const sources = readCheckout();
+  if (request.parts.some(({ computes }) => !computes)) await mustRunNode('scripts/build.ts');
+  const results = await playParts(request, await choosePlayer(request, sources));
+  printSummary(results);
+  if (request.record) recordRun(results);
+  const isComplete = request.extent === 'full' && (await printStatus(request.parts)) === 0;
+  const counts = sum(results.map((result) => result.counts));
+  say(countsLine(counts));
+  return counts.failed === 0 && (counts.passed > 0 || isComplete) ? 0 : 1;
 }
 
-/** The part `build` builds by itself. */
-async function isBuilt(chosen: readonly Part[]): Promise<boolean> {
-  if (chosen.every(({ fast }) => fast) || chosen.some(({ name }) => name === 'build')) return true;
-  process.stdout.write('building dist/cfha\n');
-  return runQuietly(buildExecutable);
-}
-
-const isCheck = ({ counting }: Part): boolean => counting === 'as one';
-
-const judgement = (result: Result): string => `   ${result.counts.failed > 0 ? 'FAIL' : 'ok  '} ${summary(result)}\n`;
-
-/** What failed, once more at the end: the output above it is thousands of lines long. */
-function failureText(results: readonly Result[]): string {
-  const failed = results.filter(({ counts }) => counts.failed > 0);
-  if (failed.length === 0) return '';
-  return `== failures\n${failed.map(({ part, failures }) => failures.map((line) => `   ${part.name}: ${line}\n`).join('')).join('')}`;
-}
-
-async function runAll({ chosen, whole }: Choice): Promise<Counts> {
-  if (!(await isBuilt(chosen))) return { passed: 0, failed: 1 };
-  const isAlone = ({ alone, timed }: Part): boolean => alone === true || (whole && timed === true);
-  const results = [
-    ...(await runChecks(chosen.filter(isCheck), whole)),
-    ...(await runInOrder(
-      chosen.filter((part) => part.fast && !isCheck(part)),
-      whole,
-    )),
-    ...(await runSuites(
-      chosen.filter((part) => !part.fast && !isAlone(part)),
-      whole,
-    )),
-    ...(await runInOrder(chosen.filter(isAlone), whole)),
-  ];
-  if (chosen.some(usesTestbed) && process.getuid?.() === 0) await runQuietly(cleanUp);
-  process.stdout.write(`== all parts\n${results.map(judgement).join('')}${failureText(results)}`);
-  if (process.argv.includes('--record')) recordRun(results);
-  return sum(results.map(({ counts }) => counts));
-}
-
-/** Plays a suite with options of its own. Returns its exit code. */
-async function playSuite(name: string, options: readonly string[]): Promise<number> {
-  const part = parts.find((each) => each.name === (formerNames[name] ?? name));
-  if (part?.program === undefined) throw new Error(`no suite ${name}; scripts/test --list`);
-  const plays = !['--list', '--help', '-h'].some((option) => options.includes(option));
-  if (plays && !(await runQuietly(buildExecutable))) return 1;
-  const [, ...args] = part.program;
+/** Plays a suite with options of its own. */
+async function playSuite({ name, kind, args }: Part, options: readonly string[]): Promise<number> {
+  if (kind !== 'suite') throw new Error(`${name} is no suite; run scripts/test --only ${name}`);
+  if (!['--list', '--help', '-h'].some((option) => options.includes(option))) await mustRunNode('scripts/build.ts');
+  // The suite gets a terminal's signals too, and needs time to remove its testbed.
+  for (const signal of stopSignals) process.on(signal, () => undefined);
   return spawnSync(process.execPath, [...args, ...options], { cwd: root, stdio: 'inherit' }).status ?? 1;
 }
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => {
-    interrupted = true; // the part that runs gets the signal as well and ends
-  });
+async function main(argv: readonly string[]): Promise<number> {
+  const [first = '-', ...rest] = argv;
+  if (!first.startsWith('-')) return playSuite(findPart(first), rest);
+  const request = readCommandLine(argv);
+  if (typeof request !== 'string') return request.status ? printStatus(request.parts) : run(request);
+  say(request);
+  return 0;
 }
 
 try {
-  const argv = process.argv.slice(2);
-  const [first = '-', ...rest] = argv;
-  const choice = first.startsWith('-') ? read(argv) : undefined;
-  if (choice === undefined) {
-    process.exitCode = await playSuite(first, rest);
-  } else if (typeof choice === 'string') {
-    process.stdout.write(`${choice}\n`);
-  } else {
-    const counts = await runAll(choice);
-    process.stdout.write(`${countsLine(counts)}\n`);
-    process.exitCode = counts.failed > 0 ? 1 : 0;
-  }
+  process.exitCode = await main(process.argv.slice(2));
 } catch (error) {
-  process.stderr.write(`scripts/test: ${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`scripts/test: ${describe(error)}\n`);
   process.exitCode = 2;
 }

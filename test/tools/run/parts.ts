@@ -1,294 +1,190 @@
-// The parts of the test suite, as data: what scripts/test can run, and how.
+// The parts of the test run, as data. Among parts that compete for a lane, the earlier one starts first.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { resultsFolder, root } from '../../harness/checkout.ts';
 
-/** How the counts of a part are found: one test for the whole command, jest's report, or its own last line. */
-export type Counting = 'as one' | 'by jest' | 'by its last line';
+/** The testbeds that several suites use in turn, so that each kind of region is built once in a run. */
+export const sharedTestbeds = ['test', 'test-sync'] as const;
 
-export type Command = readonly [program: string, ...args: string[]];
-
-/** The testbed of all parts, and how it is removed. */
-const testbedName = 'test';
-export const cleanUp: Command = ['node', 'test/harness/testbed/main.ts', 'down', '--wipe', '--name', testbedName];
-
-/** What is run by default (the tests that must not break), and by `--only` and `--full`: the core, if not given. */
-type Commands =
-  Readonly<{ core: Command; whole?: Command }> | Readonly<{ core?: undefined; /** Only there. */ whole: Command }>;
-
-export type Part = Readonly<{
-  name: string;
-  title: string;
-  /** Fast parts need no testbed and together take three to eight minutes on two cores. */
-  fast: boolean;
-  counting: Counting;
-  needsRoot?: true;
-  /** The testbed on which it boots nodes: that of all parts, or one of its own. Other suites use PostgreSQL servers on this machine. */
-  testbed?: 'shared' | 'own';
-  /** No other suite runs beside it: it emulates processors, or needs most of the disk. */
+type Traits = Readonly<{
+  /** Where it boots nodes. Other suites use PostgreSQL servers on this machine. */
+  testbed?: (typeof sharedTestbeds)[number] | 'own';
+  /** It starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts leave. */
+  computes?: true;
+  /** The default run has none of its cases. */
+  fullOnly?: true;
+  /** No other part runs beside it: it emulates processors, or needs most of the disk. */
   alone?: true;
   /** The whole suite limits the gaps that clients see, so it has the host alone. Other suites would lengthen those gaps. */
   timed?: true;
-  /** Of a suite: the command without options. */
-  program?: Command;
-  /** A part that takes longer than this is stopped, and has failed: [core, whole]. Generous, because two suites run at a time. */
-  minutes: readonly [number, number];
-}> &
-  Commands;
+  /** It needs emulated machines. The status of the full run counts it apart. */
+  emulated?: true;
+}>;
 
-/** Whether a part leaves the testbed of all parts there. */
-export function usesTestbed({ core, whole }: Part): boolean {
-  return [...(core ?? []), ...(whole ?? [])].includes('--keep');
-}
-
-/** Before the first part that is tried with the executable: an old one would be tested otherwise, or none. */
-export const buildExecutable: Command = ['node', 'scripts/build.ts'];
-
-/** The command of an extent. */
-export function commandOf(part: Part, whole: boolean): Command {
-  if (part.core === undefined) return part.whole;
-  return (whole ? part.whole : undefined) ?? part.core;
-}
-
-const quick = { fast: true, counting: 'as one', minutes: [20, 20] } as const;
-
-function tool(name: string, ...args: readonly string[]): Command {
-  return ['node', `node_modules/${name}`, ...args];
-}
+export type Part = Traits &
+  Readonly<{
+    name: string;
+    title: string;
+    /**
+     * `tool`: one test, decided by the exit code. `check`: its last line has its counts. `suite`: has cases, and the options of
+     * harness/suite/options.ts. `--fast` runs the tools and checks.
+     */
+    kind: 'tool' | 'check' | 'suite';
+    /** The arguments of `node`. */
+    args: readonly string[];
+  }>;
 
 /** The folders whose directions are checked: those of `npm run directions`. */
 function directed(): readonly string[] {
-  const file = readFileSync(join(import.meta.dirname, '../../../package.json'), 'utf8');
-  const { scripts } = JSON.parse(file) as { scripts: { directions: string } };
+  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    scripts: { directions: string };
+  };
   return scripts.directions.split(' ').slice(1);
 }
 
-const asRoot = { fast: false, counting: 'by its last line', needsRoot: true } as const;
+const programOf = (name: string): string => `test/suites/${name.replace('-', '/')}/run.ts`;
 
-type SuiteSpec = Readonly<{
-  minutes: Part['minutes'];
-  /** The words after `node`; test/NAME/run.ts if left out. */
-  program?: readonly string[];
-  /** Plays on the testbed of all parts, which the run removes at its end: a region is built once. */
-  shared?: true;
-  /** Boots nodes of a testbed of its own. */
-  nodes?: true;
-  alone?: true;
-  timed?: true;
-}>;
-
-/** A suite. `--core` limits it to the tests that are played by default; 0 minutes for them: there are none. */
-function suite(name: string, title: string, { program: words, shared, nodes, ...limits }: SuiteSpec): Part {
-  const program: Command = ['node', ...(words ?? [`test/suites/${name}/run.ts`])];
-  const whole: Command = [...program, ...(shared ? ['--name', testbedName, '--keep'] : [])];
-  const testbed = shared ? { testbed: 'shared' as const } : nodes ? { testbed: 'own' as const } : {};
-  const commands = limits.minutes[0] === 0 ? { whole } : { core: [...whole, '--core'] as const, whole };
-  return { ...asRoot, name, title, program, ...limits, ...testbed, ...commands };
+function tool(name: string, title: string, args: readonly string[]): Part {
+  return { name, title, kind: 'tool', args, computes: true };
 }
+
+function check(name: string, title: string, args: readonly string[] = []): Part {
+  return { name, title, kind: 'check', args: [programOf(name), ...args] };
+}
+
+function suite(name: string, title: string, traits: Traits = {}): Part {
+  return { name, title, kind: 'suite', args: [programOf(name)], ...traits };
+}
+
+const emulated = { testbed: 'own', fullOnly: true, alone: true, emulated: true } as const;
 
 /** What `--only` still accepts for a part that has another name now. */
 export const formerNames: Readonly<Record<string, string>> = { global: 'sites' };
 
 export const parts: readonly Part[] = [
-  { ...quick, name: 'types', title: 'types (tsc)', core: tool('typescript/bin/tsc', '-p', '.') },
-  { ...quick, name: 'lint', title: 'lint (eslint)', core: tool('eslint/bin/eslint.js', '.') },
-  { ...quick, name: 'format', title: 'formatting (prettier)', core: tool('prettier/bin/prettier.cjs', '--check', '.') },
+  tool('types', 'types (tsc)', [
+    'node_modules/.bin/tsc',
+    '--incremental',
+    '--tsBuildInfoFile',
+    join(resultsFolder, 'tsc'),
+  ]),
+  tool('lint', 'lint (eslint)', [programOf('lint')]),
+  tool('format', 'formatting (prettier)', [
+    'node_modules/.bin/prettier',
+    '--check',
+    '--cache',
+    '--cache-strategy=content',
+    '.',
+  ]),
+  tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...directed()]),
+  tool('dead', 'dead code (knip)', ['node_modules/.bin/knip']),
+  tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check']),
+  tool('commands', 'the default run plays every command that changes data or roles', [
+    'test/tools/run/commands/run.ts',
+  ]),
+  { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   {
-    ...quick,
-    name: 'directions',
-    title: 'folder directions (dependency-cruiser)',
-    core: tool('dependency-cruiser/bin/dependency-cruiser.mjs', ...directed()),
+    ...check('wording', 'the words of the field, in code, tests and pages', [...directed(), 'docs', '*.md']),
+    computes: true,
   },
-  { ...quick, name: 'dead', title: 'dead code (knip)', core: tool('knip/bin/knip.js') },
-  {
-    ...quick,
-    name: 'docs-current',
-    title: 'generated pages are up to date',
-    core: ['node', 'scripts/docs.ts', '--check'],
-  },
-  {
-    ...quick,
-    name: 'shell',
-    title: 'every shell program that runs on a node (shellcheck)',
-    counting: 'by its last line',
-    core: ['node', 'test/suites/shell/run.ts'],
-  },
-  {
-    ...quick,
-    name: 'wording',
-    title: 'the words of the field, in code, tests and pages',
-    counting: 'by its last line',
-    core: ['node', 'test/suites/wording/run.ts', ...directed(), 'docs', '*.md'],
-  },
-  {
-    ...quick,
-    name: 'unit',
-    title: 'unit tests (jest)',
-    counting: 'by jest',
-    core: ['node', '--experimental-vm-modules', '--no-warnings', 'node_modules/jest/bin/jest.js'],
-  },
-  {
-    ...quick,
-    name: 'build',
-    title: 'the executable is built and starts',
-    counting: 'by its last line',
-    core: ['node', 'test/suites/build/run.ts'],
-  },
-  suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', {
-    minutes: [0, 60],
-    program: ['test/suites/packages/run.ts'],
-    shared: true,
+  check('build', 'the executable starts'),
+  check('unit', 'unit tests (jest)'),
+  suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', { testbed: 'test' }),
+  suite('region', 'a region survives', { testbed: 'test', timed: true }),
+  suite('verify', 'cfha verify: holds on healthy regions, finds what is planted, undoes what is interrupted', {
+    testbed: 'test',
   }),
-  suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive', {
-    minutes: [15, 60],
+  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
+  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
+    testbed: 'test',
   }),
-  suite('docs', 'the commands of docs/getting-started.md, as printed, on bare servers', {
-    minutes: [0, 45],
-    nodes: true,
+  suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', { testbed: 'test' }),
+  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
+    testbed: 'test',
   }),
-  suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', {
-    minutes: [0, 180],
-    nodes: true,
-  }),
-  suite('executable', 'the executable on real servers, killed at every step', { minutes: [30, 30] }),
-  suite(
-    'hostile',
-    'root trusts no input: every path that postgres can write, in every hostile shape, under every action',
-    { minutes: [40, 240] },
-  ),
-  suite('conformance', 'the sentences of the OCF resource agent API', { minutes: [20, 20] }),
-  {
-    ...asRoot,
-    name: 'ocft',
-    title: 'upstream’s own tests (ocft, ocf-tester, schemas) against our agent',
-    core: ['node', 'test/suites/ocft/run.ts'],
-    minutes: [30, 30],
-  },
-  suite('testbed', 'the testbed behaves as servers do', { minutes: [30, 30], nodes: true }),
-  suite('differential', 'upstream’s agent and ours, side by side', { minutes: [30, 120] }),
-  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', {
-    minutes: [30, 60],
-    nodes: true,
+  suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
+    testbed: 'test',
     timed: true,
   }),
+  suite('endings', 'every ending: two nodes again, and nothing lost', { testbed: 'test', timed: true }),
+  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', { testbed: 'test-sync' }),
+  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
+    testbed: 'test-sync',
+  }),
+  suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
+    testbed: 'own',
+  }),
+  suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
+  suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
+    testbed: 'own',
+  }),
+  suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
+  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18'),
+  suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
+  suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning'),
+  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes'),
   suite(
     'rejoin',
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
-    { minutes: [20, 60] },
   ),
-  suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning', { minutes: [15, 15] }),
-  suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman', {
-    minutes: [15, 150],
-  }),
-  suite('maintenance', 'cfha maintenance and cfha scan with real servers: bloat, the governor, kills, changed bytes', {
-    minutes: [15, 60],
-  }),
-  suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18', {
-    minutes: [20, 120],
-  }),
-  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', {
-    minutes: [0, 60],
-    shared: true,
-  }),
-  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
-    minutes: [0, 90],
-    shared: true,
-  }),
-  suite('bring', 'databases of other major versions become those of a region', { minutes: [20, 30] }),
-  suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
-    minutes: [0, 90],
-    nodes: true,
-    alone: true,
-    program: ['test/suites/bring/regions/run.ts'],
-  }),
-  suite('versions', 'the suites on real servers with PostgreSQL 13 to 18', { minutes: [30, 120] }),
-  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover', { minutes: [20, 90] }),
-  suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
-    minutes: [0, 180],
-    nodes: true,
-    program: ['test/suites/feed/regions/run.ts'],
-  }),
-  suite('health', 'cfha serve with real servers and HAProxy: roles, freezes, lag, load', { minutes: [15, 15] }),
-  suite('bootstrap', 'cfha bootstrap: from bare servers, interrupted, repeated, refused', {
-    minutes: [30, 90],
-    shared: true,
-  }),
-  suite('region', 'a region survives', {
-    minutes: [30, 60],
-    shared: true,
-    timed: true,
-  }),
-  suite('releases', 'Debian 11 and 13: from bare servers, and what a region survives', {
-    minutes: [0, 60],
-    nodes: true,
-    timed: true,
+  suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
+  suite('bring', 'databases of other major versions become those of a region'),
+  suite('access', 'access rules, roles and databases of a region file on a real server'),
+  suite('executable', 'the executable on real servers, killed at every step'),
+  suite('differential', 'upstream’s agent and ours, side by side'),
+  suite('conformance', 'the sentences of the OCF resource agent API'),
+  suite('ocft', 'upstream’s own tests (ocft, ocf-tester, schemas) against our agent'),
+  suite('health', 'cfha serve with real servers and HAProxy: roles, freezes, lag, load'),
+  suite(
+    'hostile',
+    'root trusts no input: every path that postgres can write, in every hostile shape, under every action',
+  ),
+  suite('versions', 'the suites on real servers with PostgreSQL 13 to 18'),
+  suite('release', 'manual pages, completion, examples of fence agents; lintian, rpmlint, arm64, the signed archive'),
+  suite('simulation', 'simulated regions: no acknowledged commit is lost, whatever comes when', { computes: true }),
+  suite('packages', 'the Debian package and the RPM, made, installed, upgraded and removed', {
+    testbed: 'test',
+    fullOnly: true,
   }),
   suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
-    minutes: [25, 120],
-    shared: true,
+    testbed: 'test-sync',
   }),
-  suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
-    minutes: [0, 180],
-    alone: true,
-    nodes: true,
-  }),
-  suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux, LVM', {
-    minutes: [0, 120],
-    alone: true,
-    nodes: true,
+  suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test', fullOnly: true }),
+  suite('saturation', 'a saturated server is not a dead one', { testbed: 'test', fullOnly: true, timed: true }),
+  suite('docs', 'the commands of docs/getting-started.md, as printed, on bare servers', {
+    testbed: 'own',
+    fullOnly: true,
   }),
   suite('cron', 'a pair of sites with the reference’s cron job, and with an ssh user who may only run sudo cfha', {
-    minutes: [0, 40],
-    nodes: true,
+    testbed: 'own',
+    fullOnly: true,
+  }),
+  suite('releases', 'Debian 11 and 13: from bare servers, and what a region survives', {
+    testbed: 'own',
+    fullOnly: true,
+    timed: true,
   }),
   suite('matrix', 'Debian 11 to 13, the shapes of EL 8 to 10, four and five nodes: from bootstrap to migration', {
-    minutes: [0, 240],
-    nodes: true,
+    testbed: 'own',
+    fullOnly: true,
   }),
-  suite('saturation', 'a saturated server is not a dead one', { minutes: [0, 30], shared: true }),
-  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
-    minutes: [15, 240],
-    shared: true,
+  suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
+    testbed: 'own',
+    fullOnly: true,
   }),
-  suite('endings', 'every ending: two nodes again, and nothing lost', {
-    minutes: [30, 120],
-    shared: true,
-    timed: true,
+  suite('bring-regions', 'cfha bootstrap on the testbed: 10 GB of PostgreSQL 13 become a region of 17, both ways', {
+    testbed: 'own',
+    fullOnly: true,
+    alone: true,
   }),
-  {
-    name: 'simulation',
-    title: 'simulated regions: no acknowledged commit is lost, whatever comes when',
-    fast: false,
-    counting: 'by its last line',
-    program: ['node', 'test/suites/simulation/run.ts'],
-    core: ['node', 'test/suites/simulation/run.ts'],
-    minutes: [15, 15],
-  },
-  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', { minutes: [30, 60], shared: true }),
-  suite('verify', 'cfha verify: holds on healthy regions, finds what is planted, undoes what is interrupted', {
-    minutes: [20, 120],
-    shared: true,
+  suite('newcomer', 'the README’s commands on bare Debian 12 and 13; first steps that fail', {
+    testbed: 'own',
+    fullOnly: true,
   }),
-  suite('access', 'access rules, roles and databases of a region file on a real server', { minutes: [15, 15] }),
-  suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', {
-    minutes: [30, 60],
-    shared: true,
+  suite('machines', 'nodes with their own kernel, in qemu: panic, lost cache, hang, clock, reboot, SELinux, sbd', {
+    ...emulated,
   }),
-  suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
-    minutes: [30, 180],
-    shared: true,
-  }),
-  suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { minutes: [0, 30], shared: true }),
-  suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
-    minutes: [30, 150],
-    shared: true,
-    timed: true,
-  }),
-  suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
-    minutes: [0, 90],
-    nodes: true,
-  }),
-  suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
-    minutes: [20, 90],
-    nodes: true,
+  suite('nfs', 'the WAL archive on the kernel’s NFS server, in qemu: root_squash, full, stale, dead; SELinux, LVM', {
+    ...emulated,
   }),
 ];

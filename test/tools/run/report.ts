@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { root } from '../../harness/checkout.ts';
 import { countsLine, sum, type Counts } from '../../harness/suite/counts.ts';
-import { root } from './perform.ts';
 
 export type PartResult = Readonly<{ part: Readonly<{ name: string }>; counts: Counts; seconds: number }>;
 export type RunFacts = Readonly<{ command: string; commit: string; machine: string; began: Date; seconds: number }>;
@@ -13,11 +13,12 @@ const formatMinutes = (seconds: number): string => (seconds / 60).toFixed(1);
 
 export function formatReport(run: RunFacts, results: readonly PartResult[]): string {
   const rows = results.map(
-    ({ part, counts, seconds }) => `| ${part.name} | ${counts.passed} | ${counts.failed} | ${formatMinutes(seconds)} |`,
+    ({ part, counts, seconds }) =>
+      `| ${part.name} | ${counts.passed} | ${counts.failed} | ${counts.skipped} | ${formatMinutes(seconds)} |`,
   );
   return `# The last recorded test run
 
-The option \`--record\` of \`scripts/test\` writes this page. Two parts run at a time, so their minutes add up to more than the duration.
+The option \`--record\` of \`scripts/test\` writes this page. Several parts run at a time, so their minutes add up to more than the duration.
 
 - Command: \`${run.command}\`
 - Commit: \`${run.commit}\`
@@ -26,8 +27,8 @@ The option \`--record\` of \`scripts/test\` writes this page. Two parts run at a
 - Duration: ${formatMinutes(run.seconds)} minutes
 - ${countsLine(sum(results.map(({ counts }) => counts)))}
 
-| part | passed | failed | minutes |
-| --- | --: | --: | --: |
+| part | passed | failed | skipped | minutes |
+| --- | --: | --: | --: | --: |
 ${rows.join('\n')}
 `;
 }

@@ -1,14 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { namesOf } from '../../suites/hostile/generated.ts';
+import { casesOf } from '../../suites/hostile/generated.ts';
 import { mechanisms, reversed } from '../../suites/hostile/mechanisms.ts';
 import { allScenes } from '../../suites/hostile/other-scenes.ts';
 import { proofs } from '../../suites/hostile/proofs.ts';
 import { cases } from '../../suites/hostile/server/cases.ts';
 
 const root = join(import.meta.dirname, '../../..');
-const names = new Set([...[...proofs, ...cases].map(({ name }) => name), ...allScenes.flatMap(namesOf)]);
+const names = new Set([
+  ...[...proofs, ...cases].map(({ name }) => name),
+  ...allScenes.flatMap(casesOf).map(({ name }) => name),
+]);
 
 describe.each(mechanisms)('without this mechanism: $name', ({ reversals, cases: failing }) => {
   it('a source text is another one', () => {

@@ -1,11 +1,11 @@
 // The twelve actions that matter most, each with what comes before it.
+import type { Level } from '../../suite/entry.ts';
 import { act, monitor, probe, sql, transition, vip, type Step } from '../scenario.ts';
 import { pair } from '../scenarios/golden.ts';
 
 export type InterruptedAction = {
   readonly name: string;
-  /** Played by default. */
-  readonly core?: true;
+  readonly level?: Level;
   readonly parameters: Readonly<Record<string, string>>;
   readonly before: readonly Step[];
   /** The action that is interrupted: what it is called with. */
@@ -36,7 +36,7 @@ export const cases: readonly InterruptedAction[] = [
   { name: 'start without replication', parameters: {}, before: [], action: 'start', node: 'n1' },
   {
     name: 'stop without replication',
-    core: true,
+    level: 'default',
     parameters: {},
     before: [act('start', 'n1')],
     action: 'stop',
@@ -45,7 +45,7 @@ export const cases: readonly InterruptedAction[] = [
   { name: 'start of a standby', parameters: pair('async', slots), before: [...primary], action: 'start', node: 'n2' },
   {
     name: 'start in mode sync',
-    core: true,
+    level: 'default',
     parameters: pair('sync'),
     before: [probe('n1')],
     action: 'start',
@@ -68,7 +68,7 @@ export const cases: readonly InterruptedAction[] = [
   },
   {
     name: 'promote',
-    core: true,
+    level: 'default',
     parameters: pair('async', slots),
     before: [act('start', 'n1')],
     action: 'promote',
@@ -83,7 +83,7 @@ export const cases: readonly InterruptedAction[] = [
   },
   {
     name: 'demote of a primary that is alone',
-    core: true,
+    level: 'default',
     parameters: pair('async'),
     before: primary,
     action: 'demote',

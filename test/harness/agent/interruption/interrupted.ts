@@ -46,7 +46,7 @@ function compared(one: InterruptedAction, want: Observation, { seen, steps }: En
 
 export const interruptedAnywhere = (one: InterruptedAction): Case<Rig> => ({
   name: `interrupted anywhere: ${one.name}`,
-  core: one.core === true,
+  level: one.level ?? 'full',
   play: async (rig) => {
     const whole = await ending(rig, one, 0);
     if (whole.steps.length === 0) return ['it has no steps: nothing is tested'];

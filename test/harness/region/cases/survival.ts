@@ -10,7 +10,7 @@ import { expect, staysWhile, waitUntil } from '../../waiting.ts';
 const plugPulled: RegionCase = {
   name: 'the primary loses its power: the standby is promoted, the old primary fenced, no acknowledged row lost',
   from: 'bootstrapped',
-  core: true,
+  level: 'default',
   ends: 'otherwise',
   play: async (stage) => {
     const survived = await survive(stage, (primary) => stage.testbed.power('off', primary));
@@ -30,7 +30,7 @@ const plugPulled: RegionCase = {
 const serverKilled: RegionCase = {
   name: 'the primary’s postmaster is killed: the standby is promoted and serves',
   from: 'bootstrapped',
-  core: true,
+  level: 'default',
   ends: 'otherwise',
   play: async (stage) => {
     const kill = ['sh', '-c', 'kill -9 $(head -n1 /var/lib/postgresql/*/main/postmaster.pid)'];
@@ -47,7 +47,7 @@ const serverKilled: RegionCase = {
 const switchedOver: RegionCase = {
   name: 'the primary’s node is put into standby: the other one takes over, no acknowledged row lost',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const survived = await survive(stage, async (primary) => {
@@ -61,7 +61,7 @@ const switchedOver: RegionCase = {
 const oneReturns: RegionCase = {
   name: 'both nodes lose their power, and only the standby returns: the remedy of cfha status makes it the primary',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const [primary = ''] = (await stage.look())?.promoted ?? [];
@@ -86,7 +86,7 @@ const oneReturns: RegionCase = {
 const quiet: RegionCase = {
   name: 'a healthy region stays as it is while a client works: no attribute changes, nothing is restarted',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'as it began',
   play: async (stage) => {
     const before = JSON.stringify((await stage.look())?.attributes);
@@ -102,7 +102,7 @@ const quiet: RegionCase = {
 const standbyLost: RegionCase = {
   name: 'the standby loses its power: the primary continues, and the standby comes back by itself',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const [primary = ''] = (await stage.look())?.promoted ?? [];

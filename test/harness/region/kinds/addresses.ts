@@ -65,7 +65,7 @@ function inIpv6(text: string): string {
 export const ipv6Alone: RegionCase = {
   name: 'servers with IPv6 addresses alone become a region, which survives the loss of its primary and a switchover',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     await buildAndMove(await removeIpv4(stage));
@@ -89,7 +89,7 @@ function inBothFamilies(text: string): string {
 export const bothFamilies: RegionCase = {
   name: 'a region with both families has a ring and a virtual IP in each, and serves its clients at both through a switchover',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const region = withRegionFile(stage, 'both.yaml', inBothFamilies(stage.region.text));
@@ -128,7 +128,7 @@ function translated(stage: Stage): Stage {
 export const namesOfAnyCase: RegionCase = {
   name: 'servers whose names have capital letters and a domain become a region, which survives the loss of its primary and a switchover',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     for (const node of stage.nodes) {

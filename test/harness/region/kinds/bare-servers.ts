@@ -70,7 +70,7 @@ async function play(stage: Stage): Promise<void> {
 export const packaged: RegionCase = {
   name: 'servers without any of the programs: they are installed from the package sources, and a region comes of them',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

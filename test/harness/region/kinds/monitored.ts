@@ -5,6 +5,7 @@ import { parseJson } from '../../../../lib/json.ts';
 import { combineStatus, nodeStatusSchema } from '../../../../operate/observation/endpoint-status.ts';
 import { parseStatusJson, type StatusObject } from '../../../../operate/observation/status-object.ts';
 import type { Pair } from '../../endings/ending.ts';
+import type { Level } from '../../suite/entry.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import type { Options } from '../../suite/options.ts';
 import { addressOf } from '../../testbed/layout.ts';
@@ -90,10 +91,10 @@ async function ensureMonitoring(plain: Stage): Promise<Stage> {
 export function monitoredCase(
   name: string,
   play: (region: Monitored, options: Options) => Promise<void>,
-  core = false,
+  level: Level = 'full',
 ): RegionCase {
   return {
-    ...{ name, core, from: 'bootstrapped', ends: 'as it began' },
+    ...{ name, level, from: 'bootstrapped', ends: 'as it began' },
     play: async (plain, options) => {
       const stage = await ensureMonitoring(plain);
       const primary = (await untilGreen(stage))?.primary ?? '';

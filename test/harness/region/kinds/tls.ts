@@ -139,13 +139,13 @@ async function checkStatically(run: Run): Promise<void> {
 export const tlsCases: readonly RegionCase[] = [
   {
     name: 'a region with TLS survives a lost primary, renews its certificates without a gap, and sends no start-up packet in clear text',
-    core: false,
+    level: 'full',
     from: 'bare',
     play: encryptedRegion,
   },
   {
     name: 'TLS is added to a running region and removed again, with --restart only',
-    core: false,
+    level: 'full',
     play: addedAndRemoved,
   },
 ]; // prettier-ignore

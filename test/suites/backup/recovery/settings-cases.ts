@@ -66,15 +66,19 @@ async function useTemporaryServer(world: World): Promise<void> {
 }
 
 export const settingsCases: readonly Case<World>[] = [
-  { core: false, name: 'a limit that was raised after the backup does not end the recovery', play: restoreRaisedLimit },
   {
-    core: false,
+    level: 'full',
+    name: 'a limit that was raised after the backup does not end the recovery',
+    play: restoreRaisedLimit,
+  },
+  {
+    level: 'full',
     name: 'PostgreSQL 18: a database with eleven replication origins is restored',
     play: restoreManyOrigins,
   },
-  { core: false, name: 'the trial restore reads 15,000 tables', play: proveManyTables },
+  { level: 'full', name: 'the trial restore reads 15,000 tables', play: proveManyTables },
   {
-    core: false,
+    level: 'full',
     name: 'a temporary server has the preloaded libraries and added settings, and cannot write elsewhere',
     play: useTemporaryServer,
   },

@@ -108,23 +108,23 @@ async function restoreIncrementalTablespace(plain: World): Promise<void> {
 
 export const tablespaceCases: readonly Case<World>[] = [
   {
-    core: true,
+    level: 'default',
     name: 'a tablespace that was created after the backup is restored apart from the live one',
     play: restoreLateTablespace,
   },
   {
-    core: false,
+    level: 'full',
     name: 'a backup has its tablespaces, also one within another and with an odd name',
     play: restoreStoredTablespaces,
   },
   {
-    core: false,
+    level: 'full',
     name: 'a restore before DROP TABLESPACE has the tablespace, and a later one has not',
     play: restoreBeforeDroppedTablespace,
   },
-  { core: false, name: 'a staged tablespace lies beside the live one, and is never replaced', play: stageTablespace },
+  { level: 'full', name: 'a staged tablespace lies beside the live one, and is never replaced', play: stageTablespace },
   {
-    core: false,
+    level: 'full',
     name: 'PostgreSQL 18: an incremental backup has a tablespace that its full backup lacks',
     play: restoreIncrementalTablespace,
   },

@@ -72,19 +72,23 @@ async function refuseTimelineOfTestCopy(world: World): Promise<void> {
 }
 
 export const targetCases: readonly Case<World>[] = [
-  { core: true, name: 'a restore to a time before DROP DATABASE has that database', play: restoreBeforeDropDatabase },
   {
-    core: false,
+    level: 'default',
+    name: 'a restore to a time before DROP DATABASE has that database',
+    play: restoreBeforeDropDatabase,
+  },
+  {
+    level: 'full',
     name: 'a restore to the microsecond of a commit has that commit and its timestamp',
     play: restoreToMicrosecond,
   },
   {
-    core: false,
+    level: 'full',
     name: 'a lost table in a closed database fails the restore, which keeps the other data',
     play: keepIncompleteRestore,
   },
   {
-    core: false,
+    level: 'full',
     name: 'without a server, the timeline of a promoted test copy is not taken for the region’s',
     play: refuseTimelineOfTestCopy,
   },

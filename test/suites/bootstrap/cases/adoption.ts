@@ -71,7 +71,7 @@ async function play(stage: Stage): Promise<void> {
 export const adopting: RegionCase = {
   name: 'a cluster built by hand is described and refused; without its cluster, its data become a region, row by row',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

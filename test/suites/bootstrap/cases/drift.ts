@@ -73,7 +73,7 @@ async function locked(stage: Stage): Promise<void> {
 export const drifts: RegionCase = {
   name: 'a region that was changed by hand is seen by --check, and repaired without a restart',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

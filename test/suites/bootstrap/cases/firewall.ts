@@ -42,7 +42,7 @@ function scenario(program: Program): RegionCase {
   return {
     name: `servers whose ${program} drops all but ssh become a region that only its own reach`,
     from: 'bare',
-    core: false,
+    level: 'full',
     ends: 'otherwise',
     play: async (stage) => {
       for (const node of stage.nodes) {

@@ -90,7 +90,7 @@ async function play(stage: Stage): Promise<void> {
 export const secretiveness: RegionCase = {
   name: 'passwords of every option, from files, the environment and the terminal, are nowhere to be seen',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

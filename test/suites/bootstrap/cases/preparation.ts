@@ -104,7 +104,7 @@ async function play(stage: Stage): Promise<void> {
 export const preparing: RegionCase = {
   name: 'servers with disks, a WAL archive, routes and logrotate: all is prepared, and a disk in use is not changed',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

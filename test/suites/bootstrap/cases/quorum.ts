@@ -114,7 +114,7 @@ async function play(stage: Stage): Promise<void> {
 export const quorumDevice: RegionCase = {
   name: 'a quorum device: refused until its host is prepared as the message says, then its vote counts, also for a replaced node, and no password is seen',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

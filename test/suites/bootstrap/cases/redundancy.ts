@@ -64,7 +64,7 @@ async function play(stage: Stage): Promise<void> {
 export const wide: RegionCase = {
   name: 'a region with two fence devices, two rings and three virtual IPs, a password from the environment',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

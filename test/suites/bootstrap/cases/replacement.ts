@@ -52,7 +52,7 @@ async function play(stage: Stage): Promise<void> {
 export const replacedNode: RegionCase = {
   name: 'a bare machine replaces the lost primary, and takes over in the next failover',
   from: 'bootstrapped',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

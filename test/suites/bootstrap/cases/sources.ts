@@ -79,7 +79,7 @@ function brought({ name, prepare, source, settings = '', note = '' }: Way): Regi
   return {
     name: `a database brought along ${name} is the region’s, row by row`,
     from: 'bare',
-    core: false,
+    level: 'full',
     ends: 'otherwise',
     play: async (stage) => {
       const [first] = stage.nodes;

@@ -58,7 +58,7 @@ async function play(stage: Stage): Promise<void> {
 export const twins: RegionCase = {
   name: 'the same file makes the same configuration, byte by byte; another name and another address are all that differs',
   from: 'bare',
-  core: false,
+  level: 'full',
   ends: 'otherwise',
   play,
 };

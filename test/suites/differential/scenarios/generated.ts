@@ -226,7 +226,6 @@ function parametersOf(random: () => number, names: readonly string[]): Record<st
   };
 }
 
-const quick = 3;
 export const sequences = 160;
 
 /**
@@ -238,7 +237,7 @@ const isolatedStart: readonly Deviation[] = [
   { id: 'D62', where: /^start on n2 · file n2\/tmp\/recovery\.conf$/, lines: /^primary_conninfo = / },
 ];
 
-/** The deviations that a sequence reaches by chance. These sequences are in the core, because no named scenario reaches their states. */
+/** The deviations that a sequence reaches by chance. */
 const deviating: Readonly<Record<number, readonly Deviation[]>> = {
   103: isolatedStart,
   110: isolatedStart,
@@ -267,6 +266,5 @@ export function generated(seed: number): Scenario {
   }
   timePasses(world);
   const deviates = deviating[seed] ?? [];
-  const core = seed <= quick || deviates.length > 0;
-  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates, core };
+  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates, level: 'sampled' };
 }

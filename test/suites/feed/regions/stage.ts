@@ -34,7 +34,7 @@ function extendRegionFile(text: string, password: string, carriesSlots: boolean)
 `;
   // Six nodes share the processors of this machine.
   return text
-    .replace('failover: safe', 'token: 6000, failure_timeout: 20')
+    .replace('failover: normal', 'token: 6000, failure_timeout: 20')
     .replace('  clients:', `${keys}  version: ${carriesSlots ? 17 : 15}\n  clients:`)
     .replace('user: replicator', `user: replicator${carriesSlots ? ', logical_slots: synchronised' : ''}`);
 }

@@ -20,18 +20,10 @@ mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work,redir
 const sh = (script: string, ...words: readonly string[]): void =>
   void execFileSync('sh', ['-euc', script, 'sh', ...words], { stdio: ['ignore', 'ignore', 'inherit'] });
 
-const covered: string[] = [];
-
-/** Takes all overlays of this run away. */
-export function uncoverAll(): void {
-  for (const mounted of covered.splice(0).reverse()) sh('umount -l "$1"', mounted);
-}
-
 /** Covers the directory; `store` is an empty directory's name. */
 export function cover(directory: string, store: string): Overlay {
   mkdirSync(store);
   sh(mounting, directory, store);
-  covered.push(store, directory);
   return {
     changes: `${store}/upper`,
     restore: () => sh(`umount -l "$1"; umount -l "$2"\n${mounting}`, directory, store),

@@ -151,7 +151,7 @@ async function cloneBareNode(stage: Stage): Promise<void> {
 export const agentCases: readonly ProductionCase[] = [
   {
     name: 'rewind: a former primary gets the full content, and keeps its volumes',
-    core: 15,
+    level: 'default',
     play: (stage) => rejoin(stage, 'rewind'),
   },
   {

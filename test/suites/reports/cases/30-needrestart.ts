@@ -24,7 +24,7 @@ const installed: TestbedCase = {
   setup: 'testbed',
   title: 'the real needrestart and unattended-upgrades are reported until they exclude the cluster',
   before: 'Nothing looked at them, and no page named them.',
-  core: false,
+  level: 'full',
   play: async ({ region: { stage, standby, sh } }) => {
     await offered(stage, standby, programs);
     await sh(
@@ -51,7 +51,7 @@ export const cases: readonly Case[] = [
     setup: 'function',
     title: 'needrestart, unattended-upgrades and dnf-automatic that restart the cluster are found',
     before: 'Nothing looked at them, and no page named them.',
-    core: true,
+    level: 'default',
     play: () => {
       const needrestart = { mode: 'a', units: ['corosync.service', 'pacemaker.service'] };
       const all: readonly (readonly [string, string, Partial<PlatformFacts>])[] = [

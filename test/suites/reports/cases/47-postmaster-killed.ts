@@ -12,7 +12,7 @@ export const cases: readonly ServersCase[] = [
     title:
       'the postmaster of the primary is killed: its monitor reports it as not running, and the standby is promoted',
     before: 'This was handled: the state was judged by processes.',
-    core: true,
+    level: 'default',
     play: async ({ cluster }) => {
       const pair = await cluster({ mode: 'async' });
       await pair.replicates();

@@ -59,7 +59,7 @@ async function buildDespiteKills(pair: Pair): Promise<void> {
 async function takeOverUnderClient(pair: Pair): Promise<void> {
   await setUpTrafficManager(pair);
   const { wrong } = await play(pair, {
-    ...{ name: 'first site’s plug pulled', core: false, lossless: false, manualSteps: '' },
+    ...{ name: 'first site’s plug pulled', level: 'full', lossless: false, manualSteps: '' },
     play: async () => {
       await pair.testbed.power('off', 'db1');
       await untilServing(pair, 'db2');
@@ -147,7 +147,7 @@ async function hideData(pair: Pair): Promise<void> {
 export const bootstrapCases: readonly Case<Testbed>[] = [
   {
     name: 'bootstrap: bare hosts become a pair despite three kills, which survives the loss of its first site',
-    core: false,
+    level: 'full',
     play: async (testbed) => {
       const pair = await bootBareHosts(testbed);
       await testbed.save('bare');
@@ -161,7 +161,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
   },
   {
     name: 'bootstrap: an existing database becomes a pair with TLS, which gets a witness later, and unsafe changes are refused',
-    core: false,
+    level: 'full',
     play: async (testbed) => {
       const pair = await bootBareHosts(testbed);
       const keys = { tls: { issue: 'internal' }, site_login: 'create', postgres: { source: { in_place: true } } };
@@ -174,7 +174,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
   },
   {
     name: 'bootstrap: hosts without PostgreSQL get packages, disks, a route and the mounts of both archives',
-    core: false,
+    level: 'full',
     play: provisionPair,
   },
 ];

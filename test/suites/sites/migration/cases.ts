@@ -141,7 +141,7 @@ async function expectNothingToDo(pair: Pair, options = ''): Promise<void> {
 
 export const migrations: readonly Case[] = [
   {
-    ...{ name: 'out of the reference’s scripts, back, and out again', core: false, gap: 5, lossless: true },
+    ...{ name: 'out of the reference’s scripts, back, and out again', level: 'full', gap: 5, lossless: true },
     ...{ openings: { db1: 1, db2: 0 }, manualSteps: 'migrate, --release, migrate' },
     play: async (pair) => {
       await layOutScripts(pair);
@@ -167,7 +167,7 @@ export const migrations: readonly Case[] = [
   {
     ...{
       name: 'cfha fails over after a killed and continued migration, and the scripts do after a release',
-      core: false,
+      level: 'full',
       lossless: false,
     },
     manualSteps: 'migrate, rejoin, switchover, --release',

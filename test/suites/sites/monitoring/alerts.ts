@@ -99,7 +99,7 @@ async function provokeArchiveAlert(pair: Pair, evaluate: Evaluate): Promise<void
 
 export const endpointCases: readonly Case[] = [
   {
-    ...{ name: 'metrics and alerts of both sites in Prometheus', core: false, lossless: true },
+    ...{ name: 'metrics and alerts of both sites in Prometheus', level: 'full', lossless: true },
     manualSteps: 'switchover twice',
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
@@ -119,7 +119,7 @@ export const endpointCases: readonly Case[] = [
       }),
   },
   {
-    ...{ name: 'the recorder of a site is removed and installed with the endpoint', core: false, lossless: true },
+    ...{ name: 'the recorder of a site is removed and installed with the endpoint', level: 'full', lossless: true },
     manualSteps: '',
     play: async (pair) => {
       await pair.sh('db2', 'cfha serve --uninstall');

@@ -43,7 +43,7 @@ async function untilRegionHealthy(pair: Pair, node: string): Promise<void> {
 type Story = Readonly<{ name: string; lossless: boolean; gap?: number }>;
 
 async function tell(pair: Pair, story: Story, work: () => Promise<void>): Promise<void> {
-  const { wrong } = await play(pair, { ...story, core: false, manualSteps: '', play: work });
+  const { wrong } = await play(pair, { ...story, level: 'full', manualSteps: '', play: work });
   expect(wrong.length === 0, `${story.name}: ${wrong.join('; ')}`);
 }
 
@@ -182,7 +182,7 @@ async function leavePair(pair: Pair): Promise<void> {
 export const regionCases: readonly Case<Testbed>[] = [
   {
     name: 'region: a region and a server: a local failover moves nothing, a lost region moves the epoch, the way back loses nothing',
-    core: false,
+    level: 'full',
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'server');
       await untilServing(pair, firstNodes);
@@ -202,7 +202,7 @@ export const regionCases: readonly Case<Testbed>[] = [
   },
   {
     name: 'region: two regions: each fails over locally, the second replaces the lost first, the way back loses nothing',
-    core: false,
+    level: 'full',
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'region');
       await untilServing(pair, firstNodes);

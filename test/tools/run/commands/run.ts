@@ -1,0 +1,25 @@
+// Fails if a command that changes data or roles has no case on real servers in the default run.
+import { listCommands, recordCommandTree } from '../../../../scripts/share/commands.ts';
+import { readCheckout } from '../../../harness/cache/sources.ts';
+import { say } from '../../../harness/suite/case.ts';
+import type { Entry } from '../../../harness/suite/entry.ts';
+import { listCases } from '../part-sources.ts';
+import { parts } from '../parts.ts';
+import { findCoverageProblems } from './coverage.ts';
+
+const sources = readCheckout();
+const problems: string[] = [];
+const cases: Entry[] = [];
+for (const part of parts) {
+  const own = (await listCases(part, sources)).filter(({ level }) => level !== 'full');
+  if (part.fullOnly)
+    problems.push(...own.map(({ name }) => `the default run leaves out ${part.name}, but it has "${name}"`));
+  else cases.push(...own);
+}
+const commands = listCommands(recordCommandTree())
+  .filter(({ subcommands }) => subcommands.length === 0)
+  .map(({ name }) => name.replace(/^cfha /, ''));
+problems.push(...findCoverageProblems(commands, cases));
+
+problems.forEach(say);
+process.exitCode = problems.length > 0 ? 1 : 0;

@@ -1,0 +1,68 @@
+import { globSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { indexSources } from '../../harness/cache/sources.ts';
+import { root } from '../../harness/checkout.ts';
+import { countFile } from '../../suites/unit/report.ts';
+import { findPart, readCommandLine } from '../../tools/run/command-line.ts';
+import { findCoverageProblems } from '../../tools/run/commands/coverage.ts';
+import { fitsBeside } from '../../tools/run/lanes.ts';
+import { hashPart } from '../../tools/run/part-sources.ts';
+import { parts } from '../../tools/run/parts.ts';
+
+test('each suite is exactly one part', () => {
+  const programs = parts.map(({ args }) => args[0]).filter((file) => file?.startsWith('test/suites/'));
+  expect(programs.toSorted()).toEqual(globSync('test/suites/**/run.ts', { cwd: root }).toSorted());
+});
+
+test.each([
+  ['agent/loop.ts', true],
+  ['test/suites/wal/run.ts', true],
+  ['test/harness/used.ts', true],
+  ['test/harness/testbed/supervise-node.sh', true],
+  ['test/harness/unused.ts', false],
+  ['test/suites/feed/run.ts', false],
+  ['docs/wal.md', false],
+])('a change of %s outdates the results of the suite wal: %s', (file, outdates) => {
+  const before = new Map([
+    [file, ''],
+    ['test/suites/wal/run.ts', "import '../../harness/used.ts';"],
+  ]);
+  const after = new Map([...before, [file, '// changed']]);
+  const [one, other] = [before, after].map((texts) => hashPart(findPart('wal'), indexSources(texts)));
+  expect(one !== other).toBe(outdates);
+});
+
+test.each([
+  ['verify', 'bootstrap', false, false],
+  ['sites', 'three', false, true],
+  ['wal', 'region', false, true],
+  ['wal', 'region', true, false],
+  ['machines', 'lint', false, false],
+])('%s beside %s, whole: %s, fits: %s', (...[part, running, isWhole, fits]) => {
+  expect(fitsBeside(findPart(part), [findPart(running)], isWhole)).toBe(fits);
+});
+
+test.each([
+  ['--status', '--status needs --full'],
+  ['--fast --full', '--fast and --full exclude each other'],
+  ['--full --minutes 0', '--minutes 0: expected a positive number'],
+  ['--only nothing', 'no part nothing'],
+])('scripts/test %s is refused', (words, message) => {
+  expect(() => readCommandLine(words.split(' '))).toThrow(message);
+});
+
+test('a new command needs a case that every default run plays', () => {
+  const find = (level: 'default' | 'sampled') =>
+    findCoverageProblems(['wipe'], [{ name: 'a', level, covers: ['wipe'] }]).filter((line) => line.includes('wipe'));
+  expect(find('sampled')).toEqual([expect.stringContaining('cfha wipe may change data or roles')]);
+  expect(find('default')).toEqual([]);
+});
+
+test('a unit test that is skipped is counted, and so is a file that fails outside its tests', () => {
+  const assertionResults = ['passed', 'pending'].map((status) => ({ fullName: 'a', status }));
+  expect(countFile({ name: 'a', status: 'failed', message: '', assertionResults })).toEqual({
+    passed: 1,
+    failed: 1,
+    skipped: 1,
+  });
+});
