@@ -9,6 +9,7 @@ export const inOneGo: RegionCase = {
   name: 'bare servers become a healthy region; a second run executes nothing; passwords are nowhere to be seen',
   from: 'bare',
   level: 'default',
+  covers: ['bootstrap'],
   ends: 'otherwise',
   play: async (stage) => {
     const secrets = secretsOf(stage);

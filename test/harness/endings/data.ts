@@ -135,7 +135,8 @@ export const standbyDataEndings: readonly Ending[] = [
   },
   {
     name: 'cfha rejoin --clone of a standby',
-    level: 'full',
+    level: 'default',
+    covers: ['rejoin --clone'],
     disrupt: async (stage, { primary, standby }) => {
       const said = await stage.must(primary, ['cfha', 'rejoin', standby, '--clone', '--yes']);
       expect(said.includes(`${standby} streams from ${primary}`), `no message that it streams:\n${said}`);

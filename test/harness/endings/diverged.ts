@@ -34,10 +34,11 @@ export const divergenceEndings: readonly Ending[] = [
   },
   {
     name: 'the former primary has diverged, and rejoin=manual',
-    level: 'full',
+    level: 'default',
+    covers: ['unlock --accept-loss'],
     recoversAlone: false,
     maxLostRows: unsentRows,
-    parameters: { before: ['rejoin=manual'], after: ['rejoin=rewind,clone'] },
+    parameters: { before: ['rejoin=manual'], after: ['rejoin=rewind'] },
     disrupt: async (stage, pair) => {
       await diverge(stage, pair);
       // Pacemaker truncates the exit reason before the code.

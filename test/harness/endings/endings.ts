@@ -111,7 +111,7 @@ const orderly: readonly Ending[] = [
   },
   {
     name: 'pcs cluster stop --all, start --all',
-    level: 'default',
+    level: 'full',
     disrupt: async (stage, { primary }) => {
       await pcs(stage, primary, 'cluster', 'stop', '--all');
       await pcs(stage, primary, 'cluster', 'start', '--all');

@@ -7,5 +7,7 @@ import { tlsTests } from './tls.ts';
 
 await runSuite({
   cases: [...tests, ...tlsTests],
+  labels: ['security'],
+  sampleSize: 3,
   play: onServers({ prefix: '/var/tmp/cfa-', jobs: 2, open: makeServer, close: end }),
 });

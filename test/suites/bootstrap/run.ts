@@ -8,5 +8,6 @@ import { replacedNode } from './cases/replacement.ts';
 
 await runSuite<RegionCase>({
   cases: [...bootstrapScenarios, ipv6Alone, bothFamilies, namesOfAnyCase, replacedNode, { ...quorumDevice, nodes: 3 }],
+  sampleSize: 2,
   play: onTestbed(),
 });

@@ -109,5 +109,6 @@ await runSuite<BringCase>({
       ),
     ),
   ],
+  labels: ['data-safety'],
   play: onServers({ prefix: '/var/tmp/cfb-', jobs: 2, open: makeMove, close: endMove }),
 });

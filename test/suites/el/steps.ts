@@ -102,5 +102,5 @@ export const steps: readonly Step<Context>[] = [
   { name: 'removal', play: removePackage },
 ];
 
-/** The steps of `--core`. The step `plug` ends with a rejoin, which needs pg_waldump from the package -contrib. */
+/** The steps of the default run. The step `plug` ends with a rejoin, which needs pg_waldump from the package -contrib. */
 export const coreSteps = steps.filter(({ name }) => ['bootstrap', 'units', 'plug', 'import'].includes(name));

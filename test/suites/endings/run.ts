@@ -4,8 +4,11 @@ import { caseOf, summary } from '../../harness/endings/play.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 
+/** The endings of the default run need no automatic clone, so they load the region that other suites have saved. */
+const mayClone = { rejoin: 'rewind,clone' };
+
 await runSuite({
-  cases: endings.map(caseOf),
-  play: onTestbed({ parameters: { rejoin: 'rewind,clone' }, from: 'bootstrapped' }),
+  cases: endings.map((ending) => ({ ...caseOf(ending), parameters: ending.level === 'full' ? mayClone : {} })),
+  play: onTestbed({ from: 'bootstrapped' }),
   summary,
 });

@@ -11,5 +11,6 @@ import { atTerminal } from './terminal.ts';
 
 await runSuite({
   cases: [...cases.map(interruptedAnywhere), ...brokenStops, ...overTcp, deadServer, slowStartup, secrets, atTerminal],
+  sampleSize: 6,
   play: onServers({ prefix: join(tmpdir(), 'cfe-'), jobs: 3, open: (rig) => rig }),
 });

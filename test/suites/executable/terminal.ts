@@ -63,6 +63,6 @@ async function asks(root: string): Promise<string[]> {
 
 export const atTerminal: Case<Rig> = {
   name: 'cfha asks at a terminal: answers, Ctrl-C, Ctrl-D',
-  level: 'default',
+  level: 'sampled',
   play: (rig) => asks(join(rig.root, 'terminal')),
 };

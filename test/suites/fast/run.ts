@@ -208,8 +208,6 @@ async function answerMonitors(stage: Stage, primary: string): Promise<void> {
 const cases: readonly RegionCase[] = [
   {
     level: 'default',
-    failover: 'safe',
-    mode: 'sync',
     name: 'killed: the watcher reports a dead postmaster, once',
     play: reportDeath,
   },

@@ -303,7 +303,7 @@ async function changeTables(world: World): Promise<readonly string[]> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'sampled',
     name: 'PostgreSQL 15: two regions are merged, excluded tables stay empty, and a second init changes nothing',
     play: (world) => mergeRegions(world, 15),
   },
@@ -313,22 +313,24 @@ export const cases: readonly Case<World>[] = [
     play: (world) => mergeRegions(world, 17),
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'init --plan reports all problems at once and changes nothing',
     play: findProblems,
   },
   {
     level: 'default',
+    covers: ['feed pause', 'feed resume'],
     name: 'a set-up of ManageIQ is taken over without a new copy, paused and resumed',
     play: takeOver,
   },
   {
     level: 'default',
+    covers: ['feed init', 'feed remove'],
     name: 'remove leaves no slot, origin or role, and a region can be copied again',
     play: removeAndReplace,
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'verify finds six planted differences, and none of the rows that are on their way',
     play: findDifferences,
   },
@@ -339,17 +341,18 @@ export const cases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'init --update-tables adds and removes tables of a running feed', play: changeTables },
   {
-    level: 'full',
+    level: 'default',
+    covers: ['feed skip', 'feed repair'],
     name: 'skip shows the transaction that stops a feed, and repair copies its rows',
     play: skipTransaction,
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'repair continues a feed that has lost its slot, without a copy of all rows',
     play: repairLoss,
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'a rejected login is reported with its reason, and no log has the password',
     play: rejectLogin,
   },

@@ -177,7 +177,7 @@ async function preserveGlobalColumns(world: World): Promise<void> {
 }
 
 export const changeCases: readonly Case<World>[] = [
-  { level: 'default', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
+  { level: 'sampled', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
   {
     level: 'full',
     name: 'repair preserves columns that only the global database has, and its refusal opens no gap',
@@ -185,17 +185,18 @@ export const changeCases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'repair copies a row of an inheriting table only into that table', play: repairInheritedRows },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'neither a TRUNCATE nor repair --watch empties a global table; repair copies 20 MB of wide rows',
     play: protectGlobalRows,
   },
   {
     level: 'default',
+    covers: ['feed apply-ddl', 'feed add-table', 'feed drop-table', 'feed resync'],
     name: 'apply-ddl changes columns under writes; a table is added, dropped and resynchronised',
     play: applyStatements,
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'an old slot after a promotion and a killed repair are reported, and repair --watch ends both',
     play: killRepairs,
   },

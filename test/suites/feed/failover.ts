@@ -112,7 +112,7 @@ async function failOverGlobal(world: World): Promise<readonly string[]> {
 
 export const failoverCases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'sampled',
     name: 'PostgreSQL 17: status reports that the standby has the slot, and the feed continues after a failover',
     play: failOver,
   },

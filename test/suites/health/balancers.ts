@@ -25,7 +25,7 @@ const withDevice =
 
 export const balancerConfigurations: Case<Site> = {
   name: 'HAProxy and keepalived accept the configurations of cfha lb without a warning',
-  level: 'default',
+  level: 'sampled',
   play: ({ root }) => {
     const check = (text: string, program: string, ...args: readonly string[]): readonly string[] => {
       const file = join(root, `${basename(program)}.conf`);
@@ -46,7 +46,7 @@ export const balancerConfigurations: Case<Site> = {
 
 export const throughPgbouncer: Case<Site> = {
   name: 'PgBouncer reaches a server with the configuration of cfha lb',
-  level: 'default',
+  level: 'sampled',
   play: async (site) => {
     const { instance } = await primary(site);
     const { uid, gid } = site.rig.owner;

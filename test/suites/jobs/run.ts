@@ -6,4 +6,4 @@ import { disasterCase } from './disaster.ts';
 import { plugCase } from './plug.ts';
 import { poolerCase } from './poolers.ts';
 
-await runSuite({ cases: [backupCase, disasterCase, poolerCase, plugCase], play: onTestbed() });
+await runSuite({ cases: [backupCase, disasterCase, poolerCase, plugCase], labels: ['data-safety'], play: onTestbed() });

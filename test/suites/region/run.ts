@@ -2,7 +2,11 @@
 import { regionScenarios } from '../../harness/region/cases/survival.ts';
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { commandCases } from './commands.ts';
 import { pausedScenarios } from './pause.ts';
 import { scheduledScenarios } from './schedule.ts';
 
-await runSuite({ cases: [...regionScenarios, ...pausedScenarios, ...scheduledScenarios], play: onTestbed() });
+await runSuite({
+  cases: [...commandCases, ...regionScenarios, ...pausedScenarios, ...scheduledScenarios],
+  play: onTestbed(),
+});

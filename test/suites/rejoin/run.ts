@@ -59,16 +59,14 @@ async function playHistory(rig: Rig, seed: number): Promise<string[]> {
 const histories = ({ seed: first = 1 }: Options): readonly Case<Rig>[] =>
   Array.from({ length: 200 }, (_, n) => ({
     name: `history ${first + n}`,
-    level: n < 5 ? 'default' : 'full',
+    level: 'sampled',
     play: (rig) => playHistory(rig, first + n),
   }));
 
 await runSuite<Case<Rig>>({
-  cases: (options) => [
-    ...histories(options),
-    ...goneWal,
-    ...rejoins.map((one) => ({ ...interruptedAnywhere(one), level: 'full' as const })),
-  ],
+  cases: (options) => [...histories(options), ...goneWal, ...rejoins.map(interruptedAnywhere)],
+  labels: ['data-safety'],
+  sampleSize: 4,
   play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
   summary: () => `verdicts: ${JSON.stringify(tally)}`,
 });

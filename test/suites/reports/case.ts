@@ -8,6 +8,9 @@ export type Say = (line: string) => void;
 
 export type Setup = 'function' | 'servers' | 'testbed';
 
+/** A case takes milliseconds, seconds or minutes, depending on its setup. */
+export const levels: Readonly<Record<Setup, Level>> = { function: 'default', servers: 'sampled', testbed: 'full' };
+
 /** Text or a snapshot goes into a function. */
 export type FunctionContext = Readonly<{ say: Say }>;
 
@@ -32,7 +35,6 @@ type About = Readonly<{
   title: string;
   /** One sentence: what happened before the fix. */
   before: string;
-  level: Level;
 }>;
 
 export type FunctionCase = About &

@@ -6,7 +6,7 @@ import type { Rig } from '../../harness/agent/side.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { say, type Case as Test } from '../../harness/suite/case.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import type { Case, FunctionCase, ServersCase, TestbedCase } from './case.ts';
+import { levels, type Case, type FunctionCase, type ServersCase, type TestbedCase } from './case.ts';
 import { watchRegion, type Change } from './region.ts';
 import type { Result } from './result.ts';
 
@@ -20,10 +20,10 @@ export const labelOf = ({ number, kind, setup, title }: Case): string =>
 
 /** Returns the test of a case, which adds a result. `play` returns what happens now. */
 function testOf<World>(one: Case, play: (world: World) => Promise<string>): Test<World> {
-  const { number, kind, setup, title, before, level } = one;
+  const { number, kind, setup, title, before } = one;
   return {
     name: labelOf(one),
-    level,
+    level: levels[setup],
     play: async (world) => {
       const start = performance.now();
       const outcome = await limitTime(minutes[setup], () => play(world)).then(

@@ -11,7 +11,7 @@ import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { readCases } from './all-cases.ts';
-import type { Case, Setup } from './case.ts';
+import { levels, type Case, type Setup } from './case.ts';
 import { closeServers, functionTest, labelOf, openServers, regionTest, results, serversTest, type Servers } from './play.ts'; // prettier-ignore
 import { countsOf, tableText, type Result } from './result.ts';
 
@@ -55,7 +55,8 @@ async function play(chosen: readonly Entry[], options: Options): Promise<Counts 
 }
 
 await runSuite({
-  cases: (await readCases()).map((report) => ({ name: labelOf(report), level: report.level, report })),
+  cases: (await readCases()).map((report) => ({ name: labelOf(report), level: levels[report.setup], report })),
+  sampleSize: 4,
   play,
   summary: () => tableText(results),
 });

@@ -7,8 +7,19 @@ import { runAll } from '../../harness/simulation/threads.ts';
 import { playHere, say, type Case } from '../../harness/suite/case.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 
-async function holds(schedules: number, wanted: Wanted): Promise<readonly string[]> {
-  const { found } = await runAll({ from: 1, schedules, jobs: 2, variant: 'ours', wanted });
+const blockSize = 1000;
+
+/** Returns a test for each block of schedules. */
+function holds(schedules: number, wanted: Wanted, condition = ''): readonly Case<undefined>[] {
+  return Array.from({ length: schedules / blockSize }, (_, n) => n * blockSize + 1).map((from) => ({
+    name: `the agent’s rules hold in the schedules ${from} to ${from + blockSize - 1}${condition}`,
+    level: from === 1 ? 'default' : 'sampled',
+    play: () => findViolations(from, wanted),
+  }));
+}
+
+async function findViolations(from: number, wanted: Wanted): Promise<readonly string[]> {
+  const { found } = await runAll({ from, schedules: blockSize, jobs: 2, variant: 'ours', wanted });
   return found.map(({ seed, rule, text }) => `seed ${seed}: ${rule}: ${text}`);
 }
 
@@ -43,8 +54,6 @@ function repeats(): Promise<readonly string[]> {
 
 const cases: readonly Omit<Case<undefined>, 'level'>[] = [
   { name: 'a seed tells the same story again', play: repeats },
-  { name: 'the agent’s rules hold in 20000 schedules', play: () => holds(20_000, {}) },
-  { name: 'the rules hold in 2000 schedules with ANY 2', play: () => holds(2000, { mode: 'any2' }) },
   { name: 'going alone without proof loses commits', play: () => loses('pgsql-alone', { mode: 'sync' }) },
   {
     name: 'a record before the standby has caught up loses commits',
@@ -76,4 +85,13 @@ const cases: readonly Omit<Case<undefined>, 'level'>[] = [
   },
 ];
 
-await runSuite({ cases: cases.map((one) => ({ ...one, level: 'default' })), play: playHere });
+await runSuite({
+  cases: [
+    ...holds(20_000, {}),
+    ...holds(2000, { mode: 'any2' }, ' with ANY 2'),
+    ...cases.map((one) => ({ ...one, level: 'sampled' as const })),
+  ],
+  labels: ['data-safety'],
+  sampleSize: 3,
+  play: playHere,
+});

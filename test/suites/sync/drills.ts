@@ -109,7 +109,7 @@ export const drills: readonly Ending[] = [
   },
   {
     name: 'primary’s plug pulled',
-    level: 'full',
+    level: 'default',
     seconds: 180,
     disrupt: async (stage, { primary, standby }) => {
       await cutPower(stage, primary);

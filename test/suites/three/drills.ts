@@ -55,7 +55,7 @@ async function switchToEachNode(stage: Stage, { primary }: Pair): Promise<void> 
 /** `maxLostRows`: acknowledged rows that each loss of a primary may cost. */
 export function drillsOf(maxLostRows: number): readonly Ending[] {
   return [
-    { name: 'cfha switchover to each node', level: 'default', disrupt: switchToEachNode },
+    { name: 'cfha switchover to each node', level: 'full', disrupt: switchToEachNode },
     {
       name: 'primary’s plug pulled',
       level: 'default',
@@ -67,19 +67,19 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
     },
     {
       name: 'a standby’s plug pulled',
-      level: 'default',
+      level: 'full',
       seconds: 240,
       disrupt: loseStandby,
     },
     {
       name: 'a standby’s plug pulled while the primary records the other standby',
-      level: 'default',
+      level: 'full',
       seconds: 240,
       disrupt: loseStandbyDuringCibWrite,
     },
     {
       name: 'primary’s network cut',
-      level: 'default',
+      level: 'full',
       maxLostRows,
       seconds: 240,
       disrupt: async (stage, { primary }) => {
@@ -94,7 +94,7 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
     },
     {
       name: 'primary’s plug pulled, and the next one’s when the first is back',
-      level: 'default',
+      level: 'full',
       maxLostRows: 2 * maxLostRows,
       seconds: 240,
       disrupt: async (stage, { primary }) => {
@@ -105,7 +105,7 @@ export function drillsOf(maxLostRows: number): readonly Ending[] {
     },
     {
       name: 'a standby’s plug pulled, and the primary’s when it is back',
-      level: 'default',
+      level: 'full',
       maxLostRows,
       seconds: 240,
       disrupt: async (stage, pair) => {

@@ -6,7 +6,10 @@ import { drillsOf } from './drills.ts';
 
 /** `maxLostRows`: asynchronous replication may lose the last acknowledged rows when the primary is lost. */
 const drillsIn = (mode: 'async' | 'quorum', maxLostRows: number): readonly RegionCase[] =>
-  drillsOf(maxLostRows).map((drill) => ({ ...caseOf({ ...drill, name: `${mode}: ${drill.name}` }), mode }));
+  drillsOf(maxLostRows).map((drill) => ({
+    ...caseOf({ ...drill, name: `${mode}: ${drill.name}`, level: mode === 'quorum' ? drill.level : 'full' }),
+    mode,
+  }));
 
 await runSuite({
   cases: [...drillsIn('async', 2), ...drillsIn('quorum', 0)],

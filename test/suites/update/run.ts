@@ -129,7 +129,7 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await linkWal(stage);
   await sql("create tablespace fast location '/srv/fast'");
   await sql('create table rows tablespace fast as select 1 as n');
-  await shell(stage, await untilPrimary(stage), 'cfha backup take');
+  await takeBackups(stage);
   const to = await sql('select clock_timestamp()');
   await sql('insert into rows values (2)');
   await cfha('backup', 'restore-region', `--to=${to}`, '--set=work_mem=9MB');
@@ -142,6 +142,19 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
   await cfha('update', '--back');
   await expectNodes('15|1', /wal PG_15_\d+( cfha-abandoned-\S+)+$/);
+  await cfha('update');
+  await cfha('update', '--accept');
+  await expectNodes('17|1', /wal PG_17_\d+( cfha-abandoned-\S+)*$/);
+}
+
+async function takeBackups(stage: Stage): Promise<void> {
+  const node = await untilPrimary(stage);
+  const countMarkers = async () =>
+    Number(await sqlOn(stage, { node, database: 'postgres' }, 'select count(archived) from cfha_jobs.markers'));
+  await shell(stage, node, 'cfha backup take');
+  const before = await countMarkers();
+  await shell(stage, node, 'cfha backup run');
+  expect((await countMarkers()) > before, 'cfha backup run has archived no marker');
 }
 
 const mountVolumesScript = `for path in /srv/fast /srv/log; do
@@ -176,7 +189,18 @@ const cases: readonly RegionCase[] = [
     },
   },
   {
-    ...{ level: 'full', from: 'bare', name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL' },
+    ...{
+      level: 'default',
+      covers: [
+        'backup run',
+        'backup restore-region --to',
+        'backup restore-region --accept',
+        'update --back',
+        'update --accept',
+      ],
+      from: 'bare',
+      name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL',
+    },
     play: async (stage) => {
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, replaceVolumes);
@@ -185,4 +209,4 @@ const cases: readonly RegionCase[] = [
   { level: 'full', from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
 
-await runSuite({ cases, play: onTestbed() });
+await runSuite({ cases, labels: ['data-safety'], play: onTestbed({ name: 'update' }) });

@@ -28,7 +28,7 @@ async function healthyPair(stage: Stage): Promise<Pair> {
 export const someDrills: readonly Case<Stage>[] = [
   {
     name: 'every check holds on a region of cfha bootstrap',
-    level: 'default',
+    level: 'sampled',
     play: async (stage) => {
       await healthyPair(stage);
       expectPassed(await verify(stage, '--static'));
@@ -36,7 +36,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'on a node without the region file, all checks but DRIFT run, and drills are refused',
-    level: 'default',
+    level: 'sampled',
     play: async (stage) => {
       const { primary } = await healthyPair(stage);
       const { code, stdout } = await stage.on(primary, ['cfha', 'verify', '--static', '--all']);
@@ -49,6 +49,7 @@ export const someDrills: readonly Case<Stage>[] = [
   {
     name: 'the drill switchover leaves the region unchanged',
     level: 'default',
+    covers: ['verify --yes'],
     play: async (stage) => {
       await healthyPair(stage);
       expectPassed(await verify(stage, '--yes', '--only', 'replication,switchover'));
@@ -56,7 +57,7 @@ export const someDrills: readonly Case<Stage>[] = [
   },
   {
     name: 'no drill is played without a confirmation',
-    level: 'default',
+    level: 'sampled',
     play: async (stage) => {
       await healthyPair(stage);
       const { code, drills } = await verify(stage, '--only', 'crash');
@@ -191,12 +192,12 @@ async function foundByDrill(stage: Stage, by: { drill: string; says: RegExp }, n
   expect(code === 1 && drill?.verdict === 'broken' && by.says.test(says), `${name}: ${JSON.stringify(drill)}`);
 }
 
-/** The number of faults in the core tests, which run in every CI run, together with all other parts. */
-const coreFaults = 5;
+/** The first faults are planted, found and removed within seconds. */
+const quickFaults = 5;
 
 export const plantedCases: readonly Case<Stage>[] = faults.map((fault, n) => ({
   name: `planted: ${fault.name}`,
-  level: n < coreFaults ? 'default' : 'full',
+  level: n < quickFaults ? 'sampled' : 'full',
   play: async (stage) => {
     const pair = await healthyPair(stage);
     await fault.plant(stage, pair);

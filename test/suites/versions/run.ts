@@ -16,13 +16,13 @@ type Played = Readonly<{
 const suites: readonly Played[] = [
   { what: 'start, monitor, promote, demote', suite: 'differential', options: ['--case', 'the life of a pair'] },
   { what: 'rejoin by rewind and clone', suite: 'rejoin', options: ['--case', 'diverged former primary'] },
-  { what: 'WAL archive', suite: 'wal', options: ['--level=default'] },
+  { what: 'WAL archive', suite: 'wal', options: [] },
   { what: 'new instance, roles, TLS', suite: 'access', options: [] },
-  { what: 'OCF API', suite: 'conformance', options: ['--level=default'] },
-  { what: 'killed at every step', suite: 'executable', options: ['--level=default'] },
+  { what: 'OCF API', suite: 'conformance', options: [] },
+  { what: 'killed at every step', suite: 'executable', options: [] },
 ];
 
-/** Versions that scripts/test plays by default: the oldest and the newest. */
+/** Versions that scripts/test takes its sample from: the oldest and the newest. */
 const outermost: readonly MajorVersion[] = [majorVersions[0], majorVersions[majorVersions.length - 1] ?? 18];
 /** Suites that are too long for that, or that compare both agents and need a quiet machine. */
 const long = ['rejoin', 'differential', 'executable', 'wal'];
@@ -67,7 +67,7 @@ await runSuite<Case<undefined>>({
   cases: majorVersions.flatMap((major) =>
     suites.map((played) => ({
       name: `PostgreSQL ${major}: ${played.what}`,
-      level: outermost.includes(major) && !long.includes(played.suite) ? 'default' : 'full',
+      level: outermost.includes(major) && !long.includes(played.suite) ? 'sampled' : 'full',
       play: () => playSuite(major, played),
     })),
   ),

@@ -8,7 +8,7 @@ import { cfha, fill, primary, segmentsIn, untilArchived, type Site } from './sit
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)] ?? NaN;
 
 export const startUp: Case<Site> = {
-  level: 'default',
+  level: 'full',
   name: 'a call that archives a segment costs little more than a start of Node, and less than a start of cfha',
   play: async (site) => {
     const one = await primary(site);

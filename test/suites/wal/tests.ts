@@ -63,7 +63,7 @@ const standbyFromArchive: Case<Site> = {
 };
 
 const twoPrimaries: Case<Site> = {
-  level: 'default',
+  level: 'sampled',
   name: 'two primaries on one timeline: the first one’s file stays, the second one says what differs',
   play: async (site) => {
     const one = await primary(site);
@@ -96,7 +96,7 @@ const twoPrimaries: Case<Site> = {
 };
 
 const fullDisk: Case<Site> = {
-  level: 'default',
+  level: 'sampled',
   name: 'a full disk: a clean failure, nothing half, and all is archived when there is room',
   play: async (site) => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=5m,mode=700', 'tmpfs', site.archive]);
@@ -124,6 +124,7 @@ const fullDisk: Case<Site> = {
 
 const pruning: Case<Site> = {
   level: 'default',
+  covers: ['wal init', 'wal prune'],
   name: 'prune keeps what a base backup and a slot need, and what is young; a standby from the kept backup has every row',
   play: async (site) => {
     const one = await primary(site);

@@ -94,9 +94,12 @@ export const parts: readonly Part[] = [
   suite('verify', 'cfha verify: holds on healthy regions, finds what is planted, undoes what is interrupted', {
     testbed: 'test',
   }),
-  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', { testbed: 'test' }),
-  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
+  suite('jobs', 'backups, maintenance, scans and poolers of a region file, on the testbed', {
     testbed: 'test',
+    fullOnly: true,
+  }),
+  suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
+    testbed: 'own',
   }),
   suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', { testbed: 'test' }),
   suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {

@@ -5,7 +5,7 @@ import type { Case } from '../../suites/reports/case.ts';
 import { numbers } from '../../suites/reports/numbers.ts';
 import { countsOf, tableText } from '../../suites/reports/result.ts';
 
-const about = { kind: 1, title: 'it holds', before: 'It broke.', level: 'default' } as const;
+const about = { kind: 1, title: 'it holds', before: 'It broke.' } as const;
 const makeCase = (number: number, title = 'it holds'): Case => ({
   ...about,
   ...{ number, title, setup: 'function', play: () => Promise.resolve('It holds.') },

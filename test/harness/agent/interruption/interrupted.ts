@@ -44,14 +44,17 @@ function compared(one: InterruptedAction, want: Observation, { seen, steps }: En
     .map((d) => show(d).replace('upstream:', 'whole:   ').replace('ours:', 'again:'));
 }
 
+/** The default run kills at one step, and the next commit's run at the next step. */
 export const interruptedAnywhere = (one: InterruptedAction): Case<Rig> => ({
   name: `interrupted anywhere: ${one.name}`,
   level: one.level ?? 'full',
-  play: async (rig) => {
+  labels: ['data-safety'],
+  play: async (rig, { level, sample }) => {
     const whole = await ending(rig, one, 0);
     if (whole.steps.length === 0) return ['it has no steps: nothing is tested'];
     const problems: string[] = [];
-    for (let n = 1; n <= whole.steps.length; n++)
+    const all = whole.steps.map((_, index) => index + 1);
+    for (const n of level === 'full' ? all : [(sample % all.length) + 1])
       problems.push(...compared(one, whole.seen, await ending(rig, one, n)));
     return problems;
   },

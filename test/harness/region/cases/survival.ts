@@ -10,7 +10,7 @@ import { expect, staysWhile, waitUntil } from '../../waiting.ts';
 const plugPulled: RegionCase = {
   name: 'the primary loses its power: the standby is promoted, the old primary fenced, no acknowledged row lost',
   from: 'bootstrapped',
-  level: 'default',
+  level: 'full',
   ends: 'otherwise',
   play: async (stage) => {
     const survived = await survive(stage, (primary) => stage.testbed.power('off', primary));
@@ -31,6 +31,7 @@ const serverKilled: RegionCase = {
   name: 'the primary’s postmaster is killed: the standby is promoted and serves',
   from: 'bootstrapped',
   level: 'default',
+  covers: ['cleanup'],
   ends: 'otherwise',
   play: async (stage) => {
     const kill = ['sh', '-c', 'kill -9 $(head -n1 /var/lib/postgresql/*/main/postmaster.pid)'];
@@ -40,6 +41,8 @@ const serverKilled: RegionCase = {
     // asynchronous: a commit may be acknowledged while the WAL sender has died already (measured upstream: 1 run in 3)
     expectKept(survived, 1);
     expect(survived.fenced.length === 0, 'a node was fenced for a server that only died');
+    // Without this, the node would return only after the failure has expired.
+    await stage.must(survived.after, ['cfha', 'cleanup', '--yes']);
     await untilFollows(stage, survived.before);
   },
 };

@@ -19,7 +19,7 @@ import { twins } from './twins.ts';
 const refusesFiles: readonly RegionCase[] = wrongFiles.map(({ name, edit, says }) => ({
   name: `a region file with ${name} is refused before anything is touched`,
   from: 'bare',
-  level: 'default',
+  level: 'sampled',
   ends: 'as it began',
   play: (stage) => expectRefusal(stage, () => tryFile(stage, edit), says),
 }));
@@ -29,7 +29,7 @@ const asItIs = (stage: Stage) => tryFile(stage, (text) => text);
 const unreachable: RegionCase = {
   name: 'a node that ssh cannot reach is named before anything is touched',
   from: 'bare',
-  level: 'default',
+  level: 'sampled',
   ends: 'as it began',
   play: async (stage) => {
     await stage.testbed.net('cut', stage.nodes[1]);
@@ -59,7 +59,7 @@ nodelist {
 const foreignCluster: RegionCase = {
   name: 'a node of another cluster is refused before anything is touched',
   from: 'bare',
-  level: 'default',
+  level: 'sampled',
   ends: 'otherwise',
   play: async (stage) => {
     await stage.must(stage.nodes[1], ['tee', '/etc/corosync/corosync.conf'], { input: foreignConf });
@@ -83,7 +83,7 @@ const foreignData: RegionCase = {
 const plans: RegionCase = {
   name: '--plan prints what would be done and changes nothing',
   from: 'bare',
-  level: 'default',
+  level: 'sampled',
   ends: 'as it began',
   play: async (stage) => {
     const plan = async () => {

@@ -17,7 +17,6 @@ export const elections: readonly Scenario[] = [
   {
     name: 'election: two standbys, one ahead',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       ...transition('stop', 'n2', { exit: 0 }),
@@ -70,7 +69,6 @@ export const notices: readonly Scenario[] = [
   {
     name: 'notify: every kind, to a primary and to a standby',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       ...['n1', 'n2'].flatMap((node) =>
@@ -87,7 +85,6 @@ export const notices: readonly Scenario[] = [
     name: 'notify: a node with newer data keeps itself out',
     parameters: triple('sync'),
     nodes: three,
-    level: 'default',
     steps: [
       ...quick('n2', 'n3'),
       attribute('n2', attr('master-baseline'), '0000000001000000'),

@@ -307,7 +307,6 @@ const scenario = (mode: string, { name, steps, parameters, deviates }: Row): Sce
   parameters: parameters ?? {},
   nodes: parameters?.['node_list'] === undefined ? ['n1'] : ['n1', 'n2'],
   steps,
-  level: 'default',
   ...(deviates === undefined ? {} : { deviates }),
 });
 

@@ -266,5 +266,5 @@ export function generated(seed: number): Scenario {
   }
   timePasses(world);
   const deviates = deviating[seed] ?? [];
-  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates, level: 'sampled' };
+  return { name: `sequence ${seed}`, parameters, nodes: names, steps: world.steps, deviates };
 }

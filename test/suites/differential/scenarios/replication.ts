@@ -25,7 +25,6 @@ import { attr, quick, rounds, three, triple } from '../../../harness/agent/scena
 const lost = (mode: string): Scenario => ({
   name: `${mode}: a standby is lost and comes back`,
   parameters: pair(mode),
-  level: mode === 'sync' ? 'default' : 'full',
   steps: [
     ...quick('n2'),
     monitor('n1', { exit: 8 }),
@@ -75,7 +74,6 @@ type Refused = Readonly<{ mode: string; deviation: string; env?: Readonly<Record
 const refused = (name: string, { mode, deviation, env = {} }: Refused, steps: readonly Step[]): Scenario => ({
   name: `${mode}: ${name}`,
   parameters: pair(mode),
-  level: 'default',
   steps: [...quick('n2'), monitor('n1', { exit: 8 }), ...steps, act('promote', 'n2', { upstream: 0, ours: 1, env })],
   deviates: [{ id: deviation, where: /^promote on n2 · /, parts: true }],
 });
@@ -108,7 +106,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: start of a former primary that has nothing of its own',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -123,7 +120,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'sync: contact to the standby is lost',
     parameters: pair('sync'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -151,7 +147,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: the position of a lost node is still published',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -165,7 +160,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: a standby is promoted behind the cluster’s back',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -178,7 +172,6 @@ const matters: readonly Scenario[] = [
     name: 'sync: three nodes, the second standby takes over from the first',
     parameters: triple('sync'),
     nodes: three,
-    level: 'default',
     steps: [
       ...quick('n2', 'n3'),
       monitor('n1', { exit: 8 }),
@@ -199,7 +192,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: promotion by a restart',
     parameters: pair('async', { restart_on_promote: 'true' }),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -214,7 +206,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: the state of the WAL receiver is published',
     parameters: pair('async', { check_wal_receiver: 'true' }),
-    level: 'default',
     steps: [
       probe('n1', { exit: 7, says: 'probe of a stopped server' }),
       act('stop', 'n1', { exit: 0 }),
@@ -253,7 +244,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: the lock is removed when no other node runs',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       ...quick(),
       ...transition('demote', 'n1', { exit: 0 }),
@@ -333,7 +323,6 @@ const matters: readonly Scenario[] = [
   {
     name: 'sync: quorum commit set by hand',
     parameters: pair('sync'),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -346,14 +335,12 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: values with quotes and backslashes',
     parameters: pair('async', { restore_command: "cp 'a b' %p", archive_cleanup_command: 'x\\y' }),
-    level: 'default',
     steps: [act('start', 'n1', { upstream: 124, ours: 0, limitMs: 6000, says: 'start with quotes' })],
     deviates: [{ id: 'D13', where: /^start with quotes · / }],
   },
   {
     name: 'async: data of PostgreSQL 12',
     parameters: pair('async'),
-    level: 'default',
     steps: [
       file('n1', 'data/PG_VERSION', '12\n'),
       act('validate-all', 'n1', {
@@ -381,7 +368,6 @@ const matters: readonly Scenario[] = [
     name: 'single: directories that start makes',
     parameters: { logfile: '@node/pg.log' },
     nodes: ['n1'],
-    level: 'default',
     steps: [
       configure('n1', "#stats_temp_directory = '@node/stats'"),
       act('start', 'n1', { exit: 0 }),

@@ -8,7 +8,6 @@ export const slaves: readonly Scenario[] = [
   {
     name: 'slave: a standby of a server outside the cluster',
     parameters: { rep_mode: 'slave', master_ip: '@side/vip', primary_conninfo_opt: 'keepalives=1' },
-    level: 'default',
     steps: [
       act('start', 'n1', { exit: 0, env: standalone }),
       sql('n1', written),
@@ -27,14 +26,12 @@ export const slaves: readonly Scenario[] = [
     name: 'slave: without the directory of the agent',
     parameters: { rep_mode: 'slave', master_ip: '@side/vip' },
     nodes: ['n1'],
-    level: 'default',
     steps: [act('start', 'n1', { upstream: 1, ours: 0, says: 'start without tmpdir' })],
     deviates: [{ id: 'D12', where: /^start without tmpdir · / }],
   },
   {
     name: 'slave: from a base backup',
     parameters: { rep_mode: 'slave', master_ip: '@side/vip' },
-    level: 'default',
     steps: [
       act('start', 'n1', { exit: 0, env: standalone }),
       sql('n1', written),
@@ -47,7 +44,6 @@ export const slaves: readonly Scenario[] = [
   {
     name: 'single: from a base backup',
     parameters: {},
-    level: 'default',
     steps: [
       act('start', 'n1', { exit: 0 }),
       sql('n1', written),

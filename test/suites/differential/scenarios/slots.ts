@@ -18,7 +18,6 @@ export const slots: readonly Scenario[] = [
   {
     name: 'async: replication slots',
     parameters: pair('async', { replication_slot_name: 'slot' }),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),
@@ -69,7 +68,6 @@ export const slots: readonly Scenario[] = [
   {
     name: 'async: a slot that was dropped by hand',
     parameters: pair('async', { replication_slot_name: 'slot' }),
-    level: 'default',
     steps: [
       ...quick('n2'),
       monitor('n1', { exit: 8 }),

@@ -50,7 +50,6 @@ const returned = (mode: 'async' | 'sync'): TestbedCase => ({
   mode,
   title: `a unit starts the former primary’s server at boot (${mode}): the new primary continues, the former one follows`,
   before: 'The probe took the role from the new primary, which was rewound: 846 of 5650 acknowledged rows were gone.',
-  level: mode === 'async' ? 'default' : 'full',
   play: async ({ region, say }) => {
     const { stage, primary, standby } = region;
     await plantUnit(region, primary);
@@ -83,7 +82,6 @@ function besidePromoted(timeline: number, probe: boolean, mode: string): Functio
     setup: 'function',
     title: `a ${probe ? 'probe' : 'monitor'} finds a primary on timeline ${timeline} beside a promoted one (${mode}): it claims nothing`,
     before: 'It gave itself the score 1000 and LATEST, and the promoted one -INFINITY and DISCONNECT.',
-    level: 'default',
     play: () => {
       const promoted = aNode('db2', {
         dataStatus: 'LATEST',

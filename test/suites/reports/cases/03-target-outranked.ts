@@ -22,7 +22,6 @@ const leftOn = (when: string, from: number): ServersCase => ({
   setup: 'servers',
   title: `a standby is started with recovery_target_time ${when} and recovery_target_action promote in postgresql.auto.conf`,
   before: 'The first commit after the target promoted the standby; with a target in the past the server did not start.',
-  level: from < 0 ? 'default' : 'full',
   play: async ({ cluster }) => {
     const pair = await cluster({});
     await pair.replicates();
@@ -49,7 +48,6 @@ const onPrimary: ServersCase = {
   setup: 'servers',
   title: 'a primary has a recovery target and settings of pg_basebackup -R in postgresql.auto.conf, and is demoted',
   before: 'As a standby it stopped at the target, or asked the host in the file.',
-  level: 'full',
   play: async ({ cluster }) => {
     const pair = await cluster({ parameters: { demote_to: 'standby' } });
     await pair.replicates();

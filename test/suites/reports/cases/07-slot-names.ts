@@ -25,7 +25,6 @@ export const cases: readonly Case[] = [
     title: 'nodes whose slots PostgreSQL cannot name, or whose slots have one name, are refused by validation',
     before:
       'Names of 76 characters and two nodes with one slot were found at a promotion, which failed, or not at all.',
-    level: 'default',
     play: () => {
       for (const parameters of refused) {
         const found = validateAction('start', aCall(parameters), machine);
@@ -42,7 +41,6 @@ export const cases: readonly Case[] = [
     setup: 'servers',
     title: 'a slot that cannot be made fails no promotion, and is made by a later monitor',
     before: 'The promotion failed after the server had been promoted, on each node in turn.',
-    level: 'default',
     play: async ({ cluster }) => {
       const parameters = { replication_slot_name: 'cf', start_opt: '-c max_replication_slots=1' };
       const pair = await cluster({ parameters });

@@ -10,7 +10,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: 'the slot of a standby that is away is dropped by hand: it is made again, and the standby streams',
     before: 'The slot came back with the next promotion only; until then the standby did not stream.',
-    level: 'default',
     play: async ({ cluster }) => {
       const pair = await cluster({ parameters: { replication_slot_name: 'cf' } });
       await pair.replicates();

@@ -22,7 +22,6 @@ export const cases: readonly TestbedCase[] = [
     setup: 'testbed',
     title: 'restore_command hangs on the standby when the primary’s plug is pulled: the standby is promoted',
     before: 'The promotion failed after 56 s, and the next start hung as well: no primary 160 s after the plug.',
-    level: 'full',
     play: async ({ region }) => {
       const { stage } = region;
       const { primary, standby } = await region.configure('restore_command=test -e /tmp/hang && sleep 120; exit 1');
@@ -43,7 +42,6 @@ export const cases: readonly TestbedCase[] = [
     title: 'a promotion that cannot succeed leaves the region electable: the former primary comes back and is promoted',
     before:
       'The failing node had disqualified the former primary, which came back with all data and could not be chosen.',
-    level: 'full',
     play: async ({ region }) => {
       const { stage, primary, standby } = region;
       const report = await region.whileWriting(async () => {

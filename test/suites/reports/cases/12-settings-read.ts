@@ -27,7 +27,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: 'the files of a server with all that their language has are read as the server reads them',
     before: 'Nothing read what comes after the agent’s own line.',
-    level: 'default',
     play: async ({ cluster }) => {
       const pair = await cluster({});
       await pair.replicates();

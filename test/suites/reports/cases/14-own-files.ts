@@ -69,7 +69,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: `configuration and keys in the data directory are the node's own after a ${way}`,
     before: 'The node came back with the configuration and the keys of the other one, and often did not start.',
-    level: way === 'rewind' ? 'default' : 'full',
     play: async ({ cluster }) => {
       const pair = await cluster({ parameters: { rejoin: way } });
       await part(pair);
@@ -84,7 +83,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: 'no rewind is started where the service user may not write a file',
     before: 'pg_rewind ended half-way, and the data were neither the old nor the new.',
-    level: 'full',
     play: async ({ cluster }) => {
       const pair = await cluster({ parameters: { rejoin: 'rewind' } });
       await part(pair);

@@ -128,7 +128,6 @@ export const cases: readonly ServersCase[] = [
     title: 'a subscriber continues after a killed primary, and after a switchover back',
     before:
       'A former primary kept its slot, which stopped the synchronisation: the second failover lost the subscriber.',
-    level: 'default',
     play: async ({ cluster }) => {
       const feed = new Feed(await cluster({ major: 17, nodes: ['n1', 'n2', 'g'], parameters }));
       await feed.begin();
@@ -148,7 +147,6 @@ export const cases: readonly ServersCase[] = [
     title: 'a subscriber has no row that a standby lacks, and waits for a lost standby only until that is fenced',
     before:
       'A subscriber had rows that the region lost in a failover; or a lost standby stopped every subscriber for ever.',
-    level: 'default',
     play: async ({ cluster }) => {
       const feed = new Feed(await cluster({ major: 17, nodes: ['n1', 'n2', 'g'], parameters }));
       const { region } = feed;

@@ -39,7 +39,6 @@ export const cases: readonly (FunctionCase | ServersCase)[] = [
     setup: 'function',
     title: 'the nodes have different versions of glibc: cfha verify reports it as critical',
     before: 'Nothing compared the libraries that sort text.',
-    level: 'default',
     play: () => {
       const nodes = [aNode('db1'), aNode('db2', { platform: aPlatform({ libraries: { glibc: '2.41', ICU: '76' } }) })];
       return Promise.resolve(`${judged('GLIBC_ALIKE', nodes)}.`);
@@ -51,7 +50,6 @@ export const cases: readonly (FunctionCase | ServersCase)[] = [
     setup: 'servers',
     title: 'a database has another version of its collation recorded than its server has: cfha verify names both',
     before: 'Nothing read the recorded versions.',
-    level: 'default',
     play: async ({ cluster }) => {
       const pair = await cluster({ mode: 'async' });
       await pair.replicates();

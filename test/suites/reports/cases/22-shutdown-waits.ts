@@ -30,7 +30,6 @@ export const cases: readonly TestbedCase[] = [
     setup: 'testbed',
     title: 'a receiver that is no peer is frozen: a switchover is refused with its name',
     before: 'The shutdown waited for it about 50 s, and was then no clean one.',
-    level: 'full',
     play: async ({ region }) => {
       const { primary } = region;
       const receive =
@@ -53,7 +52,6 @@ export const cases: readonly TestbedCase[] = [
     setup: 'testbed',
     title: '100 segments wait for a slow archiver: a switchover is refused with their number',
     before: 'The shutdown waited for the archiver about 50 s, and was then no clean one.',
-    level: 'full',
     play: async ({ region }) => {
       const { primary } = await region.configure('start_opt=-c archive_mode=on -c max_wal_size=8GB');
       await region.sql(primary, "alter system set archive_command = 'sleep 3'");

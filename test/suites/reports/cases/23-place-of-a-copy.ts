@@ -16,7 +16,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'verify and status report a mount point in the data directory as soon as rejoin allows a clone',
     before: 'It was found only when the clone was due, which was then refused.',
-    level: 'default',
     play: () => {
       const nodes = [aNode('db1'), aNode('db2', { copyObstacle: why })];
       const verdict = (cib: string) =>

@@ -39,7 +39,6 @@ const restarted: ServersCase = {
   setup: 'servers',
   title: 'a standby is started with smaller limits than its primary has written into the WAL',
   before: 'Replay paused, or the server did not start again: insufficient parameter settings.',
-  level: 'default',
   play: async ({ cluster }) => {
     const pair = await cluster({ parameters: { rejoin: 'rewind' } });
     await started(pair);
@@ -66,7 +65,6 @@ const promotedBelow: ServersCase = {
   setup: 'servers',
   title: 'replay of a standby is paused for smaller limits, rejoin=manual, and the primary is lost',
   before: 'The promotion ended the server: no primary until an administrator mended the file.',
-  level: 'default',
   play: async ({ cluster }) => {
     const pair = await cluster({});
     await started(pair);

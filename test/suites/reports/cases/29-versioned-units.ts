@@ -25,7 +25,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'units of any name that start PostgreSQL on the data are found by their command',
     before: 'Only postgresql.service was asked for.',
-    level: 'default',
     play: () => {
       const stdout = `starters ${Buffer.from(shown).toString('base64')}\nend\n`;
       const starters = parseStarters(parseScriptOutput({ code: 0, stdout, stderr: '' }));

@@ -24,7 +24,6 @@ const installed: TestbedCase = {
   setup: 'testbed',
   title: 'the real needrestart and unattended-upgrades are reported until they exclude the cluster',
   before: 'Nothing looked at them, and no page named them.',
-  level: 'full',
   play: async ({ region: { stage, standby, sh } }) => {
     await offered(stage, standby, programs);
     await sh(
@@ -51,7 +50,6 @@ export const cases: readonly Case[] = [
     setup: 'function',
     title: 'needrestart, unattended-upgrades and dnf-automatic that restart the cluster are found',
     before: 'Nothing looked at them, and no page named them.',
-    level: 'default',
     play: () => {
       const needrestart = { mode: 'a', units: ['corosync.service', 'pacemaker.service'] };
       const all: readonly (readonly [string, string, Partial<PlatformFacts>])[] = [

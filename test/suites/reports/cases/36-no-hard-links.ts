@@ -13,7 +13,6 @@ const refused = (code: string): FunctionCase => ({
   setup: 'function',
   title: `the archive’s file system answers ${code} to a hard link: the segment is refused with that reason`,
   before: 'This was handled: the archive refused with a message.',
-  level: 'default',
   play: () => {
     const at = place();
     const linkSync = (): void => {

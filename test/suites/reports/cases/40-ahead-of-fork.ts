@@ -49,7 +49,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: 'a stopped standby is ahead of the new primary’s fork: its start rewinds it, and it follows',
     before: 'This was handled with rejoin=rewind.',
-    level: 'full',
     play: async (context) => {
       const region = await promoteBehind(context, [act('stop', 'n3'), leave('n3')]);
       await region.does(join_('n3'));
@@ -63,7 +62,6 @@ export const cases: readonly ServersCase[] = [
     setup: 'servers',
     title: 'a running standby is ahead of the new primary’s fork: it is restarted, rewound, and follows',
     before: 'Its WAL receiver stayed connected, so the monitor never compared its WAL, and it never streamed.',
-    level: 'default',
     play: async (context) => {
       const region = await promoteBehind(context, []);
       await untilOnAhead(region, 'the WAL receiver of n3 idles', async () => {

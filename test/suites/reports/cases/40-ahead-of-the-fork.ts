@@ -26,7 +26,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'a standby that is ahead of the fork is restarted to be rewound; with rejoin=manual it stays as it is',
     before: 'This was handled.',
-    level: 'default',
     play: async () => {
       const [exit, code] = await monitored('rewind');
       expect(exit === 'generic' && code === 'CANNOT_FOLLOW', `rejoin=rewind: ${exit} ${code}`);

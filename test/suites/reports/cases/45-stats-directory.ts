@@ -34,7 +34,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'stats_temp_directory is made wherever it is configured, by the server’s user and not by root',
     before: 'It was read from the main file only, and root made any directory that it named and gave it away.',
-    level: 'default',
     play: async () => {
       const place = mkdtempSync(join(tmpdir(), 'cfha-stats-'));
       try {

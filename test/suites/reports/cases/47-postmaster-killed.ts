@@ -12,7 +12,6 @@ export const cases: readonly ServersCase[] = [
     title:
       'the postmaster of the primary is killed: its monitor reports it as not running, and the standby is promoted',
     before: 'This was handled: the state was judged by processes.',
-    level: 'default',
     play: async ({ cluster }) => {
       const pair = await cluster({ mode: 'async' });
       await pair.replicates();

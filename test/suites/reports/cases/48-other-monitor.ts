@@ -13,7 +13,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'the docs tell an administrator to switch the application’s own failover monitor off',
     before: 'No page told it, and the monitor polled for minutes and rewrote database.yml.',
-    level: 'default',
     play: () => {
       const text = readFileSync(page, 'utf8');
       expect(text.includes('evm-failover-monitor') && text.includes('database.yml'), `${page} does not tell it`);

@@ -13,7 +13,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'cfha status without a primary names no standby that there is none, and tells the choice',
     before: '"Will a failover work? yes:  streams", and advice that ended where it began.',
-    level: 'default',
     play: () => {
       const view = aView({ nodes: [out('db1'), out('db2')] });
       const { code, failover, todo } = judgeRegion(view, { local: undefined, fencing: undefined, now: new Date(0) });

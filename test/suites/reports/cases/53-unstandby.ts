@@ -15,7 +15,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'a former primary that is being started is not taken for promoted',
     before: 'cfha unstandby ended with "db2 is the primary", exit code 0, when db1 was; agents read the same.',
-    level: 'default',
     play: () => {
       const view = parseRegionView({ code: 0, stdout: readFileSync(recorded, 'utf8'), stderr: '' }, undefined);
       const roles = view.nodes.map(({ name, role }) => `${name}: ${role ?? 'stopped'}`).join(', ');

@@ -13,7 +13,6 @@ export const cases: readonly FunctionCase[] = [
     setup: 'function',
     title: 'the code comes first, and cfha reads it there and where agents before had it',
     before: 'crm_mon showed "… without loss [HANDOVER_IN".',
-    level: 'default',
     play: () => {
       const cut = formatExitReason(long);
       expect(
