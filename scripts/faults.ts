@@ -294,7 +294,7 @@ const environmentFaults: readonly Fault[] = [
   fault(80, 'data of PostgreSQL 12, whose programs lack options that the agent needs', [test('suites/reports/cases/35-postgresql-12.ts', 'PostgreSQL 12 is refused'), test('suites/differential/scenarios/replication.ts', 'data of PostgreSQL 12')]),
   fault(81, 'the configuration is outside the data directory, a standby.signal remains, and a killed primary is rewound', [test('suites/reports/cases/37-configuration-outside.ts', 'rewound')]),
   fault(82, 'quotes, backslashes and blanks in the replication user’s name and password', [test('suites/reports/cases/38-quoted-name.ts', 'scram-sha-256')]),
-  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('suites/reports/cases/40-ahead-of-the-fork.ts', 'ahead of the fork'), test('suites/reports/cases/40-ahead-of-fork.ts', 'a running standby is ahead')]),
+  fault(83, 'a standby has replayed more than the new primary had when it was promoted', [test('suites/reports/cases/40-restart-for-rewind.ts', 'ahead of the fork'), test('suites/reports/cases/40-ahead-standby-rewound.ts', 'a running standby is ahead')]),
   fault(84, 'the WAL that a rewind needs was removed', [test('suites/reports/cases/41-rewind-without-wal.ts', 'ends in a copy')]),
   fault(85, 'the tmpdir of rep_mode=slave is missing', [test('suites/reports/cases/46-slave-without-tmpdir.ts', 'tmpdir')]),
   fault(86, 'another product’s failover monitor polls the servers', [test('suites/reports/cases/48-other-monitor.ts', 'failover monitor')], 'switch it off: operations.md, Another monitor that fails over'),

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Level } from '../suite/entry.ts';
+import { waitUntil } from '../waiting.ts';
 import { callAgent } from './call.ts';
 import type { Deviation } from './compare.ts';
 import { beginTransition, forget, metaAttributes, nodesInRole, notifyEnvironment, record } from './pacemaker.ts';
@@ -194,8 +195,7 @@ export const follow = (node: string, name: string): Step =>
       .unref();
     const rows = () =>
       ask(side, node, `select 1 from pg_stat_replication where application_name = '${name}' and state = 'streaming'`);
-    for (let tries = 0; tries < 400 && (await rows())?.length !== 1; tries++)
-      await new Promise((resolve) => setTimeout(resolve, 50));
+    await waitUntil(`${name} streams`, async () => (await rows())?.length === 1, 60);
   });
 
 /** Some WAL on a primary. */

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, readdirSync, readlinkSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
-import { until } from '../testbed/processes.ts';
+import { becomesTrue } from '../waiting.ts';
 import { family, kill } from './call.ts';
 import { dataFolder, socketFolder, vipNode, type Side } from './side.ts';
 
@@ -81,7 +81,7 @@ export async function takeAllConnections(side: Side, node: string): Promise<void
     }
     return taken >= limit;
   };
-  if (!(await until(takeOne, { seconds: 120, everyMs: 5 })))
+  if (!(await becomesTrue(takeOne, { seconds: 120, everyMs: 5 })))
     throw new Error(`${node} accepted only ${taken} of ${limit} connections: ${failure}`);
 }
 
@@ -169,7 +169,7 @@ export async function crash(side: Side, node: string): Promise<void> {
   if (pid === undefined) return;
   const members = family(pid);
   members.forEach(kill);
-  await until(() => !members.some(alive), { seconds: 8, everyMs: 10 });
+  await becomesTrue(() => !members.some(alive), { seconds: 8, everyMs: 10 });
 }
 
 /** A process that has ended counts as long as its parent has not taken note: kill -0, which upstream asks, finds it. */
@@ -196,7 +196,7 @@ const caughtUp = (standby: Row, primary: Row) => standby.receiving === true && s
 
 /** Waits until every standby that can stream does, and has everything; gives up on those that cannot. */
 export async function settle(side: Side, limitMs = 2500): Promise<void> {
-  await until(async () => !(await unsettled(side)), { seconds: limitMs / 1000, everyMs: 40 });
+  await becomesTrue(async () => !(await unsettled(side)), { seconds: limitMs / 1000, everyMs: 40 });
 }
 
 /** The process ids of a side's servers end here, however they are. */

@@ -1,12 +1,14 @@
 // Servers with checksums and a WAL archive, and the commands backup, maintenance and scan beside them.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ourAgent } from '../agent/programs.ts';
 import type { Rig } from '../agent/side.ts';
-import { follow, must, promote, sql, start, stop, type Instance } from '../postgres/instance.ts';
-import { expect, waitUntil } from '../waiting.ts';
+import { follow, must, promote, readValue, sql, start, stop, untilTrue, type Instance } from '../postgres/instance.ts';
+import { expect } from '../waiting.ts';
+
+export { readValue, untilTrue };
 
 export type World = {
   readonly rig: Rig;
@@ -48,8 +50,7 @@ export function addServer({ rig, root, servers }: World): Instance {
 }
 
 export async function startServer(server: Instance, settings = ''): Promise<Instance> {
-  appendFileSync(join(server.data, 'postgresql.conf'), `unix_socket_directories = '${server.folder}'\n${settings}\n`);
-  expect(await start(server), `${server.name} does not start`);
+  await start(server, `unix_socket_directories = '${server.folder}'\n${settings}`);
   return server;
 }
 
@@ -73,14 +74,6 @@ export async function startStandby(world: World, primary: Instance): Promise<Ins
   await untilReplayed(primary, await startServer(server));
   return server;
 }
-
-/** Returns the first value of a query as text. */
-export async function readValue(server: Instance, query: string): Promise<string> {
-  return (await sql<{ value: string | null }>(server, `select (${query})::text as value`))[0]?.value ?? '';
-}
-
-export const untilTrue = (server: Instance, query: string) =>
-  waitUntil(query, async () => (await readValue(server, query)) === 'true', 300);
 
 export async function untilReplayed(primary: Instance, standby: Instance): Promise<void> {
   const end = await readValue(primary, 'pg_current_wal_flush_lsn()');

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { ourAgent } from '../agent/programs.ts';
 import type { Rig } from '../agent/side.ts';
 import { copied, follow, port, postgres, start, stop, type Instance } from '../postgres/instance.ts';
+import { becomesTrue, waitUntil } from '../waiting.ts';
 
 export type Served = { readonly instance: Instance; readonly port: number; serve: ChildProcess };
 export type Site = {
@@ -47,13 +48,13 @@ async function served(site: Site, instance: Instance): Promise<Served> {
   const at = freePort();
   const one = { instance, port: at, serve: serve(instance, at) };
   site.all.push(one);
-  await until('cfha serve answers', async () => (await probe(one, '/health')).status === 200);
+  await waitUntil('cfha serve answers', async () => (await probe(one, '/health')).status === 200, 20);
   return one;
 }
 
 export async function primary(site: Site): Promise<Served> {
   const instance = await copied(site.rig, 'primary', { data: site.rig.base, root: site.root });
-  if (!(await start(instance))) throw new Error('the primary does not start');
+  await start(instance);
   return served(site, instance);
 }
 
@@ -71,7 +72,7 @@ export async function standbyOf(site: Site, of: Served, name = 'standby'): Promi
   if (code !== 0) throw new Error(err);
   const instance = await copied(site.rig, name, { data: backup, root: site.root });
   follow(instance, of.instance);
-  if (!(await start(instance))) throw new Error('the standby does not start');
+  await start(instance);
   return served(site, instance);
 }
 
@@ -93,21 +94,14 @@ export function probe({ port: at }: Pick<Served, 'port'>, path: string): Promise
   });
 }
 
-/** Waits until it is so, and returns after how many ms it was. */
-export async function until(what: string, is: () => Promise<boolean>, seconds = 20): Promise<number> {
+/** Waits until a path has that status, and returns the milliseconds that this took. */
+// eslint-disable-next-line max-params -- where, what, which, how long
+export async function untilAnswer(one: Served, path: string, status: number, seconds = 20): Promise<number> {
   const began = performance.now();
-  while (!(await is())) {
-    if (performance.now() - began > seconds * 1000) throw new Error(`${what}: not after ${seconds} s`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  return performance.now() - began;
+  const hasStatus = async () => (await probe(one, path)).status === status;
+  if (await becomesTrue(hasStatus, { seconds, everyMs: 20 })) return performance.now() - began;
+  throw new Error(`${path} is not ${status} within ${seconds} s, but ${JSON.stringify((await probe(one, path)).body)}`);
 }
-
-/** Until a question has that answer. */
-export const untilAnswer = (one: Served, path: string, status: number, seconds = 20): Promise<number> => // eslint-disable-line max-params -- where, what, which, how long
-  until(`${path} is ${status}`, async () => (await probe(one, path)).status === status, seconds).catch(async (error: unknown) => {
-    throw new Error(`${String(error)}, but ${JSON.stringify((await probe(one, path)).body)}`);
-  }); // prettier-ignore
 
 export function postmaster({ data }: Instance): number {
   return Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[0]);

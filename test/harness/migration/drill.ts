@@ -1,7 +1,7 @@
 // From pgsql to cfpgsql and back in a region built by hand, with a client that never stops writing.
 import { primaryOf } from '../region/seen.ts';
 import { untilHealthy, type Stage } from '../region/stage.ts';
-import { expectKept, survive, describeReport } from '../region/survived.ts';
+import { describeReport, expectKept, survive, untilMoreRows } from '../region/survived.ts';
 import { limitSteadyGap } from '../suite/steady-gap.ts';
 import { expect } from '../waiting.ts';
 import { beginByHand, shell } from './by-hand.ts';
@@ -15,7 +15,6 @@ import {
   postmasters,
   rowsOn,
   untilMonitored,
-  untilMoreRows,
   untilPoweredOn,
   type AgentName,
 } from './words.ts';

@@ -87,11 +87,6 @@ export async function rowsOn(stage: Stage, node: string): Promise<number> {
   return Number(await shell(stage, node, script).catch(() => '0')); // before the client has made the table
 }
 
-export async function untilMoreRows(stage: Stage, node: string, more: number): Promise<void> {
-  const before = await rowsOn(stage, node);
-  await waitUntil(`${more} more rows on ${node}`, async () => (await rowsOn(stage, node)) >= before + more, 60);
-}
-
 /** `cfha migrate` on a node. `until`: kill -9 when it says a line like that. */
 export async function migrate(
   stage: Stage,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
 import type { Rig } from '../agent/side.ts';
+import { waitUntil } from '../waiting.ts';
 
 const run = promisify(execFile);
 
@@ -56,7 +57,17 @@ export async function copied(rig: Rig, name: string, from: { data: string; root:
 
 export const isUp = ({ data }: Instance): boolean => existsSync(join(data, 'postmaster.pid'));
 
-export async function start(instance: Instance): Promise<boolean> {
+export const readLog = ({ folder }: Instance): string => readFileSync(join(folder, 'log'), 'utf8');
+
+/** Adds the settings to postgresql.conf, and starts the server. If it does not start, the error has the end of its log. */
+export async function start(instance: Instance, settings?: string): Promise<void> {
+  if (settings !== undefined) appendFileSync(join(instance.data, 'postgresql.conf'), `${settings}\n`);
+  if (!(await tryStart(instance)))
+    throw new Error(`${instance.name} does not start:\n${readLog(instance).slice(-2000)}`);
+}
+
+/** Starts a server that may have a reason to refuse. Returns true if it runs. */
+export async function tryStart(instance: Instance): Promise<boolean> {
   const { rig, data, folder } = instance;
   const { code } = await postgres(rig, ['pg_ctl', '-D', data, '-l', join(folder, 'log'), '-w', '-t', '30', 'start']);
   return code === 0;
@@ -94,6 +105,14 @@ export async function sql<R extends pg.QueryResultRow>(instance: Instance, text:
     await client.end().catch(() => undefined);
   }
 }
+
+/** Returns the first value of a query as text. */
+export async function readValue(instance: Instance, query: string): Promise<string> {
+  return (await sql<{ value: string | null }>(instance, `select (${query})::text as value`))[0]?.value ?? '';
+}
+
+export const untilTrue = (instance: Instance, query: string, what = query) =>
+  waitUntil(what, async () => (await readValue(instance, query)) === 'true', 300);
 
 /** The whole directory, to try something destructive on. */
 export function spare(instance: Instance): string {

@@ -3,7 +3,20 @@ import { closeSync, fsyncSync, openSync, readFileSync, rmSync, statSync, writeSy
 import { join } from 'node:path';
 import { kill, family } from '../agent/call.ts';
 import type { Rig } from '../agent/side.ts';
-import { copied, follow, isUp, must, postgres, promote, sql, start, stop, type Instance } from './instance.ts';
+import { becomesTrue } from '../waiting.ts';
+import {
+  copied,
+  follow,
+  isUp,
+  must,
+  postgres,
+  promote,
+  sql,
+  start,
+  stop,
+  tryStart,
+  type Instance,
+} from './instance.ts';
 import { lastFile, walFiles } from './wal.ts';
 
 /** Mulberry32: the same seed makes the same history. */
@@ -50,7 +63,7 @@ export async function crash(instance: Instance): Promise<void> {
   const pid = Number(readFileSync(join(instance.data, 'postmaster.pid'), 'utf8').split('\n')[0]);
   const members = family(pid);
   members.forEach(kill);
-  for (let tries = 0; tries < 300 && members.some(alive); tries++) await new Promise((done) => setTimeout(done, 10));
+  await becomesTrue(() => !members.some(alive), { seconds: 8, everyMs: 10 });
   rmSync(join(instance.data, 'postmaster.pid'), { force: true });
 }
 
@@ -165,7 +178,7 @@ const deeds: readonly Deed[] = [
         world.roll,
         world.instances.filter((i) => !isUp(i)),
       );
-      return one !== undefined && (await start(one)) ? one.name : undefined;
+      return one !== undefined && (await tryStart(one)) ? one.name : undefined;
     },
   },
   {
@@ -182,7 +195,7 @@ const deeds: readonly Deed[] = [
       );
       if (one === undefined || primary === undefined) return undefined;
       follow(one, primary);
-      return (await start(one)) ? `${one.name} of ${primary.name}` : undefined;
+      return (await tryStart(one)) ? `${one.name} of ${primary.name}` : undefined;
     },
   },
   {
@@ -220,7 +233,7 @@ const deeds: readonly Deed[] = [
       const told = `${one.name} to ${primary.name}`;
       // Not started, it needs WAL that it does not have yet.
       if (world.roll(2) === 0) return `${told}, not started`;
-      return (await start(one)) ? told : undefined;
+      return (await tryStart(one)) ? told : undefined;
     },
   },
 ];

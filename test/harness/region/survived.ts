@@ -13,31 +13,18 @@ export type Survived = Readonly<{
   seen: Seen;
 }>;
 
-/** How many rows the client has written so far, asked on the server itself. */
-async function rowsOn(stage: Stage, node: string): Promise<number> {
-  const sql = 'select count(*) from cfha_client';
-  const psql = [
-    'env',
-    '-C',
-    '/',
-    'runuser',
-    '-u',
-    'postgres',
-    '--',
-    'psql',
-    '-XAtq',
-    '-d',
-    'vmdb_production',
-    '-c',
-    sql,
-  ];
-  const { code, stdout } = await stage.on(node, psql, { timeoutMs: 60_000 }).catch(() => ({ code: -1, stdout: '' }));
-  return code === 0 ? Number(stdout.trim()) : 0; // before the client has made the table
+/** Counts the client's rows on a node. Returns undefined while the server does not answer, or the client has not made its table. */
+async function countRows(stage: Stage, node: string): Promise<number | undefined> {
+  const psql = ['env', '-C', '/', 'runuser', '-u', 'postgres', '--', 'psql', '-XAtq', '-d', 'vmdb_production'];
+  const argv = [...psql, '-c', 'select count(*) from cfha_client'];
+  const answer = await stage.on(node, argv, { timeoutMs: 60_000 }).catch(() => undefined);
+  return answer?.code === 0 ? Number(answer.stdout) : undefined;
 }
 
 export async function untilMoreRows(stage: Stage, node: string, more: number): Promise<void> {
-  const before = await rowsOn(stage, node);
-  await waitUntil(`${more} more rows on ${node}`, async () => (await rowsOn(stage, node)) >= before + more, 180);
+  const before = await waitUntil(`${node} has the client's table`, () => countRows(stage, node), 180);
+  const hasMore = async () => ((await countRows(stage, node)) ?? before) >= before + more;
+  await waitUntil(`${more} more rows on ${node}`, hasMore, 180);
 }
 
 /** Starts the client, does the harm to the primary, waits until the other node has taken over and serves. */

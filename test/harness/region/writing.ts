@@ -1,4 +1,5 @@
 // Work on a region while a client writes.
+import { withClient } from '../testbed/client-process.ts';
 import type { Report } from '../testbed/client/gaps.ts';
 import { expect } from '../waiting.ts';
 import { untilPrimary } from './kinds/jobs.ts';
@@ -8,16 +9,11 @@ import { sql } from './words.ts';
 
 /** Does the work while a client writes. Throws if an acknowledged row is lost. */
 export async function expectNoLoss(stage: Stage, what: string, work: () => Promise<unknown>): Promise<Report> {
-  const client = stage.client(3000);
-  try {
+  const report = await withClient(stage.client(3000), async () => {
     await untilMoreRows(stage, await untilPrimary(stage), 50);
     await work();
     await untilMoreRows(stage, await untilPrimary(stage), 50);
-  } catch (error) {
-    await client.stop().catch(() => undefined);
-    throw error;
-  }
-  const report = await client.stop();
+  });
   const { missing, acknowledged, longestGap } = report;
   stage.say(`     ${what}: ${missing} of ${acknowledged} rows lost; longest gap ${longestGap.toFixed(2)} s`);
   expect(missing === 0, 'acknowledged rows are lost');

@@ -88,3 +88,23 @@ export function startClient(layout: Layout, options: ClientOptions): RunningClie
     },
   };
 }
+
+/** Does the work, stops the client in any case, and returns its report. An error of the work gets the client's figures. */
+export async function withClient(client: RunningClient, work: () => Promise<unknown>): Promise<Report> {
+  try {
+    await work();
+  } catch (error) {
+    const figures = await client.stop().then(clientText, String);
+    throw new Error(`${error instanceof Error ? error.message : String(error)}; the client: ${figures}`, {
+      cause: error,
+    });
+  }
+  return client.stop();
+}
+
+/** The client's figures in a few words. */
+export function clientText({ acknowledged, missing, unknown, longestGap, longestOwnGap }: Report): string {
+  const stalled =
+    longestGap - longestOwnGap < 0.05 ? '' : ` (${longestOwnGap.toFixed(2)} s without the machine’s stalls)`;
+  return `${acknowledged} rows acknowledged, ${unknown} unknown, ${missing} lost, longest gap ${longestGap.toFixed(2)} s${stalled}`;
+}

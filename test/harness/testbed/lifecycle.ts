@@ -1,5 +1,6 @@
 // Making a testbed and removing it.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { becomesTrue } from '../waiting.ts';
 import { groupsOf, isOccupied, killGroup, removeGroups, removeSharedGroups } from './host/cgroups.ts';
 import { definitionOf, nodesOf, type Definition } from './definition.ts';
 import { createDisk, diskExists, mountDisk, unmountDisk } from './disks/disk.ts';
@@ -9,7 +10,6 @@ import { cacheRoot, mostNodes, nodeFiles, nodeNames, stateRoot, type Layout } fr
 import { whileLocked } from './host/lock.ts';
 import { deleteNamespace, ensureSwitch, isWired } from './network.ts';
 import { isOn, powerOff, powerOn, waitUntilUp } from './node.ts';
-import { until } from './processes.ts';
 import { badUsage, Refusal } from './refusal.ts';
 import { ensureRequirements } from './host/requirements.ts';
 import { asSuite, ensureRootfs } from './disks/rootfs.ts';
@@ -85,7 +85,8 @@ export async function boot(layout: Layout, node: string, firmwareSeconds = 0): P
   const definition = definitionOf(layout);
   if (!definition) throw new Refusal(`testbed ${layout.name} is not up: scripts/testbed up --name ${layout.name}`);
   // a node on without a cable is what a killed power off leaves; one that has just been switched on gets it in a moment
-  if (isOn(layout, node) && !(await until(() => isWired(layout, node), { seconds: 3 }))) await powerOff(layout, node);
+  if (isOn(layout, node) && !(await becomesTrue(() => isWired(layout, node), { seconds: 3 })))
+    await powerOff(layout, node);
   await mountDisk(layout, node, definition.rootfs);
   completeHosts(nodeFiles(layout, node).root, nodeNames(definition.nodes));
   await powerOn(layout, node, firmwareSeconds);

@@ -1,5 +1,6 @@
 // Power of one node, and the way into it.
 import { openSync, closeSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { becomesTrue } from '../waiting.ts';
 import { createGroups, groupsOf, isOccupied, killGroup, removeGroups } from './host/cgroups.ts';
 import {
   addressOf,
@@ -12,7 +13,7 @@ import {
 } from './layout.ts';
 import { commandOnMachine, isMachine } from './machine/access.ts';
 import { unplug } from './network.ts';
-import { run, start, until, type Command } from './processes.ts';
+import { run, start, type Command } from './processes.ts';
 import { Refusal } from './refusal.ts';
 
 export const rootPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -49,7 +50,7 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
   );
   closeSync(console);
   lead.unref();
-  await until(() => isOn(layout, node) || lead.exitCode !== null, { seconds: 10, everyMs: 5 });
+  await becomesTrue(() => isOn(layout, node) || lead.exitCode !== null, { seconds: 10, everyMs: 5 });
 }
 
 /** Pulls the plug: no shutdown, no farewell on the network; the disk stays as it is. */
@@ -88,14 +89,14 @@ systemctl poweroff
 export async function shutDown(layout: Layout, node: string, seconds: number): Promise<void> {
   const command = findCommand(layout, node, ['sh', '-c', orderlyPowerOff]);
   if (command !== undefined) await run(command, { timeoutMs: seconds * 1000 });
-  await until(() => !isOn(layout, node), { seconds, everyMs: 100 });
+  await becomesTrue(() => !isOn(layout, node), { seconds, everyMs: 100 });
   await powerOff(layout, node);
 }
 
 /** Waits until the node has booted and answers to ssh. */
 export async function waitUntilUp(layout: Layout, node: string): Promise<void> {
   const seconds = isMachine(layout, node) ? 900 : 300; // a host with other work boots slowly
-  const up = await until(
+  const up = await becomesTrue(
     async () => !isOn(layout, node) || ((await hasBooted(layout, node)) && (await answersSsh(layout, node))),
     { seconds, everyMs: 200 },
   );

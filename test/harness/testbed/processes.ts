@@ -90,15 +90,3 @@ function readOr(otherwise: string, path: string): string {
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
-
-export type Patience = Readonly<{ seconds: number; everyMs?: number }>;
-
-/** Asks until the answer is yes; false if patience runs out first. */
-export async function until(question: () => Promise<boolean> | boolean, patience: Patience): Promise<boolean> {
-  const end = performance.now() + patience.seconds * 1000;
-  while (!(await question())) {
-    if (performance.now() > end) return false;
-    await sleep(patience.everyMs ?? 50);
-  }
-  return true;
-}

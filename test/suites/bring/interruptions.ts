@@ -6,14 +6,14 @@ import { join, resolve } from 'node:path';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
 import { bring, expectEqual, refusal, startRegion, type Source } from '../../harness/bootstrap/goals.ts';
 import { createSource, describeContent, startSource, stopSource, type Move } from '../../harness/bootstrap/source.ts';
-import { until } from '../../harness/testbed/processes.ts';
+import { becomesTrue } from '../../harness/waiting.ts';
 
 /** Kills a command, with all processes of its group, as soon as the file is there. */
 async function killWhen({ run: [program, ...args], input }: Command, file: string): Promise<void> {
   const child = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   child.stdin.end(input ?? '');
   const ended = once(child, 'close');
-  if (!(await until(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) || child.exitCode !== null)
+  if (!(await becomesTrue(() => existsSync(file) || child.exitCode !== null, { seconds: 600, everyMs: 5 })) || child.exitCode !== null)
     throw new Error(`the command ended without ${file}`);
   process.kill(-(child.pid ?? 0), 'SIGKILL');
   await ended;

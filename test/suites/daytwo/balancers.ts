@@ -1,14 +1,14 @@
 // The configurations of `cfha lb` and the settings of docs/clients.md, with the real programs, through a switchover and a failover.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { monitoredCase, untilFits, untilGreen, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { monitoredCase, untilGreen, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { bin, shell } from '../../harness/region/words.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { offerPackages } from '../../harness/testbed/disks/packages.ts';
 import { addressOf, adminAddress, vipAddress } from '../../harness/testbed/layout.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 const jdbcDriver = '/usr/share/java/postgresql.jar';
 const sharedAddress = '10.77.0.50';

@@ -1,10 +1,10 @@
 // The keys `monitoring.tls` and `monitoring.events.url` on nodes.
 import { readFileSync } from 'node:fs';
-import { monitoredCase, untilFits, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { withRegionFile } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 import { adminAddress } from '../../harness/testbed/layout.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 const onNodes = '/etc/ssl/monitoring.pem';
 

@@ -2,14 +2,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { median } from '../../harness/figures.ts';
-import { untilFits } from '../../harness/region/kinds/monitored.ts';
 import { stageOfRegion } from '../../harness/region/several.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { clearArchiveFindings } from '../../harness/sites/mirror.ts';
 import { layOut, pairOn, sites } from '../../harness/sites/pair.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import { expect, waitUntil } from '../../harness/waiting.ts';
+import { expect, untilFits, waitUntil } from '../../harness/waiting.ts';
 
 /** Returns the path of the fleet file. The pair has db1 and db2, the regions db3 to db8. */
 async function buildFleet(stage: Stage): Promise<string> {

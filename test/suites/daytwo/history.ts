@@ -1,9 +1,9 @@
 // The history of each ending: its entries, their causes, and phases that add up to the gap of a client.
 import { playEnding, type Ending } from '../../harness/endings/ending.ts';
 import { endings } from '../../harness/endings/endings.ts';
-import { getPath, monitoredCase, untilFits, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { getPath, monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 type Entry = Readonly<{
   event: string;

@@ -1,12 +1,13 @@
 // Tools that were written for Patroni, unmodified: Debian's check_patroni, and the configuration of HAProxy in Patroni's repository.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { monitoredCase, untilFits, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { monitoredCase, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { bin, shell } from '../../harness/region/words.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { fetchPackages } from '../../harness/testbed/disks/packages.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { must } from '../../harness/testbed/processes.ts';
+import { untilFits } from '../../harness/waiting.ts';
 
 /** Debian has the plugin from release 13 on. The plugin is pure Python, so its files run on this machine. Returns their directory. */
 async function unpackPlugin({ testbed }: Monitored): Promise<string> {

@@ -4,12 +4,11 @@ import type { StatusObject } from '../../../operate/observation/status-object.ts
 import {
   monitoredCase,
   startPrometheus,
-  untilFits,
   untilGreen,
   untilStatus,
   type Monitored,
 } from '../../harness/region/kinds/monitored.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 import { states, type ProvokedState } from './states.ts';
 
 type Evaluate = Awaited<ReturnType<typeof startPrometheus>>;

@@ -7,14 +7,13 @@ import {
   installReceiver,
   monitoredCase,
   startPrometheus,
-  untilFits,
   untilGreen,
   type Monitored,
 } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { data, shell } from '../../harness/region/words.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 import { isPromotionSince, parseLines } from './history.ts';
 
 const cfha = (region: Monitored, ...words: readonly string[]) => region.on('admin', [region.cfha, ...words]);

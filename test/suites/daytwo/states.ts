@@ -1,10 +1,11 @@
 // The states that are provoked in a region, and what its monitoring must report of each.
-import { getPath, untilFits, untilGreen, untilStatus, type Monitored } from '../../harness/region/kinds/monitored.ts';
+import { getPath, untilGreen, untilStatus, type Monitored } from '../../harness/region/kinds/monitored.ts';
 import { sqlOn } from '../../harness/region/several.ts';
 import { waitForPrimary } from '../../harness/region/until.ts';
 import { bin, data, pcs, shell, stopNode } from '../../harness/region/words.ts';
 import type { Level } from '../../harness/suite/entry.ts';
 import { switchAddress, vipAddress } from '../../harness/testbed/layout.ts';
+import { untilFits } from '../../harness/waiting.ts';
 
 type Act = (region: Monitored) => Promise<unknown>;
 

@@ -11,6 +11,7 @@ import { waitForPower, waitForPrimary } from '../../harness/region/until.ts';
 import { data, shell } from '../../harness/region/words.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { withClient } from '../../harness/testbed/client-process.ts';
 import { addressOf } from '../../harness/testbed/layout.ts';
 import { expect, staysWhile, waitUntil } from '../../harness/waiting.ts';
 import { saturate } from './saturation.ts';
@@ -162,13 +163,13 @@ async function surviveDeadWatcher(stage: Stage): Promise<void> {
 }
 
 async function stopBriefly(stage: Stage, primary: string): Promise<void> {
-  const client = stage.client(300);
-  await untilMoreRows(stage, primary, 20);
-  await signalPostmaster(stage, primary, 'STOP');
-  await sleep(3000); // the fault itself: a pause that is too short for a failover
-  await signalPostmaster(stage, primary, 'CONT');
-  await stallDisk(stage, primary, 20);
-  await client.stop();
+  await withClient(stage.client(300), async () => {
+    await untilMoreRows(stage, primary, 20);
+    await signalPostmaster(stage, primary, 'STOP');
+    await sleep(3000); // the fault itself: a pause that is too short for a failover
+    await signalPostmaster(stage, primary, 'CONT');
+    await stallDisk(stage, primary, 20);
+  });
   await takeAllConnections(stage, primary, 30);
 }
 

@@ -1,17 +1,15 @@
 // What cfha feed must do with real servers, of Debian's version and of a newer one.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { sql, type Instance } from '../../harness/postgres/instance.ts';
+import { readLog, sql, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import {
   addressOf,
   createLogins,
   mustFeed,
   passwords,
-  readLog,
   runFeed,
   startFeed,
   tableCount,
-  untilTrue,
   type Feed,
   type World,
 } from './servers.ts';
@@ -55,7 +53,7 @@ async function mergeRegions(world: World, major: 15 | 17): Promise<readonly stri
   for (const region of regions) await sql(region, changes);
   for (const [index, region] of regions.entries()) {
     const lsn = String(await readValue(region, 'select pg_current_wal_lsn()'));
-    await untilTrue(region, `region ${index} is confirmed`, `select confirmed_flush_lsn >= '${lsn}' from pg_replication_slots where slot_type = 'logical'`);
+    await untilTrue(region, `select confirmed_flush_lsn >= '${lsn}' from pg_replication_slots where slot_type = 'logical'`, `region ${index} is confirmed`);
   }
   const different = await compareRegions(feed);
   const excluded = await readValue(global, 'select (select count(*) from sessions) + (select count(*) from dialogs)');
@@ -103,7 +101,7 @@ async function takeOver(world: World): Promise<readonly string[]> {
     await sql(region, `create publication miq for table ${tables}; grant select on all tables in schema public to cfha_feed`);
     await sql(global, `create subscription region_${number}_subscription connection 'host=${addressOf(world, number)} dbname=postgres user=cfha_feed password=${passwords.cfha_feed}' publication miq`);
   }
-  await untilTrue(global, 'the first copy is complete', "select bool_and(srsubstate = 'r') from pg_subscription_rel");
+  await untilTrue(global, "select bool_and(srsubstate = 'r') from pg_subscription_rel", 'the first copy is complete');
   const identify = 'select string_agg(oid::text, \',\' order by oid) from pg_subscription';
   const before = await readValue(global, identify);
   await sql(global, "update t1 set name = 'mark of the global database' where id = 10000000000001");
@@ -112,7 +110,7 @@ async function takeOver(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'pause', '--yes');
   const paused = await runFeed(feed, 'status');
   await mustFeed(feed, 'resume', '--yes');
-  await untilTrue(global, 'both feeds run', 'select count(pid) = 2 from pg_stat_subscription where relid is null');
+  await untilTrue(global, 'select count(pid) = 2 from pg_stat_subscription where relid is null', 'both feeds run');
   return [
     ...unless(out.includes('record the timeline') && !out.includes('create the'), out),
     ...unless(before === (await readValue(global, identify)), 'the subscriptions are new'),
@@ -134,7 +132,7 @@ async function rejectLogin(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'init', '--yes');
   await setPassword('another');
   await sql(first, 'select pg_terminate_backend(active_pid) from pg_replication_slots');
-  await untilTrue(first, 'the global server is gone', 'select not active from pg_replication_slots');
+  await untilTrue(first, 'select not active from pg_replication_slots', 'the global server is gone');
   const status = await runFeed(feed, 'status', '--region', '10');
   const reason = 'password authentication failed for user "cfha_feed"';
   return [
@@ -233,7 +231,7 @@ async function repairLoss(world: World): Promise<readonly string[]> {
   await createLogins(feed);
   await mustFeed(feed, 'init', '--yes');
   await mustFeed(feed, 'pause', '--region', '10', '--yes');
-  await untilTrue(first, 'the slot is free', 'select not active from pg_replication_slots');
+  await untilTrue(first, 'select not active from pg_replication_slots', 'the slot is free');
   await sql(first, "select pg_drop_replication_slot('region_10_subscription')");
   await sql(first, changes);
   await sql(global, "insert into t3 values (10000000700000, 'ahead')");
@@ -242,7 +240,7 @@ async function repairLoss(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'repair', '--yes');
   const compared = await mustFeed(feed, 'verify');
   await sql(first, "insert into t3 values (10000000700000, 'new')");
-  await untilTrue(global, 'the feed continues', "select count(*) = 1 from t3 where name = 'new' and id = 10000000700000");
+  await untilTrue(global, "select count(*) = 1 from t3 where name = 'new' and id = 10000000700000", 'the feed continues');
   return [
     ...unless(status.code === 4 && status.out.includes('lost'), `status: ${status.code} ${status.out}`),
     ...unless(refused.code === 2 && refused.out.includes('SLOT_LOST'), `init: ${refused.code} ${refused.out}`),
@@ -261,7 +259,7 @@ async function skipTransaction(world: World): Promise<readonly string[]> {
   await sql(first, "insert into t3 values (10000000700000, 'right'); update t4 set name = 'changed' where id = 10000000000001");
   await sql(first, "insert into t3 values (10000000700001, 'next')");
   const skipped = await mustFeed(feed, 'skip', '--yes');
-  await untilTrue(feed.global, 'the feed continues', "select count(*) = 1 from t3 where name = 'next'");
+  await untilTrue(feed.global, "select count(*) = 1 from t3 where name = 'next'", 'the feed continues');
   await mustFeed(feed, 'repair', '--table', 't3', '--yes');
   const other = await runFeed(feed, 'verify', '--json');
   await mustFeed(feed, 'repair', '--yes');

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cfha } from '../../harness/health/site.ts';
-import { port, promote, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { port, promote, sql, start, stop, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { readValue } from './cases.ts';
-import { createLogins, mustFeed, runFeed, startFeed, untilTrue, type Feed, type World } from './servers.ts';
+import { createLogins, mustFeed, runFeed, startFeed, type Feed, type World } from './servers.ts';
 
 async function startStreaming(world: World): Promise<Feed & { readonly first: Instance; readonly second: Instance }> {
   const feed = await startFeed(world, 15);
@@ -68,7 +68,8 @@ async function applyStatements(world: World): Promise<void> {
 async function promoteAgain(server: Instance): Promise<void> {
   await stop(server, 'fast');
   writeFileSync(join(server.data, 'standby.signal'), '');
-  expect((await start(server)) && (await promote(server)), 'the server was not promoted');
+  await start(server);
+  expect(await promote(server), 'the server was not promoted');
 }
 
 async function killRepairs(world: World): Promise<void> {
@@ -86,7 +87,7 @@ async function killRepairs(world: World): Promise<void> {
   const watch = spawn(cfha(), ['feed', 'repair', feed.file, '--watch', '1', '--yes'], { stdio: 'inherit' });
   await untilStatus(feed, /streaming/).finally(() => watch.kill());
   await expectExit(runFeed(feed, 'verify'), 0, ' 0 rows differ');
-  await untilTrue(feed.first, 'one slot remains', 'select count(*) = 1 from pg_replication_slots');
+  await untilTrue(feed.first, 'select count(*) = 1 from pg_replication_slots', 'one slot remains');
   expect((await readValue(feed.global, 'select count(*) from pg_subscription')) === '2', 'a subscription is left over');
 }
 
@@ -123,7 +124,7 @@ async function protectGlobalRows(world: World): Promise<void> {
     "insert into t1 select 10000000100000 + g from generate_series(1, 11000) g; update t2 set name = repeat('x', 1000000)",
   );
   await sql(feed.first, 'truncate t1; delete from t3');
-  await untilTrue(feed.global, 'the deletion has arrived', 'select count(*) = 20 from t3');
+  await untilTrue(feed.global, 'select count(*) = 20 from t3', 'the deletion has arrived');
   await sql(feed.global, 'update t2 set name = null where id < 2e13');
   await sql(
     feed.global,

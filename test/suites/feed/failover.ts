@@ -4,10 +4,10 @@ import { createServer, connect } from 'node:net';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { port, promote, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { port, promote, sql, start, stop, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { unless } from './cases.ts';
-import { addressOf, createLogins, mustFeed, readLog, runFeed, startFeed, untilTrue, type World } from './servers.ts';
+import { addressOf, createLogins, mustFeed, runFeed, startFeed, type World } from './servers.ts';
 
 const run = promisify(execFile);
 
@@ -47,7 +47,7 @@ ${settings}
   writeFileSync(join(data, 'standby.signal'), '');
   const standby = { name: 'standby', folder, data, rig: primary.rig };
   world.servers.push(standby);
-  if (!(await start(standby))) throw new Error(readLog(standby));
+  await start(standby);
   return standby;
 } // prettier-ignore
 
@@ -66,15 +66,15 @@ async function failOver(world: World): Promise<readonly string[]> {
     await mustFeed(feed, 'init', '--yes');
     await sql(primary, "alter system set synchronized_standby_slots = 'standby'");
     await sql(primary, 'select pg_reload_conf()');
-    await untilTrue(standby, 'the slot is synchronised', "select count(*) = 1 from pg_replication_slots where synced and not temporary");
+    await untilTrue(standby, "select count(*) = 1 from pg_replication_slots where synced and not temporary", 'the slot is synchronised');
     const ready = await runFeed(feed, 'status');
     await sql(primary, "insert into t1 select 10000000100000 + g, 'before' from generate_series(1, 500) g");
-    await untilTrue(feed.global, 'the rows arrive', "select count(*) = 500 from t1 where name = 'before'");
+    await untilTrue(feed.global, "select count(*) = 500 from t1 where name = 'before'", 'the rows arrive');
     await stop(primary, 'immediate');
     const promoted = await promote(standby);
     virtualIp.move(standbyAddress);
     await sql(standby, "insert into t1 select 10000000200000 + g, 'after' from generate_series(1, 500) g");
-    await untilTrue(feed.global, 'rows of the new primary arrive', "select count(*) = 500 from t1 where name = 'after'");
+    await untilTrue(feed.global, "select count(*) = 500 from t1 where name = 'after'", 'rows of the new primary arrive');
     const alone = await runFeed(feed, 'status');
     return [
       ...unless(ready.code === 0 && ready.out.includes('failover:  ready'), `before the failover: ${ready.code} ${ready.out}`),
@@ -98,14 +98,14 @@ async function failOverGlobal(world: World): Promise<readonly string[]> {
   await mustFeed(feed, 'init', '--yes');
   await sql(standby, "alter system set primary_conninfo = ''");
   await sql(standby, 'select pg_reload_conf()');
-  await untilTrue(global, 'the standby is cut off', 'select count(*) = 0 from pg_stat_replication');
+  await untilTrue(global, 'select count(*) = 0 from pg_stat_replication', 'the standby is cut off');
   await sql(region, "insert into t3 values (10000000700000, 'late')");
-  await untilTrue(global, 'the row waits for the standby', "select count(*) > 0 from pg_stat_activity where wait_event = 'SyncRep'");
+  await untilTrue(global, "select count(*) > 0 from pg_stat_activity where wait_event = 'SyncRep'", 'the row waits for the standby');
   await stop(global, 'immediate');
   const promoted = await promote(standby);
   const spec = JSON.parse(readFileSync(feed.file, 'utf8')) as { global: object };
   writeFileSync(feed.file, JSON.stringify({ ...spec, global: { ...spec.global, host: standby.folder } }));
-  await untilTrue(standby, 'the region sends the row again', "select count(*) = 1 from t3 where name = 'late'");
+  await untilTrue(standby, "select count(*) = 1 from t3 where name = 'late'", 'the region sends the row again');
   const compared = await mustFeed(feed, 'verify');
   return [...unless(promoted, 'the standby was not promoted'), ...unless(compared.includes(' 0 rows differ'), compared)];
 } // prettier-ignore

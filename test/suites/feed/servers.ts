@@ -1,13 +1,12 @@
 // A global database and two regions on real servers, with tables as the application has them. Each region has its own range of IDs.
 import { execFile } from 'node:child_process';
-import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ourAgent } from '../../harness/agent/programs.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import { initialise } from '../../harness/postgres/base.ts';
 import { ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import { copied, port, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
-import { waitUntil } from '../../harness/waiting.ts';
 
 export type World = { readonly rig: Rig; readonly root: string; readonly n: number; readonly servers: Instance[] };
 
@@ -52,14 +51,11 @@ export async function startServer(world: World, name: string, { major, host }: {
   const programs = await ensureInstallation(major, console.log);
   const rig = { ...world.rig, programs, base: initialise(join(world.rig.root, String(major)), programs) };
   const server = await copied(rig, name, { data: rig.base, root: world.root });
-  appendFileSync(join(server.data, 'postgresql.conf'), settings(addressOf(world, host)));
   writeFileSync(join(server.data, 'pg_hba.conf'), access);
   world.servers.push(server);
-  if (!(await start(server))) throw new Error(`${name} does not start: ${readLog(server)}`);
+  await start(server, settings(addressOf(world, host)));
   return server;
 } // prettier-ignore
-
-export const readLog = ({ folder }: Instance): string => readFileSync(join(folder, 'log'), 'utf8');
 
 /** As many tables as the application publishes. Each costs a process for its copy, so most tests have fewer. */
 export const tableCount = 200;
@@ -142,9 +138,3 @@ export async function mustFeed(feed: Pick<Feed, 'file'>, command: string, ...opt
   if (code !== 0) throw new Error(`cfha feed ${command}: exit code ${code}\n${out}${err}`);
   return out;
 } // prettier-ignore
-
-/** Waits until a query returns true in its first column. */
-export async function untilTrue(server: Instance, what: string, query: string): Promise<void> {
-  const holds = async (): Promise<boolean> => Object.values((await sql(server, query))[0] ?? {})[0] === true;
-  await waitUntil(what, holds, 120);
-}

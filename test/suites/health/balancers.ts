@@ -6,8 +6,9 @@ import pg from 'pg';
 import { formatHaproxyConfiguration } from '../../../health/balancers/haproxy.ts';
 import { formatKeepalivedConfiguration } from '../../../health/balancers/keepalived.ts';
 import { formatPgbouncerConfiguration } from '../../../health/balancers/pgbouncer.ts';
-import { freePort, primary, until, type Site } from '../../harness/health/site.ts';
+import { freePort, primary, type Site } from '../../harness/health/site.ts';
 import type { Case } from '../../harness/suite/case.ts';
+import { waitUntil } from '../../harness/waiting.ts';
 
 const region = {
   ...{ name: 'dc1', vip: '10.77.0.100', port: 5432, healthPort: 8008 },
@@ -61,7 +62,7 @@ export const throughPgbouncer: Case<Site> = {
     writeFileSync(file, text);
     for (const each of [file, users]) chownSync(each, uid, gid);
     site.others.push(spawn('/usr/sbin/pgbouncer', [file], { uid, gid, stdio: ['ignore', 'ignore', 'inherit'] }));
-    await until('a query through PgBouncer has an answer', () => answersAt(port));
+    await waitUntil('a query through PgBouncer has an answer', () => answersAt(port), 20);
   },
 };
 

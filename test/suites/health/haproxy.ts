@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { readSqlState } from '../../../lib/postgres/client/failure.ts';
-import { freePort, primary, standbyOf, until, untilAnswer, type Served, type Site } from '../../harness/health/site.ts';
+import { freePort, primary, standbyOf, untilAnswer, type Served, type Site } from '../../harness/health/site.ts';
 import { promote, sql, stop } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { watchOwnStalls } from '../../harness/suite/own-stalls.ts';
@@ -93,11 +93,15 @@ export const behindHaproxy: Case<Site> = {
     const ports: Ports = { byTcp: freePort(), byHttp: freePort(), by11: freePort(), byUri: freePort() };
     haproxy(site, configuration([two, one], ports));
     // HAProxy starts with both servers up, and takes turns: one write that comes through proves nothing, several in a row do.
-    await until('HAProxy has found the primary alone', async () => {
-      for (const port of [ports.byHttp, ports.by11, ports.byUri])
-        for (let n = 0; n < 4; n++) if (!(await insertVia(port, 0))) return false;
-      return true;
-    });
+    await waitUntil(
+      'HAProxy has found the primary alone',
+      async () => {
+        for (const port of [ports.byHttp, ports.by11, ports.byUri])
+          for (let n = 0; n < 4; n++) if (!(await insertVia(port, 0))) return false;
+        return true;
+      },
+      20,
+    );
     const results = { byTcp: 0, byHttp: 0, by11: 0, byUri: 0 };
     for (let n = 1; n <= 10; n++)
       for (const [name, port] of Object.entries(ports) as [keyof Ports, number][])
@@ -105,7 +109,7 @@ export const behindHaproxy: Case<Site> = {
     await stop(one.instance, 'immediate');
     await promote(two.instance);
     const [promoted, stalledMs] = [performance.now(), watchOwnStalls()];
-    await until('writers reach the new primary', async () => (await tryInsert(ports.byHttp, 11)) === 'primary');
+    await waitUntil('writers reach the new primary', async () => (await tryInsert(ports.byHttp, 11)) === 'primary', 20);
     const gap = performance.now() - promoted;
     await untilAnswer(two, '/primary', 200);
     const rows = await sql<{ n: number }>(two.instance, 'select n from t where n < 100');

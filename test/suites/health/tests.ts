@@ -7,10 +7,11 @@ import { createServerChecker } from '../../../health/watch.ts';
 import { query } from '../../../lib/postgres/client/session.ts';
 import { healthRole, healthRoleSql } from '../../../lib/postgres/server/health-role.ts';
 import { notAllowed } from '../../harness/health/forbidden-statements.ts';
-import { postmaster, primary, probe, serve, standbyOf, until, untilAnswer, type Probed, type Served, type Site } from '../../harness/health/site.ts'; // prettier-ignore
+import { postmaster, primary, probe, serve, standbyOf, untilAnswer, type Probed, type Served, type Site } from '../../harness/health/site.ts'; // prettier-ignore
 import { port, promote, sql, start, stop } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { watchOwnStalls } from '../../harness/suite/own-stalls.ts';
+import { waitUntil } from '../../harness/waiting.ts';
 
 const unless = (holds: boolean, problem: string): string[] => (holds ? [] : [problem]);
 const reason = ({ body }: Probed): unknown => body['reason'];
@@ -138,10 +139,10 @@ const taken: Case<Site> = {
     while (await more());
     const kept = await answersWhile(one, 5);
     one.serve.kill('SIGKILL');
-    await until('it has ended', async () => (await probe(one, '/health')).status === 0);
+    await waitUntil('it has ended', async () => (await probe(one, '/health')).status === 0, 20);
     while (await more()); // the place of its session
     one.serve = serve(one.instance, one.port);
-    await until('cfha serve answers', async () => (await probe(one, '/health')).status !== 0);
+    await waitUntil('cfha serve answers', async () => (await probe(one, '/health')).status !== 0, 20);
     const sessionless = await probe(one, '/primary');
     await clients.pop()?.end();
     await untilAnswer(one, '/primary', 200);
@@ -180,7 +181,7 @@ const unwritable: Case<Site> = {
     await untilAnswer(one, '/primary', 200);
     await set('synchronous_standby_names', 'nobody');
     const waiting = sql(one.instance, 'create table waits (n int)').catch(() => undefined);
-    await until('a commit waits', async () => (await sql(one.instance, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length > 0); // prettier-ignore
+    await waitUntil('a commit waits', async () => (await sql(one.instance, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length > 0, 20); // prettier-ignore
     // Until the next write has proven it again.
     const until6 = performance.now() + 6000;
     const all: Probed[] = [];
@@ -226,7 +227,7 @@ const cheap: Case<Site> = {
     }
     const answers = await Promise.all(all);
     const took = (performance.now() - began) / 1000;
-    await until('the counters are there', async () => (await countersOf(one)).commits !== before.commits);
+    await waitUntil('the counters are there', async () => (await countersOf(one)).commits !== before.commits, 20);
     const ticksAfter = ticksOf(main);
     const after = await countersOf(one);
     const [difference] = await sql<{ bytes: number }>(one.instance, `select pg_wal_lsn_diff('${after.lsn}', '${before.lsn}')::int as bytes`); // prettier-ignore
@@ -321,7 +322,7 @@ const lifecycle: Case<Site> = {
     const told = await first;
     await stop(one.instance, 'fast');
     one.serve = serve(one.instance, one.port);
-    await until('it answers', async () => (await probe(one, '/health')).status === 503);
+    await waitUntil('it answers', async () => (await probe(one, '/health')).status === 503, 20);
     await start(one.instance);
     await untilAnswer(one, '/primary', 200, 5);
     return [

@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { get, type RequestOptions } from 'node:https';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { freePort, primary, probe, serve, until, type Site } from '../../harness/health/site.ts';
+import { freePort, primary, probe, serve, type Site } from '../../harness/health/site.ts';
 import { createSelfSigned } from '../../harness/postgres/certificate.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, waitUntil } from '../../harness/waiting.ts';
 
 /** Returns the status of /primary; 0 without an answer. */
 function requestStatus(port: number, tls: RequestOptions): Promise<number> {
@@ -37,12 +37,16 @@ export const encrypted: Case<Site> = {
     start(first.cert + first.key, client.cert);
     for (const { cert, key } of [first, renewed]) {
       writeFileSync(pem, cert + key);
-      await until('an answer over TLS', async () => (await requestStatus(port, { ...client, ca: cert })) === 200, 60);
+      await waitUntil(
+        'an answer over TLS',
+        async () => (await requestStatus(port, { ...client, ca: cert })) === 200,
+        60,
+      );
       expect((await requestStatus(port, { ca: cert })) === 0, 'a client without a certificate is answered');
       expect((await requestStatus(port, { ...first, ca: cert })) === 0, 'a client of another CA is answered');
     }
     expect((await probe({ port }, '/primary')).status === 0, 'a request in clear text is answered');
     const silent = connect(port, '127.0.0.1').resume();
-    await until('a connection without a handshake is closed', () => Promise.resolve(silent.closed));
+    await waitUntil('a connection without a handshake is closed', () => silent.closed, 20);
   },
 };

@@ -6,6 +6,7 @@ import type { Rig } from '../../harness/agent/side.ts';
 import { copied, follow, isUp, must, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
+import { waitUntil } from '../../harness/waiting.ts';
 import { whereOf } from './judge.ts';
 
 type Situation = Readonly<{ ends: 'within' | 'with'; removed: boolean; runs: boolean }>;
@@ -14,14 +15,6 @@ const both = [true, false] as const;
 const cases: readonly Situation[] = (['within', 'with'] as const).flatMap((ends) =>
   both.flatMap((removed) => both.map((runs) => ({ ends, removed, runs }))),
 );
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + 30_000;
-  while (!(await holds())) {
-    if (Date.now() > end) throw new Error(`${what}: not within 30 s`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
 
 const truth = async (one: Instance, text: string): Promise<boolean> =>
   (await sql<{ v: boolean }>(one, `select (${text}) as v`).catch(() => []))[0]?.v === true;
@@ -44,7 +37,7 @@ async function pairOf(rig: Rig, root: string, { ends }: Situation): Promise<read
   if (ends === 'with') await sql(primary, 'select pg_switch_wal()');
   const [row] = await sql<{ at: string }>(primary, 'select pg_current_wal_flush_lsn() as at');
   const got = `pg_last_wal_replay_lsn() >= '${row?.at ?? ''}'::pg_lsn`;
-  await until('the standby gets all', () => truth(standby, got));
+  await waitUntil('the standby gets all', () => truth(standby, got), 30);
   return [primary, standby];
 }
 
@@ -52,7 +45,7 @@ async function pairOf(rig: Rig, root: string, { ends }: Situation): Promise<read
 async function cutOff(standby: Instance, elsewhere: string): Promise<void> {
   await sql(standby, `alter system set primary_conninfo = 'host=${elsewhere}'`);
   await sql(standby, 'select pg_reload_conf()');
-  await until('it streams no more', async () => !(await streams(standby)));
+  await waitUntil('it streams no more', async () => !(await streams(standby)), 30);
 }
 
 async function problemsOf(rig: Rig, root: string, one: Situation): Promise<string[]> {

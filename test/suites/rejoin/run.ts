@@ -4,7 +4,7 @@ import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { interruptedAnywhere } from '../../harness/agent/interruption/interrupted.ts';
 import type { Rig } from '../../harness/agent/side.ts';
-import { isUp, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { isUp, sql, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash, play, type World } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
@@ -35,7 +35,7 @@ async function conclude(world: World): Promise<string[]> {
 
 async function somePrimary({ instances }: World): Promise<Instance | undefined> {
   for (const one of instances.toReversed()) {
-    const up = isUp(one) || (await start(one));
+    const up = isUp(one) || (await tryStart(one));
     const rows = up ? await sql<{ r: boolean }>(one, 'select pg_is_in_recovery() as r').catch(() => []) : [];
     if (rows[0]?.r === false) return one;
   }

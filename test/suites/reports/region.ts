@@ -4,6 +4,7 @@ import { primaryOf, type Seen } from '../../harness/region/seen.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { limitSteadyGap } from '../../harness/suite/steady-gap.ts';
+import { withClient, clientText } from '../../harness/testbed/client-process.ts';
 import type { Report } from '../../harness/testbed/client/gaps.ts';
 import { sleep } from '../../harness/testbed/processes.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
@@ -158,30 +159,14 @@ async function streamingFrom(stage: Stage, now: () => Promise<Seen | undefined>)
   return seen !== undefined && allStream(stage, seen) ? primaryOf(seen) : undefined;
 }
 
-async function whileWriting(stage: Stage, primary: string, work: () => Promise<unknown>): Promise<Report> {
-  const client = stage.client(1200);
-  try {
+function whileWriting(stage: Stage, primary: string, work: () => Promise<unknown>): Promise<Report> {
+  return withClient(stage.client(1200), async () => {
     const at = primaryOf((await stage.look()) ?? nothing) ?? primary;
     await untilMoreRows(stage, at, 50);
     await work();
     const after = primaryOf((await stage.look()) ?? nothing);
     if (after !== undefined) await untilMoreRows(stage, after, 50);
-    return await client.stop();
-  } catch (error) {
-    const report = await client.stop().catch(() => undefined);
-    throw report === undefined ? error : new Error(`${messageIn(error)}; the client: ${clientText(report)}`);
-  }
-}
-
-function messageIn(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
-/** The client's figures in a few words. */
-export function clientText({ acknowledged, missing, unknown, longestGap, longestOwnGap }: Report): string {
-  const stalled =
-    longestGap - longestOwnGap < 0.05 ? '' : ` (${longestOwnGap.toFixed(2)} s without the machine’s stalls)`;
-  return `${acknowledged} rows acknowledged, ${unknown} unknown, ${missing} lost, longest gap ${longestGap.toFixed(2)} s${stalled}`;
+  });
 }
 
 /** The longest gap in seconds while the primary stays the primary. */

@@ -8,9 +8,9 @@ import {
   takeAllProcessors,
   watchMonitor,
 } from '../../harness/endings/loads.ts';
-import { untilMoreRows } from '../../harness/migration/words.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
+import { untilMoreRows } from '../../harness/region/survived.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect, staysWhile } from '../../harness/waiting.ts';

@@ -3,8 +3,9 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { playHere, say, type Case } from '../../harness/suite/case.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { hierarchies } from '../../harness/testbed/host/cgroups.ts';
-import { exitCode, must, passSignal, sleep, start, until } from '../../harness/testbed/processes.ts';
+import { exitCode, must, passSignal, sleep, start } from '../../harness/testbed/processes.ts';
 import { openTestbed } from '../../harness/testbed/testbed.ts';
+import { becomesTrue } from '../../harness/waiting.ts';
 
 /** `whole`: the check is long or measures a time, so the default run leaves it out. */
 type Check = readonly [title: string, holds: () => Promise<boolean>, extent?: 'whole'];
@@ -61,7 +62,9 @@ const bareNodes: readonly Check[] = [
     'a signal reaches the program on the node, and only that',
     async () => {
       const child = testbed.start('db1', ['sleep', '4711'], { stdio: 'ignore' });
-      await until(async () => (await testbed.exec('db1', ['pgrep', '-f', 'sleep 4711'])).code === 0, { seconds: 10 });
+      await becomesTrue(async () => (await testbed.exec('db1', ['pgrep', '-f', 'sleep 4711'])).code === 0, {
+        seconds: 10,
+      });
       passSignal(child, 'SIGTERM');
       return (await exitCode(child)) === 143 && (await testbed.exec('db1', ['pgrep', '-f', 'sleep 4711'])).code === 1;
     },
@@ -95,9 +98,9 @@ const powerAndNetwork: readonly Check[] = [
     'a peer hears nothing of a power off: its connection stays open',
     async () => {
       const listener = testbed.start('db2', ['nc', '-l', '-p', '7777'], { stdio: 'ignore' });
-      await until(async () => (await on('db2', 'ss -tln | grep -c :7777 || true')) === '1', { seconds: 10 });
+      await becomesTrue(async () => (await on('db2', 'ss -tln | grep -c :7777 || true')) === '1', { seconds: 10 });
       const peer = testbed.start('db1', ['nc', '10.77.0.12', '7777'], { stdio: ['pipe', 'ignore', 'ignore'] });
-      const connected = await until(
+      const connected = await becomesTrue(
         async () => (await on('db1', 'ss -tn state established | grep -c :7777 || true')) === '1',
         { seconds: 10 },
       );
@@ -113,7 +116,7 @@ const powerAndNetwork: readonly Check[] = [
     'a reboot from inside comes back without the addresses it had taken',
     async () => {
       await on('db2', 'ip address add 10.77.0.100/24 dev eth0; touch /run/before; systemctl reboot');
-      const back = await until(
+      const back = await becomesTrue(
         async () =>
           (await testbed.exec('db2', ['test', '!', '-e', '/run/before']).catch(() => ({ code: 1 }))).code === 0,
         { seconds: 150 }, // pcsd that has just started may miss the SIGTERM: systemd then waits 90 s before it kills
@@ -132,7 +135,7 @@ const powerAndNetwork: readonly Check[] = [
       const stillCut = !(await reached());
       await testbed.net('heal', 'db2');
       // db1 looks for db2's link address again at an interval of its own.
-      return cut && stillCut && (await until(reached, { seconds: 60 }));
+      return cut && stillCut && (await becomesTrue(reached, { seconds: 60 }));
     },
   ],
 ];

@@ -8,10 +8,18 @@ import { findServerWarnings } from '../../../lib/postgres/server/warnings.ts';
 import type { WalStatus } from '../../../wal/status.ts';
 import { endCluster, makeCluster } from '../../harness/agent/cluster.ts';
 import { configure, transition } from '../../harness/agent/scenario.ts';
-import { must as runAsPostgres, port, promote, sql, stop, type Instance } from '../../harness/postgres/instance.ts';
+import {
+  must as runAsPostgres,
+  port,
+  promote,
+  sql,
+  start,
+  stop,
+  type Instance,
+} from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { expect } from '../../harness/waiting.ts';
-import { backup, fill, must, primary, rows, segmentsIn, server, started, until, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
+import { expect, waitUntil } from '../../harness/waiting.ts';
+import { backup, fill, must, primary, rows, segmentsIn, server, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
 
 async function expectStatus(site: Site, one: Instance, code: number): Promise<WalStatus> {
   const said = await wal(site, ['status', '--json', '--data', one.data]);
@@ -29,8 +37,12 @@ async function recover(site: Site, base: string, settings = ''): Promise<Instanc
   const one = await server(site, 'recovered', { name: '', folder: '', data: base, rig: site.rig });
   appendFileSync(join(one.data, 'postgresql.conf'), `recovery_target_action = promote\n${settings}\n`);
   writeFileSync(join(one.data, 'recovery.signal'), '');
-  await started(one);
-  await until('the recovery ends', async () => (await sql(one, 'select where not pg_is_in_recovery()')).length > 0);
+  await start(one);
+  await waitUntil(
+    'the recovery ends',
+    async () => (await sql(one, 'select where not pg_is_in_recovery()')).length > 0,
+    20,
+  );
   return one;
 }
 
@@ -61,7 +73,7 @@ async function recoverToBeforeFailover(site: Site): Promise<void> {
   await fill(one, 3, 2);
   await stop(one, 'fast');
   writeFileSync(join(one.data, 'standby.signal'), '');
-  await started(one);
+  await start(one);
   await promote(one);
   await backup(one, join(site.root, 'abandoned'));
   await stop(one, 'fast');
@@ -79,7 +91,7 @@ async function recoverToBeforeFailover(site: Site): Promise<void> {
 async function setArchiveCommand(one: Instance, command: string): Promise<void> {
   await sql(one, `alter system set archive_command = '${command}'`);
   await stop(one, 'fast');
-  await started(one);
+  await start(one);
 }
 
 async function listWarningsOfHealthRole(one: Instance): Promise<string> {
@@ -103,7 +115,7 @@ async function stallArchiver(site: Site): Promise<void> {
   await setArchiveCommand(one, 'true');
   await untilArchived(one);
   const isNamed = async () => (await wal(site, ['status', '--data', one.data])).out.includes('lacks that segment');
-  await until('the lost segment is named', isNamed);
+  await waitUntil('the lost segment is named', isNamed, 20);
 }
 
 async function promoteByAgent({ rig, root, archive }: Site): Promise<void> {
@@ -113,8 +125,10 @@ async function promoteByAgent({ rig, root, archive }: Site): Promise<void> {
     await pair.does(configure('n1', 'archive_mode = on'), configure('n1', `archive_command = 'cp %p ${archive}/%f'`));
     await pair.replicates();
     await pair.must(0, ...transition('demote', 'n1'), ...transition('stop', 'n1'), ...transition('promote', 'n2'));
-    await until('a segment of timeline 2 is archived', () =>
-      segmentsIn(archive).some((name) => name.startsWith('00000002')),
+    await waitUntil(
+      'a segment of timeline 2 is archived',
+      () => segmentsIn(archive).some((name) => name.startsWith('00000002')),
+      20,
     );
     expect(existsSync(join(archive, '00000002.history')), 'the history is not archived');
   } finally {

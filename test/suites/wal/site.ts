@@ -6,6 +6,7 @@ import { isSegmentName } from '../../../lib/postgres/wal/wal-files.ts';
 import { ourAgent } from '../../harness/agent/programs.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import { copied, postgres, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { waitUntil } from '../../harness/waiting.ts';
 
 export type Site = { readonly rig: Rig; readonly root: string; readonly archive: string; readonly servers: Instance[] };
 
@@ -46,13 +47,9 @@ export async function server(site: Site, name: string, from?: Instance): Promise
 export async function primary(site: Site): Promise<Instance> {
   const one = await server(site, 'primary');
   await must(site, ['init', '--data', one.data]);
-  await started(one);
+  await start(one);
   await sql(one, 'create table t (n int)');
   return one;
-}
-
-export async function started(one: Instance): Promise<void> {
-  if (!(await start(one))) throw new Error(`${one.name} does not start`);
 }
 
 export type Said = { readonly code: number; readonly out: string; readonly err: string };
@@ -93,19 +90,10 @@ export const sizeIn = (directory: string, name: string): number => statSync(join
 
 export const isThere = existsSync;
 
-/** Waits until it is so; what is waited for is in the error. */
-export async function until(what: string, is: () => Promise<boolean> | boolean, seconds = 20): Promise<void> {
-  const limit = performance.now() + seconds * 1000;
-  while (!(await is())) {
-    if (performance.now() > limit) throw new Error(`${what}: not after ${seconds} s`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-}
-
 /** All that was switched away from is archived. */
 export async function untilArchived(one: Instance): Promise<void> {
   const question = `select count(*)::int as n from pg_ls_archive_statusdir() where name like '%.ready'`;
-  await until('all is archived', async () => (await sql<{ n: number }>(one, question))[0]?.n === 0);
+  await waitUntil('all is archived', async () => (await sql<{ n: number }>(one, question))[0]?.n === 0, 20);
 }
 
 export async function backup(one: Instance, to: string): Promise<void> {

@@ -3,10 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, chownSync, copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
 import { readText } from '../../../lib/host/files/disk.ts';
-import { promote, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import { promote, sql, start, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { backup, fill, isThere, must, primary, rows, segmentsIn, server, sizeIn, started, unfinishedIn, until, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
+import { waitUntil } from '../../harness/waiting.ts';
+import { backup, fill, isThere, must, primary, rows, segmentsIn, server, sizeIn, unfinishedIn, untilArchived, wal, type Site } from './site.ts'; // prettier-ignore
 
 const unless = (holds: boolean, problem: string): string[] => (holds ? [] : [problem]);
 const logOf = (one: Instance): string => readText(join(one.folder, 'log')) ?? '';
@@ -34,8 +35,8 @@ const standbyFromArchive: Case<Site> = {
     await fill(one, 25);
     await untilArchived(one);
     const standby = await fromArchive(site, base);
-    await started(standby);
-    await until('the standby has every row', async () => (await rows(standby)) === 25);
+    await start(standby);
+    await waitUntil('the standby has every row', async () => (await rows(standby)) === 25, 20);
     const names = segmentsIn(site.archive);
     const { out, code } = await wal(site, ['status', '--json', '--data', one.data], 'root');
     const status = JSON.parse(out) as { gaps: unknown[]; files: number; backups: unknown[]; server: object };
@@ -70,13 +71,13 @@ const twoPrimaries: Case<Site> = {
     await untilArchived(one);
     await stop(one, 'fast');
     const two = await server(site, 'second', one);
-    await started(one);
-    await started(two);
+    await start(one);
+    await start(two);
     await fill(one, 1, 100);
     await untilArchived(one);
     const kept = new Map(segmentsIn(site.archive).map((name) => [name, readFileSync(join(site.archive, name))]));
     await fill(two, 1, 200);
-    await until('the second one has said it', () => logOf(two).includes('exists and differs from'));
+    await waitUntil('the second one has said it', () => logOf(two).includes('exists and differs from'), 20);
     const lines = logOf(two).split('\n').filter((line) => line.startsWith('cfha wal archive:')); // prettier-ignore
     const { code, out } = await wal(site, ['status', '--json', '--data', two.data]);
     return [
@@ -104,7 +105,11 @@ const fullDisk: Case<Site> = {
     try {
       const one = await primary(site);
       await fill(one, 8);
-      await until('the log says that the disk is full', () => logOf(one).includes('the file system is full (ENOSPC'));
+      await waitUntil(
+        'the log says that the disk is full',
+        () => logOf(one).includes('the file system is full (ENOSPC'),
+        20,
+      );
       const half = segmentsIn(site.archive).filter((name) => sizeIn(site.archive, name) !== 1 << 20);
       const left = unfinishedIn(site.archive);
       const { code, out } = await wal(site, ['status', '--json', '--data', one.data]);
@@ -148,8 +153,8 @@ const pruning: Case<Site> = {
     const said = await must(site, ['prune', '--data', one.data]);
     const again = await must(site, ['prune', '--json', '--data', one.data]);
     const standby = await fromArchive(site, base);
-    await started(standby);
-    await until('the standby has every row', async () => (await rows(standby)) === 18);
+    await start(standby);
+    await waitUntil('the standby has every row', async () => (await rows(standby)) === 18, 20);
     const ofStandby = await must(site, ['prune', '--data', standby.data]);
     return [
       ...unless(untouched && namesOf(dry).length > 0, `the dry run: ${dry}`),
@@ -187,17 +192,18 @@ const unmounted: Case<Site> = {
     const away = `${site.archive}.away`;
     renameSync(site.archive, away);
     mkdirSync(site.archive);
-    const recovered = await start(recovery);
-    const starting = start(standby); // it has nothing consistent yet, and asks again and again
-    await until('the standby asks', () => logOf(standby).includes('is it mounted?'));
+    const recovered = await tryStart(recovery);
+    const starting = tryStart(standby); // it has nothing consistent yet, and asks again and again
+    await waitUntil('the standby asks', () => logOf(standby).includes('is it mounted?'), 20);
     rmSync(site.archive, { recursive: true });
     renameSync(away, site.archive);
     await starting;
-    await until('the standby has every row', async () => (await rows(standby)) === 3);
-    await started(recovery);
-    await until(
+    await waitUntil('the standby has every row', async () => (await rows(standby)) === 3, 20);
+    await start(recovery);
+    await waitUntil(
       'the recovery has ended',
       async () => (await sql<{ r: boolean }>(recovery, 'select pg_is_in_recovery() as r'))[0]?.r === false,
+      20,
     );
     return [
       ...unless(!recovered, 'the recovery ended without the rest of the archive'),
@@ -223,11 +229,11 @@ const damaged: Case<Site> = {
     truncateSync(join(site.archive, last), 70_000);
     const recovery = await server(site, 'recovery', { name: '', folder: '', data: base, rig: site.rig });
     writeFileSync(join(recovery.data, 'recovery.signal'), '');
-    const recovered = await start(recovery);
+    const recovered = await tryStart(recovery);
     const asked = logOf(recovery);
     cpSync(whole, join(site.archive, last));
     execFileSync('chown', ['postgres:', join(site.archive, last)]);
-    await started(recovery);
+    await start(recovery);
     return [
       ...unless(
         !recovered && asked.includes(`${last} has 70000 bytes instead of the 1048576`),
@@ -248,12 +254,12 @@ const killed: Case<Site> = {
     for (let round = 0; round < 5; round++) {
       await fill(one, 4, 1 + round * 4);
       await crash(one);
-      await started(one);
+      await start(one);
     }
     await untilArchived(one);
     const standby = await fromArchive(site, base);
-    await started(standby);
-    await until('the standby has every row', async () => (await rows(standby)) === 20);
+    await start(standby);
+    await waitUntil('the standby has every row', async () => (await rows(standby)) === 20, 20);
     const odd = segmentsIn(site.archive).filter((name) => sizeIn(site.archive, name) !== 1 << 20);
     return unless(odd.length === 0, `not whole: ${odd.join(' ')}`);
   },

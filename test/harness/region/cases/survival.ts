@@ -1,4 +1,5 @@
 // What a bootstrapped region survives.
+import { withClient } from '../../testbed/client-process.ts';
 import { unhealthy } from '../seen.ts';
 import type { Stage } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
@@ -110,18 +111,18 @@ const standbyLost: RegionCase = {
   play: async (stage) => {
     const [primary = ''] = (await stage.look())?.promoted ?? [];
     const standby = stage.otherThan(primary);
-    const client = stage.client(300);
-    await stage.testbed.power('off', standby);
-    await untilGone(stage, standby);
-    await waitUntil(
-      'a healthy region',
-      async () => {
-        const seen = await stage.look();
-        return seen !== undefined && unhealthy(seen).length === 0 && seen.promoted[0] === primary;
-      },
-      180,
-    );
-    const report = await client.stop();
+    const report = await withClient(stage.client(300), async () => {
+      await stage.testbed.power('off', standby);
+      await untilGone(stage, standby);
+      await waitUntil(
+        'a healthy region',
+        async () => {
+          const seen = await stage.look();
+          return seen !== undefined && unhealthy(seen).length === 0 && seen.promoted[0] === primary;
+        },
+        180,
+      );
+    });
     expect(report.missing === 0, `${report.missing} acknowledged rows are missing`);
     stage.say(`client: longest gap ${report.longestGap.toFixed(1)} s`);
   },

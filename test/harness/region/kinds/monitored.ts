@@ -9,8 +9,8 @@ import type { Level } from '../../suite/entry.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import type { Options } from '../../suite/options.ts';
 import { addressOf } from '../../testbed/layout.ts';
-import { killProcessGroup, sleep } from '../../testbed/processes.ts';
-import { expect, waitUntil } from '../../waiting.ts';
+import { killProcessGroup } from '../../testbed/processes.ts';
+import { expect, untilFits, waitUntil } from '../../waiting.ts';
 import { withRegionFile, type Stage } from '../stage.ts';
 
 export const eventCommand = '/usr/local/sbin/cfha-event';
@@ -32,16 +32,6 @@ async function readStatus(stage: Stage): Promise<StatusObject | undefined> {
   const status = parseStatusJson(stdout);
   expect(code === (status?.code ?? 1), `cfha status --host: exit code ${code}\n${stdout}`);
   return status;
-}
-
-/** Repeats a costly query every second until its answer fits. At the deadline the error has the last answer. */
-export async function untilFits<T>(what: string, query: () => Promise<T>, fits: (answer: T) => boolean): Promise<T> {
-  const end = performance.now() + 240_000;
-  for (; ; await sleep(1000)) {
-    const answer = await query();
-    if (fits(answer)) return answer;
-    expect(performance.now() < end, `${what}: not within 240 s: ${JSON.stringify(answer)}`);
-  }
 }
 
 /** Combines the answers of the endpoints in this process, which costs less than a start of cfha. */

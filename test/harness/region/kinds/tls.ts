@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RegionCase } from '../../suite/on-testbed.ts';
+import { withClient } from '../../testbed/client-process.ts';
 import { watchStartups } from '../../testbed/client/clear-startups.ts';
 import { adminAddress, vipAddress } from '../../testbed/layout.ts';
 import { expect, waitUntil } from '../../waiting.ts';
@@ -76,13 +77,13 @@ async function operateEncryptedRegion(stage: Stage): Promise<void> {
   await untilHealthy(stage, 60);
 
   const before = await Promise.all(stage.nodes.map((node) => readSerial(stage, node)));
-  const writing = stage.client(600, { ca });
-  await untilMoreRows(stage, next, 100);
-  await run(0, 'certificates', '--renew');
-  await run(3, 'bootstrap', '--check');
-  await run(0, 'bootstrap');
-  await untilMoreRows(stage, next, 100);
-  const report = await writing.stop();
+  const report = await withClient(stage.client(600, { ca }), async () => {
+    await untilMoreRows(stage, next, 100);
+    await run(0, 'certificates', '--renew');
+    await run(3, 'bootstrap', '--check');
+    await run(0, 'bootstrap');
+    await untilMoreRows(stage, next, 100);
+  });
   const { missing, unknown, longestOwnGap } = report;
   stage.say(describeReport(report, []));
   expect(missing + unknown === 0, `failed writes during the renewal: ${String(missing)} missing, ${String(unknown)} unknown`);
@@ -112,16 +113,14 @@ async function addedAndRemoved(stage: Stage): Promise<void> {
   expect(refused.includes('"RESTART_NEEDED"'), `tls is added to a running region without --restart: ${refused}`);
   await run(0, 'bootstrap', '--restart');
   await run(0, 'bootstrap', '--check');
-  const encrypted = stage.client(60, { ca: join(stage.region.folder, 'dc1-tls/ca.crt') });
-  await untilMoreRows(stage, await findPrimary(stage, 60), 50);
-  await encrypted.stop();
+  await withClient(stage.client(60, { ca: join(stage.region.folder, 'dc1-tls/ca.crt') }), async () =>
+    untilMoreRows(stage, await findPrimary(stage, 60), 50),
+  );
 
   const { code, stdout, stderr } = await stage.bootstrap('--restart');
   expect(code === 0, `tls cannot be removed: exit code ${String(code)}\n${stdout}${stderr}`);
   expect((await stage.bootstrap('--check')).code === 0, 'drift after tls was removed');
-  const clear = stage.client(60);
-  await untilMoreRows(stage, await findPrimary(stage, 60), 50);
-  await clear.stop();
+  await withClient(stage.client(60), async () => untilMoreRows(stage, await findPrimary(stage, 60), 50));
   stage.say(`the primary was ${primary}, and is ${await findPrimary(stage, 60)}`);
 }
 

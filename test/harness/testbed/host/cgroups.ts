@@ -1,8 +1,8 @@
 // Each member of a testbed (node, vCenter) lives in a control group of its own. The group is the record of what runs:
 // no pid files, so no reused pid can be mistaken for ours.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { becomesTrue } from '../../waiting.ts';
 import { Refusal } from '../refusal.ts';
-import { until } from '../processes.ts';
 import type { Layout } from '../layout.ts';
 
 /** The mount points that systemd in a node needs: cgroup2, and the old name=systemd where the host still has it. */
@@ -38,7 +38,7 @@ export function isOccupied(layout: Layout, member: string): boolean {
 export async function killGroup(layout: Layout, member: string): Promise<void> {
   if (!isOccupied(layout, member)) return;
   writeFileSync(`${groupsOf(layout, member)[0]}/cgroup.kill`, '1');
-  const gone = await until(() => !isOccupied(layout, member), { seconds: 20, everyMs: 10 });
+  const gone = await becomesTrue(() => !isOccupied(layout, member), { seconds: 20, everyMs: 10 });
   if (!gone)
     throw new Refusal(
       `${member} of testbed ${layout.name} does not die; see ${groupsOf(layout, member)[0]}/cgroup.procs`,
@@ -48,7 +48,7 @@ export async function killGroup(layout: Layout, member: string): Promise<void> {
 export async function removeGroups(layout: Layout, member = ''): Promise<void> {
   for (const group of groupsOf(layout, member)) {
     // a killed process leaves its group a moment after it left the process table
-    const removed = await until(() => removeTree(group), { seconds: 5, everyMs: 10 });
+    const removed = await becomesTrue(() => removeTree(group), { seconds: 5, everyMs: 10 });
     if (!removed) throw new Refusal(`cannot remove ${group}: something still runs in it`);
   }
 }

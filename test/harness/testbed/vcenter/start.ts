@@ -1,9 +1,10 @@
 // Starts the testbed's vCenter on the switch.
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
+import { becomesTrue } from '../../waiting.ts';
 import { createGroups, isOccupied, killGroup } from '../host/cgroups.ts';
 import { ipv6Of, switchAddress, type Layout } from '../layout.ts';
-import { must, run, start, until } from '../processes.ts';
+import { must, run, start } from '../processes.ts';
 import { Refusal } from '../refusal.ts';
 
 /** The vCenter, as far as it is missing. */
@@ -29,7 +30,7 @@ export async function ensureVcenter(layout: Layout): Promise<void> {
   );
   closeSync(output);
   server.unref();
-  const there = await until(async () => server.exitCode !== null || (await answers(layout)), {
+  const there = await becomesTrue(async () => server.exitCode !== null || (await answers(layout)), {
     seconds: 120,
     everyMs: 100,
   });

@@ -1,6 +1,7 @@
 // The former primary's server runs already when Pacemaker probes its node: it is not the primary, however it was started.
 import { decide } from '../../../../agent/decide.ts';
 import { describeStep } from '../../../../agent/steps.ts';
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import {
   aCall,
@@ -11,7 +12,7 @@ import {
   history,
 } from '../../../unit/agent/pretend-region.ts';
 import type { Case, FunctionCase, TestbedCase } from '../case.ts';
-import { clientText, expectServed, longestSteadyGap, type Region } from '../region.ts';
+import { expectServed, longestSteadyGap, type Region } from '../region.ts';
 
 const unit = `[Unit]
 Description=PostgreSQL, started at boot

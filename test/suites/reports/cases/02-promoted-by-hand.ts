@@ -1,10 +1,11 @@
 // A standby is promoted behind the cluster's back: Pacemaker's promoted node continues, the rogue becomes a standby again.
 import { decide } from '../../../../agent/decide.ts';
 import { describeStep } from '../../../../agent/steps.ts';
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aCall, aNode, aPrimary, aSnapshot, aSnapshotOfEachState } from '../../../unit/agent/pretend-region.ts';
 import type { Case, FunctionCase, TestbedCase } from '../case.ts';
-import { clientText, expectServed, expectUntouched, longestSteadyGap, type Region } from '../region.ts';
+import { expectServed, expectUntouched, longestSteadyGap, type Region } from '../region.ts';
 import { claims } from './01-server-runs-at-probe.ts';
 
 /** In sync mode commits wait until the next monitor of the primary, every 3 s, sees that its standby is gone. */

@@ -1,7 +1,8 @@
 // A recovery target is left in postgresql.auto.conf of a standby: it would end recovery and be promoted by itself.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, expectUntouched, longestSteadyGap, type Region } from '../region.ts';
+import { expectServed, expectUntouched, longestSteadyGap, type Region } from '../region.ts';
 
 const file = '/var/lib/postgresql/15/main/postgresql.auto.conf';
 

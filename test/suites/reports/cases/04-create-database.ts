@@ -1,7 +1,8 @@
 // CREATE DATABASE holds a lock on its template while it waits for the standby: what asks the server must not need that.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, expectUntouched } from '../region.ts';
+import { expectServed, expectUntouched } from '../region.ts';
 
 const loop = 'n=0; while :; do n=$((n + 1)); createdb x$n; done';
 

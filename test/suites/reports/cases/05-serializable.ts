@@ -1,8 +1,8 @@
 // default_transaction_isolation = serializable, which no query on a hot standby may use: our sessions state their own.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText } from '../region.ts';
 
 export const cases: readonly TestbedCase[] = [
   {

@@ -38,7 +38,7 @@ async function promoteCopy(pair: Cluster, folder: string): Promise<Instance> {
     `unix_socket_directories = '${copy.folder}'\nprimary_conninfo = ''\nrestore_command = ''\nlisten_addresses = ''\n`,
   );
   writeFileSync(join(copy.data, 'standby.signal'), '');
-  expect(await start(copy), 'the copy does not start');
+  await start(copy);
   expect(await promote(copy), 'the copy is not promoted');
   return copy;
 }

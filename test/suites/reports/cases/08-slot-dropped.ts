@@ -1,7 +1,8 @@
 // A standby's replication slot is dropped by hand: the primary's next monitor makes it again.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, longestSteadyGap } from '../region.ts';
+import { expectServed, longestSteadyGap } from '../region.ts';
 
 export const cases: readonly TestbedCase[] = [
   {

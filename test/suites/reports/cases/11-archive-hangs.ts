@@ -1,8 +1,8 @@
 // A restore_command that hangs holds up no promotion; and a promotion that fails leaves the region electable.
 import { waitForNextPromotion } from '../../../harness/region/until.ts';
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText } from '../region.ts';
 
 /** Asynchronous: what was acknowledged in the moment of the plug may not have been sent. */
 const mayLose = 3;

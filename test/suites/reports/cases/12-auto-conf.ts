@@ -1,8 +1,9 @@
 // What postgresql.auto.conf has outranks the file that the agent includes: the agent's settings hold, or it refuses.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, longestSteadyGap, type Region } from '../region.ts';
+import { expectServed, longestSteadyGap, type Region } from '../region.ts';
 
 const auto = '/var/lib/postgresql/15/main/postgresql.auto.conf';
 

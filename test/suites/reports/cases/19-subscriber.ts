@@ -1,5 +1,4 @@
 // A subscriber outside the region, through switchovers, killed primaries and lost standbys, on PostgreSQL 17.
-import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
 import {
@@ -13,6 +12,8 @@ import {
   vip,
   type Step,
 } from '../../../harness/agent/scenario.ts';
+import { nodeFolder } from '../../../harness/agent/side.ts';
+import { start } from '../../../harness/postgres/instance.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { ServersCase } from '../case.ts';
 
@@ -41,8 +42,7 @@ class Feed {
     const { region } = this;
     await region.does(...['n1', 'n2'].flatMap((node) => settings.map((line) => configure(node, line))));
     await region.replicates();
-    const start = `${region.side.rig.programs}/pg_ctl -D ${region.data('g')} -l /dev/null -w start`;
-    execFileSync('runuser', ['postgres', '-c', `cd / && ${start}`], { stdio: 'ignore' });
+    await start({ name: 'g', rig: region.side.rig, folder: nodeFolder(region.side, 'g'), data: region.data('g') });
     for (const node of ['n1', 'g']) await region.ask(node, 'create table t (id int primary key)');
     await region.ask('n1', 'create publication p for table t');
     const from = `host=${region.side.root}/vip user=postgres dbname=postgres`;

@@ -1,7 +1,8 @@
 // A fast shutdown waits for each receiver and for the archiver: a planned change is short, or is refused beforehand.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, longestSteadyGap, type Region } from '../region.ts';
+import { expectServed, longestSteadyGap, type Region } from '../region.ts';
 
 /** In seconds: the archiver has 10 of them. */
 const short = 20;

@@ -1,7 +1,8 @@
 // The primary's max_connections is raised and the standby's is not: replay pauses, and such a standby cannot be promoted.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, type Region } from '../region.ts';
+import { type Region } from '../region.ts';
 
 const pgctl = '/usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/main -w -m fast';
 

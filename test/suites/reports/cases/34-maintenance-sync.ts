@@ -1,9 +1,10 @@
 // Maintenance mode in sync mode: nothing is monitored, so commits wait for a standby that is gone; the docs tell it.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed } from '../region.ts';
+import { expectServed } from '../region.ts';
 
 const page = join(import.meta.dirname, '../../../../docs/day-two.md');
 const pgctl = '/usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/main -w -m fast';

@@ -1,7 +1,8 @@
 // The cluster is stopped and started in maintenance mode: the database continues, and its primary is adopted.
+import { clientText } from '../../../harness/testbed/client-process.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import type { TestbedCase } from '../case.ts';
-import { clientText, expectServed, longestSteadyGap } from '../region.ts';
+import { expectServed, longestSteadyGap } from '../region.ts';
 
 const maintained = (mode: 'async' | 'sync'): TestbedCase => ({
   number: 39,

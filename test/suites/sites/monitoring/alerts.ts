@@ -1,13 +1,13 @@
 // The endpoints of both sites, as a real Prometheus and `cfha status --host` see them from the administrator's host.
 import type { ChildProcess } from 'node:child_process';
 import { listDashboardQueries } from '../../../harness/region/kinds/dashboard.ts';
-import { startPrometheus, untilFits } from '../../../harness/region/kinds/monitored.ts';
+import { startPrometheus } from '../../../harness/region/kinds/monitored.ts';
 import { mirror } from '../../../harness/sites/mirror.ts';
 import { built, sites, statusOf, untilStandby, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
 import { backToFirst, cfha } from '../../../harness/sites/tell.ts';
 import { addressOf } from '../../../harness/testbed/layout.ts';
 import { killProcessGroup } from '../../../harness/testbed/processes.ts';
-import { expect } from '../../../harness/waiting.ts';
+import { expect, untilFits } from '../../../harness/waiting.ts';
 import type { Case } from '../cases.ts';
 import { whileStopped, writeAdminFile } from './status.ts';
 
@@ -31,7 +31,7 @@ async function withPrometheus(pair: Pair, work: (evaluate: Evaluate) => Promise<
 const on = (node: SiteNode): string => `instance="${addressOf(node)}:8008"`;
 
 /** Waits until each query has a result. */
-async function untilTrue(evaluate: Evaluate, queries: readonly string[]): Promise<void> {
+async function untilResults(evaluate: Evaluate, queries: readonly string[]): Promise<void> {
   for (const query of queries) await untilFits(query, () => evaluate(query), (found) => found.length > 0); // prettier-ignore
 }
 
@@ -49,7 +49,7 @@ const untilNoAlert = (evaluate: Evaluate) => untilFits('no alert remains', () =>
 /** Waits for the metrics of a healthy pair with this primary, whose epoch `cfha sites status` supplies. */
 async function untilPrimary(pair: Pair, evaluate: Evaluate, [primary, standby]: readonly [SiteNode, SiteNode]) {
   const epoch = (await statusOf(pair, primary))?.here.epoch ?? NaN;
-  await untilTrue(evaluate, [
+  await untilResults(evaluate, [
     ...['cfha_gate_open', 'cfha_site_lease_held', 'cfha_region_writable'].map((name) => `${name}{${on(primary)}} == 1`),
     ...['cfha_gate_open', 'cfha_site_lease_held'].map((name) => `${name}{${on(standby)}} == 0`),
     `cfha_site_epoch{${on(primary)}} == ${epoch}`,
@@ -69,7 +69,7 @@ const untilEndpointsReport = (pair: Pair, code: number, text: string) =>
 async function provokeStandbyAlerts(pair: Pair, evaluate: Evaluate): Promise<void> {
   await whileStopped(pair, ['db5', 'cfha-global-keeper'], () =>
     whileStopped(pair, ['db2', 'cfha-global-watch cfha-global-keeper'], async () => {
-      await untilTrue(evaluate, [
+      await untilResults(evaluate, [
         ...['WatchStopped', 'VotersTooFew', 'WitnessSilent'].map((name) => fires(`CfhaProblem${name}`, 'db2')),
         `cfha_site_witness_answers{${on('db1')},witness="${addressOf('db5')}"} == 0`,
         `cfha_failover_ready{${on('db2')}} == 0`,
@@ -82,7 +82,7 @@ async function provokeStandbyAlerts(pair: Pair, evaluate: Evaluate): Promise<voi
 async function provokePrimaryAlerts(pair: Pair, evaluate: Evaluate): Promise<void> {
   await whileStopped(pair, ['db2', 'cfha-site-status'], () =>
     whileStopped(pair, ['db1', 'cfha-global-watch'], () =>
-      untilTrue(evaluate, [
+      untilResults(evaluate, [
         ...[fires('CfhaNotWritable'), fires('CfhaProblemGateClosed', 'db1')],
         ...[`cfha_site_lease_held{${on('db1')}} == 0`, fires('CfhaProblemSiteStatusMissing', 'db2')],
       ]),
@@ -93,7 +93,7 @@ async function provokePrimaryAlerts(pair: Pair, evaluate: Evaluate): Promise<voi
 /** The findings are those of the last `cfha sites prune` or `cfha sites archive`. */
 async function provokeArchiveAlert(pair: Pair, evaluate: Evaluate): Promise<void> {
   await pair.sh('db2', `mv ${mirror} ${mirror}.away; systemctl start cfha-global-prune`);
-  await untilTrue(evaluate, [fires('CfhaProblemSiteArchive', 'db2')]);
+  await untilResults(evaluate, [fires('CfhaProblemSiteArchive', 'db2')]);
   await pair.sh('db2', `mv ${mirror}.away ${mirror}; cfha sites archive`);
 }
 
@@ -104,7 +104,7 @@ export const endpointCases: readonly Case[] = [
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
         await untilPrimary(pair, evaluate, ['db1', 'db2']);
-        await untilTrue(evaluate, listSiteQueries());
+        await untilResults(evaluate, listSiteQueries());
         await untilEndpointsReport(pair, 0, '"primary":"db1"');
         await provokeStandbyAlerts(pair, evaluate);
         await provokeArchiveAlert(pair, evaluate);
@@ -113,7 +113,7 @@ export const endpointCases: readonly Case[] = [
         pair.say(await cfha(pair, 'db2', 'switchover --yes'));
         await untilStandby(pair, 'db1');
         await untilPrimary(pair, evaluate, ['db2', 'db1']);
-        await untilTrue(evaluate, [fires('CfhaProblemFailbackPending', 'db2')]);
+        await untilResults(evaluate, [fires('CfhaProblemFailbackPending', 'db2')]);
         await backToFirst(pair);
         await untilNoAlert(evaluate);
       }),
