@@ -23,7 +23,7 @@ const buildPackagesOnce = (): Packages => (builtPackages ??= makePackages(root))
 function adaptStage(stage: Stage, platform: Platform): Stage {
   const text = addFeedKeys(stage)
     .replace('synchronous_standbys: 1', 'synchronous_standbys: 2')
-    .replace('failover: normal', '$&, failure_timeout: 20');
+    .replace('failover: normal', 'failover: safe, failure_timeout: 20');
   return platform.adapt(withRegionFile(stage, 'matrix.yaml', text));
 }
 

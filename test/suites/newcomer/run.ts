@@ -7,6 +7,6 @@ import { readmeCommands } from './readme.ts';
 
 await runSuite({
   cases: [...firstSteps, gettingStarted, ...readmeCommands],
-  flags: { whole: 'on each bare Debian, run scripts/test instead of scripts/test --fast: an hour more' },
+  flags: { whole: 'on each bare Debian, run scripts/test instead of scripts/test --fast: half an hour more' },
   play: onNewTestbeds('newcomer'),
 });

@@ -74,6 +74,7 @@ export const parts: readonly Part[] = [
     '--check',
     '--cache',
     '--cache-strategy=content',
+    `--cache-location=${join(resultsFolder, 'prettier')}`,
     '.',
   ]),
   tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...directed()]),
