@@ -1,18 +1,17 @@
 // From pgsql to cfpgsql and back in a region built by hand, with a client that never stops writing.
 import { primaryOf } from '../region/seen.ts';
 import { untilHealthy, type Stage } from '../region/stage.ts';
-import { describeReport, expectKept, survive, untilMoreRows } from '../region/survived.ts';
-import { limitSteadyGap } from '../suite/steady-gap.ts';
+import { expectKept, survive } from '../region/survived.ts';
+import type { Step } from '../suite/chain.ts';
 import { expect } from '../waiting.ts';
 import { beginByHand, shell } from './by-hand.ts';
-import type { Step } from './chain.ts';
 import {
   agentOf,
   attributesOf,
   bringBack,
+  expectSameServers,
   install,
   migrate,
-  postmasters,
   rowsOn,
   untilMonitored,
   untilPoweredOn,
@@ -21,7 +20,6 @@ import {
 
 const ours = 'ocf:custom:cfpgsql';
 const upstreams = 'ocf:heartbeat:pgsql';
-const longestGap = limitSteadyGap(1);
 
 async function primaryNow(stage: Stage): Promise<string> {
   return primaryOf(await untilHealthy(stage, 90)) ?? '';
@@ -29,24 +27,15 @@ async function primaryNow(stage: Stage): Promise<string> {
 
 /** Does the work while the client writes: nothing is stopped, no gap, no row, no attribute changes. */
 async function undisturbed(stage: Stage, agent: AgentName, work: (primary: string) => Promise<void>): Promise<void> {
-  const primary = await primaryNow(stage);
-  const client = stage.client(600);
-  try {
-    await untilMoreRows(stage, primary, 100);
-    const before = [await postmasters(stage), attributesOf(await untilHealthy(stage, 30))];
+  const before = attributesOf(await untilHealthy(stage, 90));
+  const { longestOwnGap } = await expectSameServers(stage, async (primary) => {
     await work(primary);
     stage.say(await untilMonitored(stage, agent));
-    await untilMoreRows(stage, primary, 100);
-    const after = [await postmasters(stage), attributesOf(await untilHealthy(stage, 30))];
-    const report = await client.stop();
-    stage.say(`${describeReport(report, [])}\n${before[0] ?? ''}`);
-    expect(JSON.stringify(after) === JSON.stringify(before), `before: ${before.join(' ')}\nafter: ${after.join(' ')}`);
-    expect((await agentOf(stage)) === agent, `the agent is ${await agentOf(stage)}`);
-    expect(report.missing === 0, `${report.missing} acknowledged rows are missing`);
-    expect(report.longestOwnGap <= longestGap, `a gap of ${report.longestOwnGap} s`);
-  } finally {
-    await client.stop().catch(() => undefined);
-  }
+  });
+  const after = attributesOf(await untilHealthy(stage, 30));
+  expect(after === before, `before: ${before}\nafter: ${after}`);
+  expect((await agentOf(stage)) === agent, `the agent is ${await agentOf(stage)}`);
+  expect(longestOwnGap <= 1, `a gap of ${longestOwnGap} s`);
 }
 
 async function migrated(stage: Stage, options: { on: string; back?: boolean }): Promise<void> {
@@ -56,7 +45,7 @@ async function migrated(stage: Stage, options: { on: string; back?: boolean }): 
   expect(code === 0, `exit code ${code}`);
 }
 
-const lacksIt: Step = {
+const lacksIt: Step<Stage> = {
   name: 'cfha is missing on one node: the migration takes itself back, names the node, stops nothing',
   play: async (stage) => {
     const primary = await primaryNow(stage);
@@ -71,12 +60,12 @@ const lacksIt: Step = {
   },
 };
 
-export const forth: Step = {
+export const forth: Step<Stage> = {
   name: 'to cfpgsql: no gap over 1 s, no row missing, the same servers, the same attributes',
   play: (stage) => undisturbed(stage, ours, (primary) => migrated(stage, { on: primary })),
 };
 
-const again: Step = {
+const again: Step<Stage> = {
   name: 'a second run does nothing',
   play: (stage) =>
     undisturbed(stage, ours, async (primary) => {
@@ -85,7 +74,7 @@ const again: Step = {
     }),
 };
 
-const plugPulled: Step = {
+const plugPulled: Step<Stage> = {
   name: 'then the primary loses its power: the other node takes over, no acknowledged row missing',
   play: async (stage) => {
     const survived = await survive(stage, (primary) => stage.testbed.power('off', primary));
@@ -96,12 +85,12 @@ const plugPulled: Step = {
   },
 };
 
-export const back: Step = {
+export const back: Step<Stage> = {
   name: 'back to pgsql: no gap over 1 s, no row missing, the same servers, the same attributes',
   play: (stage) => undisturbed(stage, upstreams, (primary) => migrated(stage, { on: primary, back: true })),
 };
 
-const upstreamWorks: Step = {
+const upstreamWorks: Step<Stage> = {
   name: 'and upstream’s agent continues with the state that ours left: switchover, no row missing',
   play: async (stage) => {
     const survived = await survive(stage, async (primary) => {
@@ -117,7 +106,7 @@ const upstreamWorks: Step = {
 const moves = ['maintenance on', 'agent ocf', 'refresh on', 'maintenance off', 'now has'] as const;
 
 /** Kill -9 as the next move is announced, then do what the next run says, until it has ended well. */
-function killed(before: string): Step {
+function killed(before: string): Step<Stage> {
   return {
     name: `killed as it says "${before}" and run again: it ends well, or says what is to be done, and stops nothing`,
     play: (stage) =>
@@ -146,5 +135,5 @@ export async function beginDrill(stage: Stage): Promise<void> {
   await Promise.all(stage.nodes.map((node) => install(stage, node)));
 }
 
-export const drill: readonly Step[] = [lacksIt, forth, again, plugPulled, back, upstreamWorks];
-export const kills: readonly Step[] = moves.map(killed);
+export const drill: readonly Step<Stage>[] = [lacksIt, forth, again, plugPulled, back, upstreamWorks];
+export const kills: readonly Step<Stage>[] = moves.map(killed);

@@ -3,11 +3,16 @@ import { basename } from 'node:path';
 import { attributes } from '../../../meta/attributes.ts';
 import { primaryOf, unhealthy, type Seen } from '../region/seen.ts';
 import { untilHealthy, type Stage } from '../region/stage.ts';
+import { whileWriting } from '../region/writing.ts';
+import type { Report } from '../testbed/client/gaps.ts';
 import { passSignal } from '../testbed/processes.ts';
 import { expect, waitUntil } from '../waiting.ts';
 import { copyDatabase, shell, tmpdir } from './by-hand.ts';
 
 export type AgentName = 'ocf:heartbeat:pgsql' | 'ocf:custom:cfpgsql';
+
+/** For a slow machine. How long clients wait is measured, and has limits of its own. */
+const patienceSeconds = 240;
 
 /** Puts the executable and the agent's link on a node: all there is to install. */
 export async function install(stage: Stage, node: string): Promise<void> {
@@ -18,7 +23,7 @@ export async function install(stage: Stage, node: string): Promise<void> {
 }
 
 /** The postmaster of each node, told from a later one with the same number by its time of start. */
-export async function postmasters(stage: Stage): Promise<string> {
+async function postmasters(stage: Stage): Promise<string> {
   const script = `pid=$(head -n1 ${stage.paths.data}/postmaster.pid); echo "$pid since tick $(cut -d' ' -f22 /proc/$pid/stat)"`;
   const found = await Promise.all(stage.nodes.map((node) => shell(stage, node, script)));
   return stage.nodes.map((node, i) => `${node}: ${found[i]?.trim() ?? ''}`).join(', ');
@@ -51,14 +56,14 @@ async function monitors(stage: Stage): Promise<string> {
 
 /** Waits until both recurring monitors of that agent run and say what they have to. */
 export async function untilMonitored(stage: Stage, agent: AgentName): Promise<string> {
-  const primary = primaryOf(await untilHealthy(stage, 60)) ?? '';
+  const primary = primaryOf(await untilHealthy(stage, patienceSeconds)) ?? '';
   const type = agent.split(':')[2] ?? '';
   const wanted = [`${primary}: ${type} 3000 ms 8`, `${stage.otherThan(primary)}: ${type} 4000 ms 0`].sort().join(', ');
   let last = '';
   return waitUntil(
     `the monitors of ${agent} run`,
     async () => includesAll((last = await monitors(stage)), wanted) && last,
-    60,
+    patienceSeconds,
   ).catch((error: unknown) => {
     throw new Error(`${String(error)}: ${last} instead of ${wanted}`);
   });
@@ -85,6 +90,16 @@ export function attributesOf(seen: Seen): string {
 export async function rowsOn(stage: Stage, node: string): Promise<number> {
   const script = `runuser -u postgres -- env -C / psql -XAtq -d vmdb_production -c 'select count(*) from cfha_client'`;
   return Number(await shell(stage, node, script).catch(() => '0')); // before the client has made the table
+}
+
+/** Does the work while the client writes: no acknowledged row is lost, and both servers keep their processes. Returns the client's report. */
+export async function expectSameServers(stage: Stage, work: (primary: string) => Promise<unknown>): Promise<Report> {
+  const primary = primaryOf(await untilHealthy(stage, patienceSeconds)) ?? '';
+  const before = await postmasters(stage);
+  const report = await whileWriting(stage, 'the client', () => work(primary));
+  const after = await postmasters(stage);
+  expect(after === before, `PostgreSQL was restarted: ${before}, then ${after}`);
+  return report;
 }
 
 /** `cfha migrate` on a node. `until`: kill -9 when it says a line like that. */

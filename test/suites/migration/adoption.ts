@@ -3,20 +3,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ofAdoption } from '../../harness/bootstrap/provocations.ts';
 import { beginByHand, otherDatabases, reportingPassword, shell, tmpdir } from '../../harness/migration/by-hand.ts';
-import type { Step } from '../../harness/migration/chain.ts';
-import { agentOf, install, postmasters } from '../../harness/migration/words.ts';
+import { agentOf, expectSameServers, install } from '../../harness/migration/words.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
 import { sessionAt } from '../../harness/region/sessions.ts';
 import { untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { describeReport, untilMoreRows } from '../../harness/region/survived.ts';
 import { verify } from '../../harness/region/verify.ts';
 import { data } from '../../harness/region/words.ts';
+import type { Step } from '../../harness/suite/chain.ts';
 import { expect } from '../../harness/waiting.ts';
 
 const file = 'adopted.yaml';
 
 /** Runs cfha with the adopted region file on the administrator's host. Returns its output, and fails with another exit code. */
-async function run(stage: Stage, expected: number, words: readonly [string, ...string[]]): Promise<string> {
+export async function run(stage: Stage, expected: number, words: readonly [string, ...string[]]): Promise<string> {
   const [command, ...options] = words;
   const path = join(stage.region.folder, file);
   const argv = [stage.cfha, command, path, ...options];
@@ -27,7 +26,7 @@ async function run(stage: Stage, expected: number, words: readonly [string, ...s
 }
 
 /** Pacemaker's configuration, without versions, the time of the last refresh, and the state that agents keep at the nodes. */
-async function readCib(stage: Stage): Promise<string> {
+export async function readCib(stage: Stage): Promise<string> {
   const [first] = stage.nodes;
   const cib = await stage.must(first, ['cibadmin', '--query', '--scope', 'configuration']);
   return cib.replace(/<nodes>[^]*<\/nodes>/, '').replace(/ *<nvpair [^>]*"last-lrm-refresh"[^>]*>\n/, '');
@@ -35,25 +34,12 @@ async function readCib(stage: Stage): Promise<string> {
 
 /** Does the work while the client writes: every write is answered, and PostgreSQL keeps its processes. */
 async function underWrites(stage: Stage, work: () => Promise<void>): Promise<void> {
-  const primary = primaryOf(await untilHealthy(stage, 90)) ?? '';
-  const client = stage.client(900);
-  try {
-    await untilMoreRows(stage, primary, 100);
-    const before = await postmasters(stage);
-    await work();
-    await untilMoreRows(stage, primary, 100);
-    const after = await postmasters(stage);
-    const report = await client.stop();
-    stage.say(describeReport(report, []));
-    expect(report.missing + report.unknown === 0, `${report.missing} writes are missing, ${report.unknown} failed`);
-    expect(report.longestOwnGap <= 1, `no write for ${report.longestOwnGap.toFixed(1)} s`);
-    expect(after === before, `PostgreSQL was restarted: ${before}, then ${after}`);
-  } finally {
-    await client.stop().catch(() => undefined);
-  }
+  const { unknown, longestOwnGap } = await expectSameServers(stage, work);
+  expect(unknown === 0, `${unknown} writes have failed`);
+  expect(longestOwnGap <= 1, `no write for ${longestOwnGap.toFixed(1)} s`);
 }
 
-const described: Step = {
+export const described: Step<Stage> = {
   name: 'cfha init describes the cluster, and takes the password out of the CIB',
   play: async (stage) => {
     const [first] = stage.nodes;
@@ -96,7 +82,7 @@ async function expectRefusal(
 
 let former = '';
 
-const adopted: Step = {
+const adopted: Step<Stage> = {
   name: 'cfha adopt: every write is answered, the same servers, no password in the CIB',
   play: async (stage) => {
     former = await readCib(stage);
@@ -116,7 +102,7 @@ async function release(stage: Stage): Promise<void> {
   expect(present === former, `the configuration differs\nbefore: ${former}\nafter: ${present}`);
 }
 
-const released: Step = {
+const released: Step<Stage> = {
   name: 'cfha adopt --release: the former configuration, every write is answered, the same servers',
   play: async (stage) => {
     const [first] = stage.nodes;
@@ -127,7 +113,7 @@ const released: Step = {
   },
 };
 
-const refused: Step = {
+const refused: Step<Stage> = {
   name: 'what forbids an adoption is refused, the plan shows no password, and both change nothing',
   play: async (stage) => {
     const { cloudforms, replicator } = stage.region.passwords;
@@ -157,7 +143,7 @@ const refused: Step = {
   },
 }; // prettier-ignore
 
-const checked: Step = {
+const checked: Step<Stage> = {
   name: 'adopted again, and restarted for its settings: cfha bootstrap --check finds nothing',
   play: async (stage) => {
     former = await readCib(stage);
@@ -171,7 +157,7 @@ const checked: Step = {
   },
 };
 
-const verified: Step = {
+const verified: Step<Stage> = {
   name: 'cfha verify reports the md5 of the administrator, and nothing after its remedy',
   play: async (stage) => {
     expect((await run(stage, 1, ['verify', '--static'])).includes('PASSWORD_METHODS'), 'md5 is not reported');
@@ -188,7 +174,7 @@ const verified: Step = {
   },
 };
 
-const drilled: Step = {
+const drilled: Step<Stage> = {
   name: 'every drill of cfha verify holds on the adopted region',
   play: async (stage) => {
     const path = join(stage.region.folder, file);
@@ -201,7 +187,7 @@ const drilled: Step = {
   },
 };
 
-const releasedLater: Step = {
+const releasedLater: Step<Stage> = {
   name: 'cfha adopt --release after a bootstrap and all drills: the former configuration, every write is answered',
   play: release,
 };
@@ -216,7 +202,7 @@ export async function beginAdoption(stage: Stage): Promise<void> {
   await install(stage, stage.nodes[0]);
 }
 
-export const adoption: readonly Step[] = [
+export const adoption: readonly Step<Stage>[] = [
   described,
   adopted,
   released,

@@ -1,10 +1,10 @@
 // A mixed pair: one node runs our agent, the other upstream's, under one name in the configuration. A region is in this state during a
 // node-by-node migration. On one node, the file of ocf:heartbeat:pgsql runs our agent.
 import { beginByHand, shell, tmpdir } from '../../harness/migration/by-hand.ts';
-import type { Step } from '../../harness/migration/chain.ts';
 import { bringBack, install, untilMonitored, untilPoweredOn } from '../../harness/migration/words.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { expectKept, survive } from '../../harness/region/survived.ts';
+import type { Step } from '../../harness/suite/chain.ts';
 import { expect } from '../../harness/waiting.ts';
 
 /** What acts on each node. */
@@ -52,11 +52,11 @@ async function failOver(stage: Stage): Promise<void> {
   await untilWhole(stage, survived.before);
 }
 
-function both(what: string, act: (stage: Stage) => Promise<void>): readonly Step[] {
+function both(what: string, act: (stage: Stage) => Promise<void>): readonly Step<Stage>[] {
   return [
     { name: `mixed pair: ${what}, from one node to the other`, play: act },
     { name: `mixed pair: ${what}, and back again`, play: act },
   ];
 }
 
-export const mixed: readonly Step[] = [...both('switchover', switchOver), ...both('power lost', failOver)];
+export const mixed: readonly Step<Stage>[] = [...both('switchover', switchOver), ...both('power lost', failOver)];
