@@ -75,6 +75,7 @@ async function play(testbed: Testbed): Promise<void> {
 }
 
 await runSuite({
+  labels: ['data-safety'],
   cases: [{ name: 'cron promotes the second site, and the failback needs only sudo cfha', level: 'full', play }],
   play: onNewTestbeds('cron'),
 });

@@ -20,7 +20,6 @@ import { rejoinDivergedStandby } from './divergence.ts';
 export type Case = Readonly<{
   name: string;
   level: Level;
-  covers?: readonly string[];
   /** How the traffic manager finds out where clients go; as the reference's, by a connection, if left out. */
   check?: Check;
   /** The longest time without an acknowledged insert that is as it must be, in seconds, on a machine that is very busy. */
@@ -81,7 +80,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'first site isolated, and back',
-    level: 'default',
+    level: 'full',
     lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
@@ -95,7 +94,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'the standby promoted by hand (pg_promote)',
-    level: 'default',
+    level: 'full',
     gap: 10,
     openings: { db1: 1, db2: 0 },
     lossless: true,
@@ -211,7 +210,7 @@ export const cases: readonly Case[] = [
   },
   {
     name: 'every procedure by its old name, with the failback by the two-step copy (5.1.3.1 to 5.1.3.7)',
-    level: 'default',
+    level: 'full',
     lossless: true,
     manualSteps: 'release, initialize twice',
     play: failBackByOldNames,

@@ -1,8 +1,9 @@
-// The pair of sites on a testbed. Test names begin with compare, cases, faults, archive, verify, migration, large (5 GB), anywhere,
-// bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare and migration run on a hand-made
-// pair.
+// The pair of sites on a testbed. Test names begin with walk (the default run), compare, cases, faults, archive, verify, migration, large
+// (5 GB), anywhere, bootstrap or region. The compare tests run the reference's rules and ours side by side. Only compare and migration run
+// on a hand-made pair.
 import { layOut, nodeCount, pairOn, setUp, untilStandby, type Pair } from '../../harness/sites/pair.ts';
-import { isOutOfTime, playHere, say, Skip } from '../../harness/suite/case.ts';
+import { isOutOfTime, playHere, playIn, say, Skip } from '../../harness/suite/case.ts';
+import { casesOf } from '../../harness/suite/chain.ts';
 import { none, sum, type Counts } from '../../harness/suite/counts.ts';
 import type { Entry } from '../../harness/suite/entry.ts';
 import { onNewTestbeds, withTestbed } from '../../harness/suite/on-testbed.ts';
@@ -12,6 +13,7 @@ import type { Testbed } from '../../harness/testbed/testbed.ts';
 import { archiveCases } from './archive/cases.ts';
 import { buildPair } from './bootstrap/built-pair.ts';
 import { bootstrapCases } from './bootstrap/cases.ts';
+import { bootBareHosts } from './bootstrap/stage.ts';
 import { cases, type Case } from './cases.ts';
 import { encrypted } from './encrypted.ts';
 import { faults, large } from './faults.ts';
@@ -23,16 +25,21 @@ import { comparedFaults, settle, type Fault } from './reference/comparison.ts';
 import { beginAnew, removeReference, setUpReference } from './reference/scripts.ts';
 import { regionCases } from './region/cases.ts';
 import { verifications } from './verified.ts';
+import { walk } from './walk/steps.ts';
 import { witnessCases } from './witnesses.ts';
 
 type SiteEntry = Entry & Readonly<{ test?: Case }>;
 
+/** Each of these tests fails if both sites accept clients at once. */
 const entriesOf = (part: string, tests: readonly Case[]): readonly SiteEntry[] =>
-  tests.map((test) => ({ name: `${part}: ${test.name}`, level: test.level, covers: test.covers, test }));
+  tests.map((test) => ({ name: `${part}: ${test.name}`, level: test.level, labels: ['data-safety'], test }));
 
 const comparison = { name: 'compare: the reference’s rules and ours suffer the same faults', level: 'full' } as const;
 
+const walkCases = casesOf({ name: 'walk', level: 'default', labels: ['data-safety'], steps: walk });
+
 const entries: readonly SiteEntry[] = [
+  ...walkCases,
   comparison,
   ...entriesOf('cases', [...cases, encrypted]),
   ...entriesOf('cases', [referenceLogs, ...witnessCases]),
@@ -98,15 +105,16 @@ function playTests(pair: Pair, chosen: readonly SiteEntry[], options: Options): 
   return playHere(tests, options);
 }
 
-async function playOnPair(
-  chosen: readonly SiteEntry[],
-  options: Options,
-  make: (testbed: Testbed) => Promise<Pair>,
-): Promise<Counts> {
+type PairStage<C> = Readonly<{
+  make: (testbed: Testbed) => Promise<Pair>;
+  play: (pair: Pair, chosen: readonly C[], options: Options) => Promise<Counts>;
+}>;
+
+async function playOnPair<C>(chosen: readonly C[], options: Options, stage: PairStage<C>): Promise<Counts> {
   if (chosen.length === 0 || isOutOfTime(options)) return none;
   return withTestbed({ name: options.name ?? 'global', keep: options.keep }, async (testbed) => {
     await testbed.down({ wipe: true });
-    return playTests(await make(testbed), chosen, options);
+    return stage.play(await stage.make(testbed), chosen, options);
   });
 }
 
@@ -127,10 +135,12 @@ await runSuite<SiteEntry>({
     const onBuiltPair = chosen.filter((one) => one.test !== undefined && !needsHandMadePair(one));
     const fromBare = [...bootstrapCases, ...regionCases].filter(isChosen);
     return sum([
-      await playOnPair(chosen.filter(needsHandMadePair), options, (testbed) =>
-        makePairByHand(testbed, isChosen(comparison)),
-      ),
-      await playOnPair(onBuiltPair, options, buildPair),
+      await playOnPair(walkCases.filter(isChosen), options, { make: bootBareHosts, play: playIn }),
+      await playOnPair(chosen.filter(needsHandMadePair), options, {
+        make: (testbed) => makePairByHand(testbed, isChosen(comparison)),
+        play: playTests,
+      }),
+      await playOnPair(onBuiltPair, options, { make: buildPair, play: playTests }),
       isOutOfTime(options) ? none : await onNewTestbeds('global')(fromBare, options),
     ]);
   },

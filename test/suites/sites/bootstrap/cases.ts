@@ -148,6 +148,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
   {
     name: 'bootstrap: bare hosts become a pair despite three kills, which survives the loss of its first site',
     level: 'full',
+    labels: ['data-safety'],
     play: async (testbed) => {
       const pair = await bootBareHosts(testbed);
       await testbed.save('bare');
@@ -162,6 +163,7 @@ export const bootstrapCases: readonly Case<Testbed>[] = [
   {
     name: 'bootstrap: an existing database becomes a pair with TLS, which gets a witness later, and unsafe changes are refused',
     level: 'full',
+    labels: ['data-safety'],
     play: async (testbed) => {
       const pair = await bootBareHosts(testbed);
       const keys = { tls: { issue: 'internal' }, site_login: 'create', postgres: { source: { in_place: true } } };

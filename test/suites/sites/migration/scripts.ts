@@ -1,6 +1,15 @@
 // A pair as chapter 5 of the reference leaves it: its scripts, cron jobs, rc.local lines and packet filter, in their places. The scripts
 // are written for the testbed's PostgreSQL.
-import { configText, data, put, service, sites, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
+import {
+  configText,
+  data,
+  put,
+  service,
+  sites,
+  witnesses,
+  type Pair,
+  type SiteNode,
+} from '../../../harness/sites/pair.ts';
 import { waitUntil } from '../../../harness/waiting.ts';
 
 export const promoteLog = '/var/log/reference-check-promote.log';
@@ -79,16 +88,24 @@ const paths = [...Object.keys(programs), ...Object.keys(settings), '/etc/sysconf
 
 /** Turns cfha's pair into the reference's, without a trace of an epoch. Both servers continue. */
 export async function layOutScripts(pair: Pair): Promise<void> {
+  await replaceCfhaWithScripts(pair);
+  for (const node of witnesses) await removeCfha(pair, node);
+}
+
+const removeCfha = (pair: Pair, node: string) =>
+  pair.sh(node, 'cfha sites remove --yes; rm -f /var/lib/cfha/global*', { timeoutMs: 300_000 });
+
+/** The part of `layOutScripts` that changes the sites. */
+export async function replaceCfhaWithScripts(pair: Pair): Promise<void> {
   for (const node of ['db2', 'db1'] as const) {
     put(pair, { node, path: '/etc/sysconfig/iptables', text: formatPacketFilter(node) });
-    await pair.sh(node, 'iptables-restore /etc/sysconfig/iptables; cfha sites remove --yes', { timeoutMs: 120_000 });
+    await pair.sh(node, 'iptables-restore /etc/sysconfig/iptables');
+    await removeCfha(pair, node);
   }
-  for (const node of pair.testbed.nodes())
-    await pair.sh(node, 'cfha sites remove --yes; rm -f /var/lib/cfha/global*', { timeoutMs: 120_000 });
   for (const node of sites) {
     for (const [path, text] of Object.entries(programs)) put(pair, { node, path, text, mode: 0o755 });
     for (const [path, text] of Object.entries(settings)) put(pair, { node, path, text });
-    await pair.sh(node, `systemctl reload ${service}`);
+    await pair.sh(node, `systemctl reload ${pair.service}`);
   }
   put(pair, { node: 'db2', path: '/usr/local/lib/cron.sh', text: cron });
   await pair.sh('db2', 'systemd-run -q --collect --unit test-cron sh /usr/local/lib/cron.sh');
@@ -101,14 +118,14 @@ export async function countScriptChecks(pair: Pair): Promise<number> {
 
 export async function untilScriptsCheck(pair: Pair): Promise<void> {
   const before = await countScriptChecks(pair);
-  await waitUntil('cron runs check-promote', async () => (await countScriptChecks(pair)) > before, 30);
+  await waitUntil('cron runs check-promote', async () => (await countScriptChecks(pair)) > before, 180);
 }
 
 /** Returns all that a migration may change on both sites: files with mode and content, units, packet filters and slots. */
 export async function describeSites(pair: Pair): Promise<string> {
   const look = `for file in ${paths.map((path) => `${path}*`).join(' ')}; do stat -c '%N %a %U' $file; cksum <$file; done
     find /etc/systemd/system /etc/logrotate.d -name 'cfha-global*' | sort; iptables -S INPUT; nft list tables | grep cfha || true
-    systemctl is-enabled ${service} || true
+    systemctl is-enabled ${pair.service} || true
     runuser -u postgres -- psql -XAtc 'select slot_name from pg_replication_slots'`;
   return (await Promise.all(sites.map((node) => pair.sh(node, look)))).join('\n');
 }

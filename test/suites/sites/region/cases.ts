@@ -183,6 +183,7 @@ export const regionCases: readonly Case<Testbed>[] = [
   {
     name: 'region: a region and a server: a local failover moves nothing, a lost region moves the epoch, the way back loses nothing',
     level: 'full',
+    labels: ['data-safety'],
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'server');
       await untilServing(pair, firstNodes);
@@ -203,6 +204,7 @@ export const regionCases: readonly Case<Testbed>[] = [
   {
     name: 'region: two regions: each fails over locally, the second replaces the lost first, the way back loses nothing',
     level: 'full',
+    labels: ['data-safety'],
     play: async (testbed) => {
       const pair = await buildPair(testbed, 'region');
       await untilServing(pair, firstNodes);

@@ -9,25 +9,28 @@ const onlyRead = [
   ...under('backup', 'list check'),
   'wal status',
   ...under('feed', 'status check-schema verify'),
-  ...under('sites', 'status import witness-secret'),
+  ...under('sites', 'status import archive witness-secret'),
+  'sites witness file',
 ];
 
 /** These change units, certificates, packet filters or cfha itself. PostgreSQL keeps its data and its role. */
-const changeHostOnly = [...under('', 'certificates upgrade'), ...under('sites', 'install remove gate check-access')];
+const changeHostOnly = [...under('', 'certificates upgrade'), 'sites gate'];
 
 /** PostgreSQL or systemd runs these, so a case cannot see their exit code. Each works in every case of the other command. */
 const runByServers: Readonly<Record<string, string>> = {
   'wal archive': 'backup restore',
   'wal restore': 'backup restore-region',
   watcher: 'verify',
-  'sites archive-wal': 'sites rejoin',
+  'sites archive-wal': 'sites prune',
   'sites watch': 'sites switchover',
   'sites keeper': 'sites switchover',
+  'sites witness run': 'sites failover',
 };
 
 /** Options that remove or replace data which the plain command keeps. */
 const variants = [
   'rejoin --clone',
+  'sites rejoin --clone',
   'unlock --accept-loss',
   'update --back',
   'update --accept',
