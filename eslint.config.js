@@ -12,6 +12,10 @@ const dataPaths = [
 ].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
+const vagueNames = names.map((n) => ({
+  selector: `ImportDeclaration[source.value=/\\/${n}\\.ts$/]`,
+  message: `no "${n}"`,
+}));
 
 /** docs/decisions/0017: settings, limits and the reading of types belong to a session from its beginning. */
 const sessions = [
@@ -87,7 +91,7 @@ const inPrograms = [
     selector: 'ImportExpression[source.value=/^node:/]',
     message: 'import() of a module of Node.js fails in the executable',
   },
-  ...names.map((n) => ({ selector: `ImportDeclaration[source.value=/\\/${n}\\.ts$/]`, message: `no "${n}"` })),
+  ...vagueNames,
   ...[...sessions, ...exits, ...open].map(([selector, message]) => ({ selector, message })),
 ];
 
@@ -96,6 +100,18 @@ const score = {
   selector: 'Property[key.name="key"][value.value="score"]',
   message: 'only agent/rules/promotion-score.ts reads and writes the promotion score',
 };
+
+/** A test that cannot run must count as skipped, and name its reason. */
+const silentTests = [
+  'MemberExpression[object.name=/^(it|test|describe)$/][property.name=/^(failing|skip|todo|only)$/]',
+  'MemberExpression[object.property.name=/^(it|describe|concurrent)$/][property.name=/^(failing|skip|todo|only)$/]',
+  'ImportDeclaration[source.value="@jest/globals"] > [imported.name=/^[xf](it|test|describe)$/]',
+  'IfStatement CallExpression:matches([callee.name=/^(it|test|describe)$/], [callee.object.name=/^(it|test|describe)$/])',
+  'CallExpression[callee.name=/^(it|test)$/] > :function > BlockStatement > IfStatement > ReturnStatement[argument=null]',
+].map((selector) => ({
+  selector,
+  message: 'needing() or asRoot of test/unit/skipping.ts skips a test, with the reason',
+}));
 
 export default tseslint.config(
   {
@@ -126,10 +142,7 @@ export default tseslint.config(
       'max-lines': ['error', { max: 300, skipBlankLines: true, skipComments: true }],
       'max-params': ['error', 3],
       'no-restricted-exports': ['error', { restrictDefaultExports: { direct: true } }],
-      'no-restricted-syntax': [
-        'error',
-        ...names.map((n) => ({ selector: `ImportDeclaration[source.value=/\\/${n}\\.ts$/]`, message: `no "${n}"` })),
-      ],
+      'no-restricted-syntax': ['error', ...vagueNames],
     },
   },
   {
@@ -221,6 +234,11 @@ export default tseslint.config(
     files: [...dataPaths, 'agent/act/rejoin.ts'],
     plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError } } },
     rules: { 'cfha/no-dropped-error': 'error' },
+  },
+  {
+    files: ['test/unit/**'],
+    ignores: ['test/unit/skipping.ts'],
+    rules: { 'no-restricted-syntax': ['error', ...vagueNames, ...silentTests] },
   },
   // Declarations, one after the other.
   { files: ['meta/parameters.ts', 'bootstrap/messages/messages.ts'], rules: { 'max-lines': 'off' } },

@@ -18,9 +18,9 @@ import type { Step } from '../../../agent/steps.ts';
 import { findOtherTmpdirOwner } from '../../../agent/records/tmpdir-owner.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../service-user.ts';
+import { asRoot } from '../skipping.ts';
 import { aCall } from './pretend-region.ts';
 
-const asRoot = isRoot ? it : it.failing;
 let place = '';
 let roots = '';
 let victim = '';
@@ -69,19 +69,19 @@ describe('make directories', () => {
     expect(findOtherTmpdirOwner(aSite())).toBeUndefined();
   });
 
-  asRoot('gives away nothing that a link leads to', () => {
+  asRoot.it('gives away nothing that a link leads to', () => {
     symlinkSync(victim, join(place, 'tmp'));
     expect(JSON.stringify(change({ do: 'make directories' }))).toContain(`does not belong to ${serviceUser.name}`);
     untouched();
   });
 
-  asRoot('gives a directory of root’s to the user, in a place that is root’s alone', () => {
+  asRoot.it('gives a directory of root’s to the user, in a place that is root’s alone', () => {
     mkdirSync(join(roots, 'tmp'));
     expect(change({ do: 'make directories' }, aSite({ tmpdir: join(roots, 'tmp') }))).toEqual({});
     expect(lstatSync(join(roots, 'tmp'))).toMatchObject({ uid: serviceUser.uid, mode: 0o40700 });
   });
 
-  asRoot('makes no log file where a link leads to a directory of root’s', () => {
+  asRoot.it('makes no log file where a link leads to a directory of root’s', () => {
     symlinkSync(join(victim, 'log'), join(place, 'pg.log'));
     change({ do: 'make directories' });
     expect(existsSync(join(victim, 'log'))).toBe(false);
@@ -114,7 +114,7 @@ describe('files of tmpdir and of the data', () => {
     untouched();
   });
 
-  asRoot('nothing is written into a directory of root’s that tmpdir has become', () => {
+  asRoot.it('nothing is written into a directory of root’s that tmpdir has become', () => {
     rmSync(join(place, 'tmp'), { recursive: true });
     symlinkSync(victim, join(place, 'tmp'));
     for (const file of files.filter((name) => pathOf(name).includes('/tmp/')))
@@ -139,14 +139,14 @@ describe('files of tmpdir and of the data', () => {
     expect(found.lock).toBe(true);
   });
 
-  asRoot('a file of root’s is not read by a link', () => {
+  asRoot.it('a file of root’s is not read by a link', () => {
     writeFileSync(join(victim, 'file'), '4711\n/var/lib/postgresql\n', { mode: 0o600 });
     symlinkSync(join(victim, 'file'), pathOf('postmaster.pid'));
     symlinkSync(join(victim, 'file'), pathOf('xlog_note.0'));
     expect(readServerFiles(aSite())).toMatchObject({ pidFile: undefined, notes: [] });
   });
 
-  asRoot('a lock that cannot be looked at counts as there', () => {
+  asRoot.it('a lock that cannot be looked at counts as there', () => {
     rmSync(join(place, 'tmp'), { recursive: true });
     mkdirSync(join(place, 'tmp'), { mode: 0o700 });
     expect(readServerFiles(aSite()).lock).toBe(true);

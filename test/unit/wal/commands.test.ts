@@ -10,12 +10,16 @@ import { nodeFileSystem, type FileSystem } from '../../../wal/disk.ts';
 import { runWalFileCommand } from '../../../wal/file-call.ts';
 import { settingsFile } from '../../../wal/settings.ts';
 import { servePostgres, type Answer } from '../lib/postgres/client/pretend-server.ts';
+import { isRoot } from '../service-user.ts';
+import { asRoot, needing } from '../skipping.ts';
 import { first, place, remove, systemId, type Place } from './archive-of.ts';
 
-const isRoot = process.geteuid?.() === 0;
 const postgres = await findUser('postgres', createSpawnExec());
 /** /etc/cfha/wal.conf of this machine would be read, too. */
-const asPostgres = isRoot && postgres !== undefined && !existsSync(settingsFile) ? describe : describe.skip;
+const asPostgres = needing(
+  `root, the user postgres, and no ${settingsFile}`,
+  isRoot && postgres !== undefined && !existsSync(settingsFile),
+);
 
 let at: Place;
 beforeEach(() => {
@@ -89,14 +93,14 @@ describe('the commands of PostgreSQL', () => {
     expect(printed.join()).toContain('no archive directory is configured');
   });
 
-  (isRoot ? it : it.skip)('are refused to root', () => {
+  asRoot.it('are refused to root', () => {
     process.seteuid?.(0);
     expect([runWalFileCommand(archive(at.directory), configured()), runWalFileCommand(restore(at.directory), configured())]).toEqual([1, 255]);
     expect(existsSync(join(at.directory, first))).toBe(false);
   });
 }); // prettier-ignore
 
-asPostgres('the commands of an administrator', () => {
+asPostgres.describe('the commands of an administrator', () => {
   const run = async (command: (output: { out: (text: string) => void; err: (text: string) => void }) => Promise<number>) => {
     const printed = { out: '', err: '' };
     const code = await command({ out: (text) => void (printed.out += text), err: (text) => void (printed.err += text) });

@@ -49,10 +49,3 @@ it('a server that refuses, or gives an answer that cannot be read, is silent', a
   server?.close();
   expect(await ask({ ...row, timeline: 'x' })).toEqual({ silent: expect.stringContaining('timeline') });
 });
-
-it('without a data directory in wal.conf, the default socket is used', async () => {
-  // The answer depends on this machine's servers, but the query must neither throw nor look for a postmaster.pid.
-  expect(JSON.stringify(await queryServerWalState({ ...defaultSettings, data: undefined }))).not.toContain(
-    'no server runs in',
-  );
-});

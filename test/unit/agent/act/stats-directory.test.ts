@@ -6,7 +6,8 @@ import { makeStatsDirectory } from '../../../../agent/act/stats-directory.ts';
 import type { ActionContext } from '../../../../agent/context.ts';
 import { monotonicMs } from '../../../../lib/host/clock.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
-import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../service-user.ts';
+import { makeRootPlace, makeServicePlace, serviceUser } from '../../service-user.ts';
+import { asRoot } from '../../skipping.ts';
 import { aCall } from '../pretend-region.ts';
 
 const run = createSpawnExec();
@@ -34,7 +35,7 @@ it('stats_temp_directory is made by the service user', async () => {
   expect(lstatSync(join(theirs, 'a/stats'))).toMatchObject({ uid: serviceUser.uid, mode: 0o40700 });
 });
 
-(isRoot ? it : it.failing)('stats_temp_directory in a directory of root is neither made nor given away', async () => {
+asRoot.it('stats_temp_directory in a directory of root is neither made nor given away', async () => {
   expect(await make(join(roots, 'stats'))).toContain(`${serviceUser.name} cannot create the directory`);
   expect([existsSync(join(roots, 'stats')), lstatSync(roots).uid]).toEqual([false, 0]);
 });

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect } from '@jest/globals';
 import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
 import {
@@ -13,8 +13,9 @@ import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
+import { isRoot } from '../../service-user.ts';
+import { asRoot } from '../../skipping.ts';
 
-const asRoot = process.geteuid?.() === 0 ? test : test.failing;
 const user = 'nobody';
 const uid = 65534;
 const bin = '/usr/bin';
@@ -28,7 +29,7 @@ const asNobody = (program: string, ...words: string[]) =>
   run(['runuser', '-u', user, '--', 'sh', '-euc', program, 'test', ...words]);
 
 beforeEach(async () => {
-  folder = mkdtempSync(process.geteuid?.() === 0 ? '/run/data-scripts-' : '/tmp/data-scripts-');
+  folder = mkdtempSync(isRoot ? '/run/data-scripts-' : '/tmp/data-scripts-');
   chmodSync(folder, 0o755);
   home = join(folder, 'home');
   data = join(home, 'main');
@@ -58,7 +59,7 @@ const kinds: Readonly<Record<string, (path: string) => Promise<unknown>>> = {
 const names = ['postgresql.conf', 'pg_ident.conf', 'pg_hba.conf', 'pg_hba.conf.before-cfha', 'postmaster.pid', 'standby.signal', 'recovery.conf', 'log', 'log.before-cfha', 'postgresql.conf.cfha-new', 'cfha.conf']; // prettier-ignore
 
 describe('what is done to a data directory', () => {
-  asRoot.each(Object.keys(kinds))('changes nothing of root’s, with %s at each name', async (kind) => {
+  asRoot.it.each(Object.keys(kinds))('changes nothing of root’s, with %s at each name', async (kind) => {
     const each = names.map(async (name) => {
       const there = join(home, name);
       await asNobody('mkdir "$1"; cd "$1"; echo a >postgresql.conf; echo b >pg_hba.conf; rm -f "$2"', there, name);
@@ -76,7 +77,7 @@ describe('what is done to a data directory', () => {
     expect(victim()).toEqual(untouched);
   });
 
-  asRoot('is done: settings are the user’s own, and include ours once', async () => {
+  asRoot.it('is done: settings are the user’s own, and include ours once', async () => {
     await shell('cd "$1"; echo "a = 1" >postgresql.conf; echo b >pg_hba.conf; echo 1 >postmaster.pid; echo l >log', data); // prettier-ignore
     for (const argv of [
       adaptImportedDataArgv(data, 0, user),
@@ -90,7 +91,7 @@ describe('what is done to a data directory', () => {
     expect([owner, mode & 0o777]).toEqual([uid, 0o600]);
   });
 
-  asRoot('drops the lines with which the source’s agent includes its own files', async () => {
+  asRoot.it('drops the lines with which the source’s agent includes its own files', async () => {
     await asNobody(
       'printf "$2" >"$1/postgresql.conf"',
       data,
@@ -100,7 +101,7 @@ describe('what is done to a data directory', () => {
     expect(readFileSync(join(data, 'postgresql.conf'), 'utf8')).toBe('a = 1\n');
   });
 
-  asRoot('before a file is replaced: its content is copied, a changed file is refused', async () => {
+  asRoot.it('before a file is replaced: its content is copied, a changed file is refused', async () => {
     const path = join(data, 'pg_hba.conf');
     const keep = (known: string) => run(checkUnchangedArgv(path, { known, copies: true }, user));
     for (const text of ['a', 'b']) {
@@ -119,13 +120,13 @@ describe('what is done to a data directory', () => {
     expect([existsSync(path), readFileSync(`${path}.before-cfha`, 'utf8')]).toEqual([false, 'b']);
   });
 
-  asRoot('with a pipe for settings it is refused and does not wait', async () => {
+  asRoot.it('with a pipe for settings it is refused and does not wait', async () => {
     await asNobody('mkfifo "$1/postgresql.conf"', data);
     for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
       expect(await run(argv)).toMatchObject({ code: 1, stderr: `${data}/postgresql.conf is not a regular file\n` });
   });
 
-  asRoot('with settings of more than 16 MB it is refused, and the settings are unchanged', async () => {
+  asRoot.it('with settings of more than 16 MB it is refused, and the settings are unchanged', async () => {
     const path = join(data, 'postgresql.conf');
     await asNobody('echo "include \'x\' # added by pgsql RA" >"$1"; truncate -s 16777217 "$1"', path);
     for (const argv of [adaptImportedDataArgv(data, 0, user), includeCfhaConfArgv(data, user)])
@@ -137,20 +138,20 @@ describe('what is done to a data directory', () => {
 describe('an unfinished directory', () => {
   const building = () => join(home, 'main.cfha-new');
 
-  asRoot('is emptied by its owner, also beside links and below none', async () => {
+  asRoot.it('is emptied by its owner, also beside links and below none', async () => {
     await asNobody('mkdir -p "$1/deep/er"; ln -s "$2" "$1/link"; ln -s "$2" "$1/deep/link"; echo 1 >"$1/deep/er/x"', building(), join(folder, 'victim')); // prettier-ignore
     expect(await run(prepareDirectoryArgv(building(), bin, user))).toMatchObject({ code: 0, stderr: '' });
     expect([readdirSync(building()), lstatSync(building()).uid, lstatSync(building()).mode & 0o777]).toEqual([[], uid, 0o700]); // prettier-ignore
     expect(victim()).toEqual(untouched);
   });
 
-  asRoot('that is a link is replaced by a directory', async () => {
+  asRoot.it('that is a link is replaced by a directory', async () => {
     await asNobody('ln -s "$2" "$1"', building(), join(folder, 'victim'));
     expect(await run(prepareDirectoryArgv(building(), bin, user))).toMatchObject({ code: 0 });
     expect([lstatSync(building()).isDirectory(), victim()]).toEqual([true, untouched]);
   });
 
-  asRoot('is made and named on a volume of root’s, with missing directories above it', async () => {
+  asRoot.it('is made and named on a volume of root’s, with missing directories above it', async () => {
     const deep = join(folder, 'volume/pg/main');
     expect(await run(prepareDirectoryArgv(`${deep}.cfha-new`, bin, user))).toMatchObject({ code: 0, stderr: '' });
     expect(lstatSync(join(folder, 'volume')).uid).toBe(0);
@@ -166,14 +167,14 @@ describe('an unfinished directory', () => {
     expect([lstatSync(`${plain}.cfha-new`).uid, lstatSync(join(folder, 'plain')).uid]).toEqual([uid, 0]);
   });
 
-  asRoot('whose way leads into root’s directory is not made there', async () => {
+  asRoot.it('whose way leads into root’s directory is not made there', async () => {
     await asNobody('ln -s "$2" "$1/way"', home, join(folder, 'victim'));
     const { code, stderr } = await run(prepareDirectoryArgv(join(home, 'way/main.cfha-new'), bin, user));
     expect([code === 0, victim()]).toEqual([false, untouched]);
     expect(stderr).toMatch(/cannot create|Permission denied/);
   });
 
-  asRoot('with what its owner cannot remove is left, and that is said', async () => {
+  asRoot.it('with what its owner cannot remove is left, and that is said', async () => {
     await shell('mkdir -p "$1/theirs"; echo 1 >"$1/theirs/file"; chown "$2" "$1"', building(), user);
     const { code, stderr } = await run(prepareDirectoryArgv(building(), bin, user));
     expect([code, stderr]).toEqual([1, expect.stringContaining(`run rm -rf ${building()}`)]);
@@ -181,7 +182,7 @@ describe('an unfinished directory', () => {
 });
 
 describe('a place of mounting', () => {
-  asRoot('below another user’s directory is neither mounted nor given away', async () => {
+  asRoot.it('below another user’s directory is neither mounted nor given away', async () => {
     const at = join(home, 'archive');
     await asNobody('ln -s "$2" "$1"', at, join(folder, 'victim'));
     const fstab = readFileSync('/etc/fstab', 'utf8');
@@ -195,7 +196,7 @@ describe('a place of mounting', () => {
     expect([readFileSync('/etc/fstab', 'utf8'), victim()]).toEqual([fstab, untouched]);
   });
 
-  asRoot('of an archive is refused if the mount would hide files', async () => {
+  asRoot.it('of an archive is refused if the mount would hide files', async () => {
     const at = join(folder, 'archive');
     mkdirSync(join(at, 'wal'), { recursive: true });
     const fstab = readFileSync('/etc/fstab', 'utf8');
@@ -205,7 +206,7 @@ describe('a place of mounting', () => {
     expect(readFileSync('/etc/fstab', 'utf8')).toBe(fstab);
   });
 
-  asRoot('of root’s is given to the user', async () => {
+  asRoot.it('of root’s is given to the user', async () => {
     mkdirSync(join(folder, 'archive'));
     expect(await run(changeOwnerArgv(join(folder, 'archive'), '0700', user))).toMatchObject({ code: 0, stderr: '' });
     expect(lstatSync(join(folder, 'archive')).uid).toBe(uid);
@@ -221,7 +222,7 @@ describe('a tar that is brought along', () => {
   };
   const unpack = () => run(unpackTarArgv(tar(), data, user));
 
-  asRoot.each([['-cf'], ['-czf'], ['-cjf'], ['-cJf']])('%s is unpacked as the user, from root’s own file', async (options) => {
+  asRoot.it.each([['-cf'], ['-czf'], ['-cjf'], ['-cJf']])('%s is unpacked as the user, from root’s own file', async (options) => {
     await pack('ln -s base/1 inside; echo s >suid; chmod 6755 suid; chown 1:1 suid', options);
     expect(await unpack()).toMatchObject({ code: 0, stderr: '' });
     expect(readdirSync(data)).toEqual(['PG_VERSION', 'base', 'inside', 'suid']);
@@ -229,13 +230,13 @@ describe('a tar that is brought along', () => {
     expect(all.map(({ uid: owner, mode }) => [owner, (mode & 0o7077).toString(8)])).toEqual(all.map(() => [uid, '0']));
   }); // prettier-ignore
 
-  asRoot.each([['data'], ['.']])('with %s in it is unpacked to the directory itself', async (within) => {
+  asRoot.it.each([['data'], ['.']])('with %s in it is unpacked to the directory itself', async (within) => {
     await pack('true', '-cf', within);
     expect(await unpack()).toMatchObject({ code: 0, stderr: '' });
     expect(readdirSync(data)).toEqual(['PG_VERSION', 'base']);
   });
 
-  asRoot.each([
+  asRoot.it.each([
     ['a block device', 'mknod disk b 7 0', /Cannot mknod/],
     ['a pipe', 'mkfifo pipe', /neither a file nor a directory/],
     ['a link to a directory elsewhere', 'ln -s "$2/victim" pg_wal', /a link that points outside/],
@@ -249,7 +250,7 @@ describe('a tar that is brought along', () => {
     expect([stdout, victim(), existsSync(join(data, 'PG_VERSION'))]).toEqual(['', untouched, false]);
   });
 
-  asRoot('that writes through a link of its own reaches nothing', async () => {
+  asRoot.it('that writes through a link of its own reaches nothing', async () => {
     await pack('true');
     const second = join(folder, 'second');
     await shell('mkdir -p "$1/data/way" "$2"; echo x >"$1/data/way/file"; ln -s "$3" "$2/way"', second, join(folder, 'links/data'), join(folder, 'victim')); // prettier-ignore
@@ -258,13 +259,13 @@ describe('a tar that is brought along', () => {
     expect(victim()).toEqual(untouched);
   });
 
-  asRoot('is opened by root only where root alone can write', async () => {
+  asRoot.it('is opened by root only where root alone can write', async () => {
     await pack('true');
     await asNobody('ln -s "$2" "$1/backup.tar"', home, tar());
     expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({ code: 1, stderr: expect.stringContaining(`${user} cannot read`) as unknown }); // prettier-ignore
   });
 
-  asRoot.each([
+  asRoot.it.each([
     ['a pipe', 'mkfifo "$1"', /is not a regular file/],
     ['nothing', 'true', /No such file/],
   ])('that is %s is refused and not waited for', async (_, make, because) => {
@@ -272,7 +273,7 @@ describe('a tar that is brought along', () => {
     expect(await run(unpackTarArgv(join(home, 'backup.tar'), data, user))).toMatchObject({ code: 1, stderr: expect.stringMatching(because) as unknown }); // prettier-ignore
   });
 
-  asRoot('of another user in a directory for all is refused', async () => {
+  asRoot.it('of another user in a directory for all is refused', async () => {
     await pack('true');
     mkdirSync(join(folder, 'tmp'));
     chmodSync(join(folder, 'tmp'), 0o1777);

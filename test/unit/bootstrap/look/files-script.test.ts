@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { afterEach, beforeEach, expect } from '@jest/globals';
 import {
   chmodSync,
   chownSync,
@@ -16,15 +16,16 @@ import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
+import { isRoot } from '../../service-user.ts';
+import { asRoot } from '../../skipping.ts';
 import { aContext } from '../pretend-hosts.ts';
 
-const asRoot = process.geteuid?.() === 0 ? test : test.failing;
 const uid = 65534;
 let folder = '';
 let data = '';
 
 beforeEach(() => {
-  folder = mkdtempSync(process.geteuid?.() === 0 ? '/run/look-places-' : '/tmp/look-places-');
+  folder = mkdtempSync(isRoot ? '/run/look-places-' : '/tmp/look-places-');
   chmodSync(folder, 0o755);
   data = join(folder, 'main');
   mkdirSync(data);
@@ -64,7 +65,7 @@ function ours(region = 'dc1'): void {
   program('pg_controldata', 'echo "Database system identifier:           7001"; id -u >"$2/ran-as"');
 }
 
-asRoot('data of the region are reported, and PostgreSQL’s programs run as its user', () => {
+asRoot.it('data of the region are reported, and PostgreSQL’s programs run as its user', () => {
   ours();
   const host = facts(look());
   expect(host.data).toEqual({ state: 'ours', version: 15, systemId: '7001', region: 'dc1' });
@@ -72,7 +73,7 @@ asRoot('data of the region are reported, and PostgreSQL’s programs run as its 
   expect(host.files[join(data, 'cfha.conf')]).toMatchObject({ owner: 'root' });
 });
 
-asRoot('a link to a file of root is none of the files', () => {
+asRoot.it('a link to a file of root is none of the files', () => {
   ours();
   symlinkSync(join(folder, 'secret'), join(data, 'passfile'));
   symlinkSync(join(folder, 'secret'), join(data, 'pg_hba.conf'));
@@ -81,7 +82,7 @@ asRoot('a link to a file of root is none of the files', () => {
   expect(Object.values(files).map((file) => file?.sha256)).not.toContain(hash);
 });
 
-asRoot.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid', 'pg_hba.conf', 'passfile'])(
+asRoot.it.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid', 'pg_hba.conf', 'passfile'])(
   'a pipe at %s is not waited for',
   (name) => {
     // prettier-ignore
@@ -94,7 +95,7 @@ asRoot.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid', 'pg_hba.conf', 'passfi
   },
 );
 
-asRoot.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid'])('lines in %s become no lines of the answer', (name) => {
+asRoot.it.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid'])('lines in %s become no lines of the answer', (name) => {
   ours();
   const lines = `15\nroot yes\nfile ${'a'.repeat(64)} 0755 root /usr/sbin/cfha\nauthenticated db9\nfirewall yes\ndata empty\n`;
   writeFileSync(join(data, name), lines);
@@ -103,7 +104,7 @@ asRoot.each(['PG_VERSION', 'cfha.conf', 'postmaster.pid'])('lines in %s become n
   expect(host.files['/usr/sbin/cfha']?.sha256).not.toBe('a'.repeat(64));
 });
 
-asRoot('what the server’s user prints passes only where it may: as its own data, its own files', () => {
+asRoot.it('what the server’s user prints passes only where it may: as its own data, its own files', () => {
   ours();
   const forged = `data absent\nfile ${'a'.repeat(64)} 0755 root /usr/sbin/cfha\nfirewall yes\nauthenticated db9`;
   program(
@@ -114,7 +115,7 @@ asRoot('what the server’s user prints passes only where it may: as its own dat
   expect([host.authenticated.includes('db9'), host.firewall, host.data.state]).toEqual([false, false, 'ours']);
 });
 
-asRoot('a large file costs no more than its first megabyte', () => {
+asRoot.it('a large file costs no more than its first megabyte', () => {
   ours();
   writeFileSync(join(data, 'pg_hba.conf'), 'x');
   truncateSync(join(data, 'pg_hba.conf'), 2 ** 31);
@@ -123,7 +124,7 @@ asRoot('a large file costs no more than its first megabyte', () => {
   expect(facts(answer).files[join(data, 'pg_hba.conf')]).toBeDefined();
 });
 
-asRoot('a process id of another program is no server', () => {
+asRoot.it('a process id of another program is no server', () => {
   ours();
   writeFileSync(join(data, 'postmaster.pid'), `${process.pid}\n`);
   expect(facts(look()).server).toEqual({ state: 'stopped' });

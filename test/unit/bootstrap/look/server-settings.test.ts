@@ -4,6 +4,7 @@ import { parseSettingCheck, formatSettingTest } from '../../../../bootstrap/look
 import { listSettingFindings } from '../../../../bootstrap/preflight/findings/settings/settings.ts';
 import { formatMessage } from '../../../../bootstrap/messages/messages.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { needing } from '../../skipping.ts';
 import { aContext, aFile, aSpec } from '../pretend-hosts.ts';
 
 const having = (settings: Readonly<Record<string, string>>) =>
@@ -30,9 +31,9 @@ describe('the answer of a server about settings', () => {
   });
 });
 
-const installed = existsSync('/usr/lib/postgresql/15/bin/postgres');
+const withServer = needing('PostgreSQL 15', existsSync('/usr/lib/postgresql/15/bin/postgres'));
 
-(installed ? describe : describe.skip)('PostgreSQL 15 on this host', () => {
+withServer.describe('PostgreSQL 15 on this host', () => {
   const ask = async (settings: Readonly<Record<string, string>>) =>
     parseSettingCheck(await createSpawnExec()({ argv: ['sh', '-s'], input: formatSettingTest(having(settings)) }));
 

@@ -14,6 +14,7 @@ import { chmodSync, linkSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { maintainArchive } from '../../../../sites/archive/upkeep.ts';
+import { asRoot } from '../../skipping.ts';
 import { aPrimary } from '../archive/pretend-archives.ts';
 import { readLivePidFile } from '../../../../sites/site/local-server.ts';
 import { readPassfilePrivacy } from '../../../../sites/config/passfile.ts';
@@ -71,7 +72,7 @@ const shapes: readonly [string, (path: string) => void][] = [
   ],
 ];
 
-(process.geteuid?.() === 0 ? describe : describe.skip)('beside data whose user has put there', () => {
+asRoot.describe('beside data whose user has put there', () => {
   describe.each(shapes)('%s', (_, shape) => {
     it('a folder is made, renamed and removed, and nothing else is touched', () => {
       const [folder, other] = [join(theirs, 'folder'), join(theirs, 'other')];

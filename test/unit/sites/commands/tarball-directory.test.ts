@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import {
   getBackupPath,
   openBackup,
@@ -21,8 +21,8 @@ import {
   receiveBackup,
   prepareBackupFolder,
 } from '../../../../sites/commands/failback-folder.ts';
+import { asRoot } from '../../skipping.ts';
 
-const root = process.geteuid?.() === 0;
 const otherUid = 65534;
 let base = '';
 let spec = { failback: { folder: '' } };
@@ -41,7 +41,7 @@ async function* inParts(text: Buffer): AsyncGenerator<Buffer> {
 }
 const receive = (text = content) => receiveBackup(spec, about(text), inParts(text));
 
-(root ? describe : describe.skip)('the place of the backup', () => {
+asRoot.describe('the place of the backup', () => {
   it('is made for root alone, and holds what has arrived whole', async () => {
     prepareBackupFolder(spec, 1000);
     expect(readBackupDescription(spec)).toBeUndefined();

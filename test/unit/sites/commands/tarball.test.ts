@@ -12,11 +12,12 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { unpackBackup } from '../../../../sites/commands/failback-backup.ts';
 import { receiveBackup, type FailbackBackup } from '../../../../sites/commands/failback-folder.ts';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import type { Site } from '../../../../sites/config/site.ts';
+import { asRoot } from '../../skipping.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
 const user = { name: 'nobody', uid: 65534, gid: 65534, home: '/nonexistent' };
@@ -106,7 +107,7 @@ const honest = [
   { name: './base/1', text: 'x', mode: 0o755, ...root },
 ];
 
-(process.geteuid?.() === 0 ? describe : describe.skip)('the failback’s backup', () => {
+asRoot.describe('the failback’s backup', () => {
   it('is unpacked as PostgreSQL’s user: its owners are not root’s, and nothing is for others', async () => {
     const site = aSite();
     await unpackBackup(site, await received(site, tarOf(honest), 1000));

@@ -1,14 +1,15 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from '@jest/globals';
+import { afterAll, describe, expect } from '@jest/globals';
 import { pairSchema } from '../../../../sites/config/schema.ts';
 import type { Site } from '../../../../sites/config/site.ts';
 import type { LogLine } from '../../../../sites/rules/facts.ts';
 import { watchSite } from '../../../../sites/site/watch.ts';
 import { takeFileLock } from '../../../../lib/host/files/file-lock.ts';
+import { isRoot } from '../../service-user.ts';
+import { asRoot } from '../../skipping.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
-const isRoot = process.geteuid?.() === 0;
 /** A place of root's alone, and a lock of the test's own: another job of this machine may hold the machine's. */
 const place = isRoot ? mkdtempSync('/run/cfha-watch-test-') : '/nowhere';
 const lockFile = join(place, 'lock');
@@ -26,7 +27,7 @@ const aSite = (more: object, said: LogLine[]): Site => ({
 });
 
 describe('the watch, while another job is at work for longer than its interval', () => {
-  (isRoot ? it : it.skip).each([
+  asRoot.it.each([
     ['with witnesses', {}],
     ['without', { witnesses: undefined }],
   ])('%s, has time to be stopped', async (_, more) => {

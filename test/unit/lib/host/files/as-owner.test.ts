@@ -16,14 +16,15 @@ import {
   expectRootControlledPath,
   isRootControlledPath,
 } from '../../../../../lib/host/files/as-owner.ts';
+import { isRoot } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
 const otherUser = { name: 'nobody', uid: 65534, gid: 65534, home: '/nonexistent' };
-const root = process.geteuid?.() === 0;
 // /run and not /tmp: what is tried is a chain of directories that root alone can write.
 let folder = '';
 
 beforeEach(() => {
-  folder = mkdtempSync(root ? '/run/service-files-' : '/tmp/service-files-');
+  folder = mkdtempSync(isRoot ? '/run/service-files-' : '/tmp/service-files-');
   chmodSync(folder, 0o755);
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -40,34 +41,31 @@ describe('who can change what a path leads to', () => {
     expect(isRootControlledPath('/tmp/folder/file')).toBe(false);
   });
 
-  (root ? test : test.failing)(
-    'a directory of another user, of a group, or behind a link of another user is not',
-    () => {
-      mkdirSync(join(folder, 'theirs'));
-      mkdirSync(join(folder, 'ours'));
-      mkdirSync(join(folder, 'group'), { mode: 0o775 });
-      chmodSync(join(folder, 'group'), 0o775);
-      chownSync(join(folder, 'theirs'), otherUser.uid, otherUser.gid);
-      symlinkSync('/etc', join(folder, 'theirs/link'));
-      symlinkSync(join(folder, 'theirs/link'), join(folder, 'ours/link'));
-      symlinkSync('/etc', join(folder, 'ours/good'));
-      symlinkSync(join(folder, 'ours/round'), join(folder, 'ours/round'));
-      expect(isRootControlledPath(join(folder, 'ours/file'))).toBe(true);
-      expect(isRootControlledPath(join(folder, 'ours/good/file'))).toBe(true);
-      expect(isRootControlledPath(join(folder, 'theirs'))).toBe(true);
-      expect(isRootControlledPath(join(folder, 'theirs/file'))).toBe(false);
-      expect(isRootControlledPath(join(folder, 'theirs/deeper/file'))).toBe(false);
-      expect(isRootControlledPath(join(folder, 'group/file'))).toBe(false);
-      // The kernel would go to /etc: today. The owner of a link can change its target.
-      expect(isRootControlledPath(join(folder, 'ours/link/file'))).toBe(false);
-      expect(isRootControlledPath(join(folder, 'ours/round/file'))).toBe(false);
-      expect(() => expectRootControlledPath(join(folder, 'theirs/file'))).toThrow(/cfha does not write there as root/);
-    },
-  );
+  asRoot.it('a directory of another user, of a group, or behind a link of another user is not', () => {
+    mkdirSync(join(folder, 'theirs'));
+    mkdirSync(join(folder, 'ours'));
+    mkdirSync(join(folder, 'group'), { mode: 0o775 });
+    chmodSync(join(folder, 'group'), 0o775);
+    chownSync(join(folder, 'theirs'), otherUser.uid, otherUser.gid);
+    symlinkSync('/etc', join(folder, 'theirs/link'));
+    symlinkSync(join(folder, 'theirs/link'), join(folder, 'ours/link'));
+    symlinkSync('/etc', join(folder, 'ours/good'));
+    symlinkSync(join(folder, 'ours/round'), join(folder, 'ours/round'));
+    expect(isRootControlledPath(join(folder, 'ours/file'))).toBe(true);
+    expect(isRootControlledPath(join(folder, 'ours/good/file'))).toBe(true);
+    expect(isRootControlledPath(join(folder, 'theirs'))).toBe(true);
+    expect(isRootControlledPath(join(folder, 'theirs/file'))).toBe(false);
+    expect(isRootControlledPath(join(folder, 'theirs/deeper/file'))).toBe(false);
+    expect(isRootControlledPath(join(folder, 'group/file'))).toBe(false);
+    // The kernel would go to /etc: today. The owner of a link can change its target.
+    expect(isRootControlledPath(join(folder, 'ours/link/file'))).toBe(false);
+    expect(isRootControlledPath(join(folder, 'ours/round/file'))).toBe(false);
+    expect(() => expectRootControlledPath(join(folder, 'theirs/file'))).toThrow(/cfha does not write there as root/);
+  });
 });
 
 describe('work with the rights of a user', () => {
-  (root ? test : test.failing)('reads and writes what that user may, and root is root afterwards', () => {
+  asRoot.it('reads and writes what that user may, and root is root afterwards', () => {
     writeFileSync(join(folder, 'secret'), 'of root', { mode: 0o600 });
     mkdirSync(join(folder, 'theirs'));
     chownSync(join(folder, 'theirs'), otherUser.uid, otherUser.gid);
@@ -81,7 +79,7 @@ describe('work with the rights of a user', () => {
     expect(readFileSync(join(folder, 'secret'), 'utf8')).toBe('of root');
   });
 
-  (root ? test : test.failing)('the place decides: root’s own place stays root’s work', () => {
+  asRoot.it('the place decides: root’s own place stays root’s work', () => {
     mkdirSync(join(folder, 'theirs'));
     chownSync(join(folder, 'theirs'), otherUser.uid, otherUser.gid);
     expect(asPathOwner(join(folder, 'file'), otherUser, () => process.geteuid?.())).toBe(0);

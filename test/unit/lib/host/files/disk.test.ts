@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { createTemporaryDirectory, removeDirectoryTree } from '../../../../../lib/host/files/directories.ts';
 import { copyFile, rewriteFile, replaceFile } from '../../../../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../../../../lib/host/files/as-owner.ts';
-import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
+import { makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
-const asRoot = isRoot ? it : it.failing;
 const as = { uid: 0, gid: 0, mode: 0o600 };
 let place = '';
 let roots = '';
@@ -37,7 +37,7 @@ describe('in another user’s directory, as that user', () => {
     untouched();
   });
 
-  asRoot('copies nothing that the user may not read, neither by a link nor by the same file', () => {
+  asRoot.it('copies nothing that the user may not read, neither by a link nor by the same file', () => {
     for (const make of [symlinkSync, linkSync]) {
       const from = join(place, 'from');
       make(victim, from);
@@ -59,7 +59,7 @@ describe('in another user’s directory, as that user', () => {
     expect(() => asTheUser(() => rewriteFile(join(place, 'none'), () => 'x'))).toThrow(/ENOENT/);
   });
 
-  asRoot('writes no file of root’s that a configuration is a link to', () => {
+  asRoot.it('writes no file of root’s that a configuration is a link to', () => {
     symlinkSync(victim, join(place, 'postgresql.conf'));
     expect(() => asTheUser(() => rewriteFile(join(place, 'postgresql.conf'), () => 'x'))).toThrow(/EACCES/);
     untouched();
@@ -87,7 +87,7 @@ describe('a directory that goes with all that it holds', () => {
     expect(existsSync(join(place, 'tree'))).toBe(false);
     untouched();
   });
-  asRoot('goes from a place that is root’s alone', () => {
+  asRoot.it('goes from a place that is root’s alone', () => {
     const tree = createTemporaryDirectory(join(roots, 'ask-'), { ...serviceUser, mode: 0o700 });
     asTheUser(() => writeFileSync(join(tree, 'services'), ''));
     removeDirectoryTree(tree, serviceUser);

@@ -16,14 +16,15 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { runLockedScript } from '../../../../../bootstrap/hosts/connections.ts';
 import { holdLockScript } from '../../../../../bootstrap/hosts/nodes-lock.ts';
 import { takeFileLock } from '../../../../../lib/host/files/file-lock.ts';
+import { isRoot } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
 const otherUser = { uid: 65534, gid: 65534 };
-const root = process.geteuid?.() === 0;
 let folder = '';
 let file = '';
 
 beforeEach(() => {
-  folder = mkdtempSync(root ? '/run/file-lock-' : '/tmp/file-lock-');
+  folder = mkdtempSync(isRoot ? '/run/file-lock-' : '/tmp/file-lock-');
   chmodSync(folder, 0o755);
   file = join(folder, 'cfha', 'lock');
 });
@@ -87,7 +88,7 @@ describe('the lock', () => {
   });
 });
 
-(root ? describe : describe.skip)('another user', () => {
+asRoot.describe('another user', () => {
   it('cannot have the lock, and so silence nothing', async () => {
     const lock = await taken('a job');
     lock.release();

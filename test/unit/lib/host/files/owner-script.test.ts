@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, test } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'; // prettier-ignore
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -6,20 +6,20 @@ import { writeFileArgv } from '../../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../../lib/host/processes/local.ts';
 import { ownerScriptArgv, ownerShellFunctions, rootScriptArgv } from '../../../../../lib/host/files/owner-script.ts';
 import { isRootControlledPath } from '../../../../../lib/host/files/as-owner.ts';
+import { isRoot } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
-const root = process.geteuid?.() === 0;
-const asRoot = root ? test : test.failing; // what is tried is root's rights
 const user = 'nobody';
 const uid = 65534;
 let folder = '';
 let theirs = '';
 
 beforeEach(() => {
-  folder = mkdtempSync(root ? '/run/owner-script-' : '/tmp/owner-script-');
+  folder = mkdtempSync(isRoot ? '/run/owner-script-' : '/tmp/owner-script-');
   chmodSync(folder, 0o755);
   theirs = join(folder, 'theirs');
   mkdirSync(theirs);
-  if (root) chownSync(theirs, uid, uid);
+  if (isRoot) chownSync(theirs, uid, uid);
   writeFileSync(join(folder, 'victim'), 'of root', { mode: 0o600 });
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -36,7 +36,7 @@ async function shellFinds(path: string): Promise<boolean> {
 }
 
 describe('the shell tells places apart as service-files.ts does', () => {
-  asRoot('for each kind of directory, link and hole', async () => {
+  asRoot.it('for each kind of directory, link and hole', async () => {
     mkdirSync(join(folder, 'ours'));
     mkdirSync(join(folder, 'group'));
     chmodSync(join(folder, 'group'), 0o775);
@@ -55,7 +55,7 @@ describe('the shell tells places apart as service-files.ts does', () => {
 });
 
 describe('a program at a place', () => {
-  asRoot('runs as root in root’s own place and as the user elsewhere, with its words as they are', async () => {
+  asRoot.it('runs as root in root’s own place and as the user elsewhere, with its words as they are', async () => {
     const words = ['show', '$(id)', "it's", 'a  b', ''] as const;
     const program = 'id -u; printf "%s|" "$@"';
     const at = async (path: string) =>
@@ -64,14 +64,14 @@ describe('a program at a place', () => {
     expect(await at(join(theirs, 'file'))).toBe("65534\n$(id)|it's|a  b||");
   });
 
-  asRoot('has the user’s groups alone', async () => {
+  asRoot.it('has the user’s groups alone', async () => {
     const { stdout } = await localExec({
       argv: ownerScriptArgv({ path: join(theirs, 'x'), user }, 'id -G', ['groups']),
     });
     expect(stdout.trim()).toBe('65534');
   });
 
-  asRoot('cannot read the rest of the script that root’s shell reads', async () => {
+  asRoot.it('cannot read the rest of the script that root’s shell reads', async () => {
     const script = `${ownerShellFunctions}as_user nobody cat\nsecret=hidden\necho end\n`;
     expect((await localExec({ argv: ['sh', '-s'], input: script })).stdout).toBe('end\n');
   });
@@ -81,13 +81,13 @@ describe('a file that is put', () => {
   const put = (path: string, owner = user, mode = '0600') =>
     localExec({ argv: writeFileArgv({ path, mode, owner, bytes: 3 }), input: 'abc' });
 
-  asRoot('in another user’s directory is made with that user’s rights', async () => {
+  asRoot.it('in another user’s directory is made with that user’s rights', async () => {
     expect(await put(join(theirs, 'deeper/file'))).toMatchObject({ code: 0, stderr: '' });
     const { uid: owner, mode } = lstatSync(join(theirs, 'deeper/file'));
     expect([owner, mode & 0o777, lstatSync(join(theirs, 'deeper')).uid]).toEqual([uid, 0o600, uid]);
   });
 
-  asRoot.each([
+  asRoot.it.each([
     ['a link at its name', 'file'],
     ['a link at its unfinished name', 'file.cfha-new'],
     ['a link at its folder', '.'],
@@ -95,26 +95,26 @@ describe('a file that is put', () => {
     if (name === '.') {
       rmSync(theirs, { recursive: true });
       symlinkSync(folder, theirs);
-      if (root) chownSync(folder, uid, uid);
+      if (isRoot) chownSync(folder, uid, uid);
     } else symlinkSync(join(folder, 'victim'), join(theirs, name));
     await put(join(theirs, 'file'));
     expect(victim()).toEqual(untouched);
     expect(lstatSync(join(theirs, 'file')).uid).toBe(uid);
   });
 
-  asRoot('with a pipe at each name ends', async () => {
+  asRoot.it('with a pipe at each name ends', async () => {
     await localExec({ argv: ['runuser', '-u', user, '--', 'mkfifo', join(theirs, 'file'), join(theirs, 'file.cfha-new')] }); // prettier-ignore
     expect(await put(join(theirs, 'file'))).toMatchObject({ code: 0 });
     expect(readFileSync(join(theirs, 'file'), 'utf8')).toBe('abc');
   });
 
-  asRoot('of root is not put where others can write', async () => {
+  asRoot.it('of root is not put where others can write', async () => {
     const { code, stderr } = await put(join(theirs, 'file'), 'root', '0755');
     expect([code, stderr]).toEqual([1, `${theirs}/file is in a directory that other users than root can change, so cfha does not write there as root\n`]); // prettier-ignore
     expect(existsSync(join(theirs, 'file'))).toBe(false);
   });
 
-  asRoot('by any path, in a directory whose links are turned meanwhile, changes nothing of root’s', async () => {
+  asRoot.it('by any path, in a directory whose links are turned meanwhile, changes nothing of root’s', async () => {
     const spin = `cd "$1"; while :; do ln -sfn "$2" file; ln -sfn "$2" file.cfha-new; ln -sfn "\${2%/*}" sub; rm -rf file file.cfha-new sub; done`;
     const { spawn } = await import('node:child_process');
     const swapper = spawn('runuser', ['-u', user, '--', 'sh', '-c', spin, 'spin', theirs, join(folder, 'victim')], { stdio: 'ignore', detached: true }); // prettier-ignore
@@ -129,8 +129,8 @@ describe('a file that is put', () => {
   it('has whatever name: no word of it is read again by a shell', async () => {
     await fc.assert(
       fc.asyncProperty(fc.stringMatching(/^[^/\0.][^/\0]{0,20}$/), async (name) => {
-        const path = join(root ? folder : theirs, name);
-        const { code } = await localExec({ argv: writeFileArgv({ path, mode: '0600', owner: root ? 'root' : String(process.getuid?.()), bytes: 3 }), input: 'abc' }); // prettier-ignore
+        const path = join(isRoot ? folder : theirs, name);
+        const { code } = await localExec({ argv: writeFileArgv({ path, mode: '0600', owner: isRoot ? 'root' : String(process.getuid?.()), bytes: 3 }), input: 'abc' }); // prettier-ignore
         expect([code, readFileSync(path, 'utf8')]).toEqual([0, 'abc']);
       }),
       { numRuns: 15 },

@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isServerProcess, type ServerIdentity } from '../../../../../lib/host/processes/processes.ts';
 import { findPostmaster } from '../../../../../lib/postgres/server/shutdown.ts';
-import { isRoot, serviceUser } from '../../../service-user.ts';
+import { serviceUser } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
 let programs = '';
 let data = '';
@@ -90,21 +91,20 @@ describe('a process is a server’s', () => {
 });
 
 describe('a process of another user', () => {
-  const asRoot = isRoot ? it : it.failing;
   const words = () => ['-D', data];
-  asRoot('is no server, whatever its name, working directory and arguments', () =>
+  asRoot.it('is no server, whatever its name, working directory and arguments', () =>
     running({ words: words(), uid: serviceUser.uid }, (pid) => {
       expect(isServerProcess(pid, server())).toBe(false);
       expect(findPostmaster(server(), pid)).toBeUndefined();
       expect(findPostmaster(server(), undefined)).toBeUndefined();
     }),
   );
-  asRoot('is one if it is that server’s user', () =>
+  asRoot.it('is one if it is that server’s user', () =>
     running({ words: words(), uid: serviceUser.uid }, (pid) => {
       expect(findPostmaster(server({ uid: serviceUser.uid }), undefined)?.pid).toBe(pid);
     }),
   );
-  asRoot('is not looked for where the user is not known', () =>
+  asRoot.it('is not looked for where the user is not known', () =>
     running({ uid: serviceUser.uid }, (pid) => {
       expect(findPostmaster(server({ uid: undefined }), undefined)?.pid).toBe(pid);
     }),

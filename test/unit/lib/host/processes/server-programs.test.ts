@@ -6,7 +6,8 @@ import { createSpawnExec } from '../../../../../lib/host/processes/spawn.ts';
 import { controlDataArgv } from '../../../../../lib/postgres/data/controldata.ts';
 import { rewindArgv, singleUserArgv } from '../../../../../lib/postgres/data/rewind.ts';
 import { scanWalArgv, printTransactionsArgv } from '../../../../../lib/postgres/wal/waldump.ts';
-import { isRoot, serviceUser } from '../../../service-user.ts';
+import { serviceUser } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
 const where = { pgctl: '/usr/lib/postgresql/15/bin/pg_ctl', data: '/data' };
 const span = { timeline: 1, from: 0n, to: 1n };
@@ -19,7 +20,7 @@ const all = [
   ['prlimit', '--as=1', '/usr/bin/psql', '-X'],
 ] as const;
 
-(isRoot ? it : it.failing)('root runs none of PostgreSQL’s programs', () => {
+asRoot.it('root runs none of PostgreSQL’s programs', () => {
   for (const argv of all) expect(() => createSpawnExec()({ argv })).toThrow(/root does not run/);
 });
 

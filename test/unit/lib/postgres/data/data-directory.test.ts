@@ -3,6 +3,7 @@ import { chownSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, wri
 import { join } from 'node:path';
 import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
 import { buildDataPaths, swapDataDirectory } from '../../../../../lib/postgres/data/data-directory.ts';
+import { asRoot } from '../../../skipping.ts';
 
 let folder = '';
 beforeAll(() => void (folder = makeServicePlace()));
@@ -35,7 +36,7 @@ describe('a copy', () => {
   });
 });
 
-(isRoot ? it : it.failing)('a link that the user can turn leads root to no directory of root’s', () => {
+asRoot.it('a link that the user can turn leads root to no directory of root’s', () => {
   const roots = makeRootPlace();
   mkdirSync(join(roots, 'etc'));
   symlinkSync(join(roots, 'etc'), join(folder, 'turned'));

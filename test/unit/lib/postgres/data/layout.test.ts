@@ -7,7 +7,7 @@ import type { Argv, Result } from '../../../../../lib/host/processes/exec.ts';
 import { layoutArgv, parseLayout } from '../../../../../lib/postgres/data/layout-script.ts';
 import { findSwapObstacle, readStorage } from '../../../../../lib/postgres/data/layout.ts';
 import { swapScripts } from '../../../../../lib/postgres/data/swap.ts';
-import { isRoot } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 import { makeData, write } from './pretend-data.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'cfha-layout-'));
@@ -61,7 +61,7 @@ describe('a swap is refused in the same words on this host and on another', () =
     expect(run(checkArgv(data)).stderr.trim()).toBe(findSwapObstacle(readStorage(data)));
   });
 
-  (isRoot ? it : it.failing).each(['data', 'data/pg_wal', 'ssd/PG_15_1/5'])('a bind mount at %s', (path) => {
+  asRoot.it.each(['data', 'data/pg_wal', 'ssd/PG_15_1/5'])('a bind mount at %s', (path) => {
     const folder = makeFolder();
     makeData(`${folder}/data`, 'one', { tablespace: `${folder}/ssd` });
     const mounted = [

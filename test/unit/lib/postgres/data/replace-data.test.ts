@@ -7,7 +7,8 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import type { Argv, Exec, Result } from '../../../../../lib/host/processes/exec.ts';
 import { buildDataPaths } from '../../../../../lib/postgres/data/data-directory.ts';
 import { takeVerifiedBackup, createUnfinishedCopy, markCopyComplete, replaceData } from '../../../../../lib/postgres/data/replace-data.ts'; // prettier-ignore
-import { isRoot, makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
+import { makeRootPlace, makeServicePlace, serviceUser } from '../../../service-user.ts';
+import { asRoot } from '../../../skipping.ts';
 
 const user = { name: 'root', uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0, home: '/' };
 const success: Result = { code: 0, stdout: '', stderr: '' };
@@ -82,7 +83,7 @@ it('copies PostgreSQL 12 without a manifest', async () => {
   expect(programs).toEqual(['pg_controldata', 'pg_basebackup']);
 });
 
-(isRoot ? it : it.failing)('gives away no directory of root that the name of the copy is swapped with', async () => {
+asRoot.it('gives away no directory of root that the name of the copy is swapped with', async () => {
   const [theirs, victim] = [makeServicePlace(), makeRootPlace()];
   const paths = buildDataPaths(join(theirs, 'data'));
   const swap =
