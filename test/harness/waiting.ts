@@ -42,27 +42,26 @@ export async function untilFits<T>(what: string, question: Question<T>, fits: (a
   return answer;
 }
 
-/** Does the work and asks meanwhile: the answer must never be no. */
+/** Does the work and asks meanwhile. The answer must never be no, and at least once yes. Undefined means that the probe has failed. */
 export async function staysWhile<T>(
   what: string,
-  question: () => Promise<boolean>,
+  question: Question<boolean | undefined>,
   work: () => Promise<T>,
 ): Promise<T> {
-  const state = { done: false, broken: false };
+  const state = { done: false, answered: false };
   const watch = async (): Promise<void> => {
-    while (!state.done && !state.broken) {
-      if (!(await question())) state.broken = true;
-      else await sleep(everyMs);
+    while (!state.done) {
+      const answer = await question();
+      expect(answer !== false, `did not stay: ${what}`);
+      if (answer) state.answered = true;
+      await sleep(everyMs);
     }
   };
-  const watching = watch();
-  try {
-    return await work();
-  } finally {
-    state.done = true;
-    await watching;
-    if (state.broken) throw new Error(`did not stay: ${what}`);
-  }
+  const [watched, worked] = await Promise.allSettled([watch(), Promise.try(work).finally(() => (state.done = true))]);
+  if (watched.status === 'rejected') throw watched.reason;
+  if (worked.status === 'rejected') throw worked.reason;
+  expect(state.answered, `the probe has never answered: ${what}`);
+  return worked.value;
 }
 
 /** A scenario's claim. */

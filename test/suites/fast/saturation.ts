@@ -69,10 +69,10 @@ async function crashAtRandom(stage: Stage, { minutes, crashes, seed }: Extent): 
 async function keepBusy(stage: Stage, endMs: number): Promise<string> {
   const primary = primaryOf(await untilHealthy(stage, 400)) ?? '';
   const seconds = Math.max(10, Math.round((endMs - performance.now()) / 1000));
-  const isUnchanged = async (): Promise<boolean> => {
+  const isUnchanged = async (): Promise<boolean | undefined> => {
     await sleep(2000);
     const seen = await stage.look();
-    return seen === undefined || (primaryOf(seen) === primary && seen.failures.length === 0);
+    return seen && primaryOf(seen) === primary && seen.failures.length === 0;
   };
   await staysWhile(`${primary} is the primary, without a failure`, isUnchanged, () =>
     stage.must(primary, ['sh', '-c', `${pgbench} -c 4 -T ${seconds} postgres`], { timeoutMs: (seconds + 120) * 1000 }),

@@ -69,7 +69,7 @@ async function mergeRegions(world: World, major: 15 | 17): Promise<readonly stri
     ...unless(Number(excluded) === 0, `${String(excluded)} rows of excluded tables are in the global database`),
     ...unless(again.includes('Everything exists already'), `the second init: ${again}`),
     ...unless(status.code === 3, `status returns ${status.code}, and the regions have no standby`),
-    ...unless(feeds.every(({ state, tables }) => state === 'streaming' && Object.keys(tables).length === tableCount), status.out),
+    ...unless(feeds.length === regions.length && feeds.every(({ state, tables }) => state === 'streaming' && Object.keys(tables).length === tableCount), status.out),
     ...unless(!Object.values(passwords).some((secret) => logs.includes(secret)), 'a log has a password'),
   ];
 } // prettier-ignore

@@ -3,10 +3,19 @@ import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { gatherDivergenceEvidence } from '../../../agent/look/divergence.ts';
 import type { Rig } from '../../harness/agent/side.ts';
-import { copied, follow, isUp, must, sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
+import {
+  copied,
+  follow,
+  isUp,
+  must,
+  sql,
+  start,
+  stop,
+  untilTrue,
+  type Instance,
+} from '../../harness/postgres/instance.ts';
 import { crash } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { waitUntil } from '../../harness/waiting.ts';
 import { whereOf } from './judge.ts';
 
 type Situation = Readonly<{ ends: 'within' | 'with'; removed: boolean; runs: boolean }>;
@@ -15,12 +24,6 @@ const both = [true, false] as const;
 const cases: readonly Situation[] = (['within', 'with'] as const).flatMap((ends) =>
   both.flatMap((removed) => both.map((runs) => ({ ends, removed, runs }))),
 );
-
-const truth = async (one: Instance, text: string): Promise<boolean> =>
-  (await sql<{ v: boolean }>(one, `select (${text}) as v`).catch(() => []))[0]?.v === true;
-
-const streams = (standby: Instance) =>
-  truth(standby, "select count(*) = 1 from pg_stat_wal_receiver where status = 'streaming'");
 
 /** A primary, and a standby that has got all of its WAL. */
 async function pairOf(rig: Rig, root: string, { ends }: Situation): Promise<readonly [Instance, Instance]> {
@@ -37,7 +40,7 @@ async function pairOf(rig: Rig, root: string, { ends }: Situation): Promise<read
   if (ends === 'with') await sql(primary, 'select pg_switch_wal()');
   const [row] = await sql<{ at: string }>(primary, 'select pg_current_wal_flush_lsn() as at');
   const got = `pg_last_wal_replay_lsn() >= '${row?.at ?? ''}'::pg_lsn`;
-  await waitUntil('the standby gets all', () => truth(standby, got), 30);
+  await untilTrue(standby, got);
   return [primary, standby];
 }
 
@@ -45,7 +48,7 @@ async function pairOf(rig: Rig, root: string, { ends }: Situation): Promise<read
 async function cutOff(standby: Instance, elsewhere: string): Promise<void> {
   await sql(standby, `alter system set primary_conninfo = 'host=${elsewhere}'`);
   await sql(standby, 'select pg_reload_conf()');
-  await waitUntil('it streams no more', async () => !(await streams(standby)), 30);
+  await untilTrue(standby, "select count(*) = 0 from pg_stat_wal_receiver where status = 'streaming'");
 }
 
 async function problemsOf(rig: Rig, root: string, one: Situation): Promise<string[]> {

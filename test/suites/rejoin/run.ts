@@ -4,7 +4,7 @@ import { chownSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { interruptedAnywhere } from '../../harness/agent/interruption/interrupted.ts';
 import type { Rig } from '../../harness/agent/side.ts';
-import { isUp, sql, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
+import { isUp, promote, sql, stop, tryStart, type Instance } from '../../harness/postgres/instance.ts';
 import { crash, play, type World } from '../../harness/postgres/random-history.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
@@ -19,18 +19,25 @@ const count = (key: string): void => void (tally[key] = (tally[key] ?? 0) + 1);
 
 /** Every other server, stopped or crashed, against one that is a primary at the end. */
 async function conclude(world: World): Promise<string[]> {
-  const primary = await somePrimary(world);
-  if (primary === undefined) return [];
+  const primary = (await somePrimary(world)) ?? (await promoteAny(world));
+  const judges: string[] = [];
   const problems: string[] = [];
   for (const local of world.instances.filter((one) => one !== primary)) {
     if (isUp(local)) await (world.roll(2) === 0 ? crash(local) : stop(local, 'fast'));
     const judged = await judge(local, primary);
     count(judged.evidence.verdict);
-    for (const by of judged.compared) count(`by ${by}`);
+    judges.push(...judged.compared);
     const says = JSON.stringify(judged.evidence);
     problems.push(...judged.problems.map((problem) => `${local.name} against ${primary.name}: ${says}: ${problem}`));
   }
-  return problems;
+  for (const by of judges) count(`by ${by}`);
+  return judges.length === 0 ? [...problems, 'no verdict was compared with PostgreSQL or with the bytes'] : problems;
+}
+
+/** Gives a primary to a history that has ended with standbys only. */
+async function promoteAny({ instances, story }: World): Promise<Instance> {
+  for (const one of instances.filter(isUp)) if (await promote(one)) return one;
+  throw new Error(`no server can become the primary: ${story.join('; ')}`);
 }
 
 async function somePrimary({ instances }: World): Promise<Instance | undefined> {

@@ -13,6 +13,7 @@ import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { clientText, withClient } from '../../harness/testbed/client-process.ts';
 import { expect, staysWhile } from '../../harness/waiting.ts';
 
 type Load = Readonly<{
@@ -35,44 +36,35 @@ async function postmaster(stage: Stage, node: string): Promise<string> {
 
 /** Returns the failed operations of the PostgreSQL resource in Pacemaker's logs. */
 async function readFailures(stage: Stage): Promise<string> {
-  const logs = `grep -hiE "(Result of|error: |warning: ).*postgresql.*(monitor|demote|promote|stop).*(error|timed|failed)" /var/log/pacemaker/pacemaker.log | tail -5`;
-  const texts = await Promise.all(stage.nodes.map((node) => stage.on(node, ['sh', '-c', logs])));
-  return texts.map(({ stdout }) => stdout).join('');
+  const logs = `grep -hiE "(Result of|error: |warning: ).*postgresql.*(monitor|demote|promote|stop).*(error|timed|failed)" /var/log/pacemaker/pacemaker.log || [ $? = 1 ]`;
+  const texts = await Promise.all(stage.nodes.map((node) => shell(stage, node, logs)));
+  return texts.join('');
 }
 
 async function playLoad(stage: Stage, load: Load): Promise<void> {
   const primary = primaryOf(await untilHealthy(stage, 120)) ?? '';
   const before = await postmaster(stage, primary);
   const failuresBefore = await readFailures(stage);
-  const asBefore = async (): Promise<boolean> => {
+  const asBefore = async (): Promise<boolean | undefined> => {
     const seen = await stage.look();
-    // Without an answer of crm_mon in time, nothing is known about the database.
-    return (
-      seen === undefined ||
-      (primaryOf(seen) === primary && seen.failures.length === 0 && !seen.text.includes('fail-count'))
-    );
+    return seen && primaryOf(seen) === primary && seen.failures.length === 0 && !seen.text.includes('fail-count');
   };
-  const client = stage.client(load.seconds + 60);
-  await untilMoreRows(stage, primary, 20);
-  const steady = await staysWhile(`${primary} is the primary, without failures`, asBefore, () =>
-    watchMonitor(stage, primary, load.put(stage, primary, load.seconds)),
-  );
-  const report = await client.stop().catch(() => undefined); // it may never have had a connection
+  const report = await withClient(stage.client(load.seconds + 60), async () => {
+    await untilMoreRows(stage, primary, 20);
+    const { checks, median, slowest } = await staysWhile(`${primary} is the primary, without failures`, asBefore, () =>
+      watchMonitor(stage, primary, load.put(stage, primary, load.seconds)),
+    );
+    stage.say(`monitor: ${checks} times, median ${median.toFixed(2)} s, slowest ${slowest.toFixed(2)} s`);
+  });
+  stage.say(`client: ${clientText(report)}`);
   await untilHealthy(stage, 120);
-  stage.say(
-    `monitor: ${steady.checks} times, median ${steady.median.toFixed(2)} s, slowest ${steady.slowest.toFixed(2)} s; client: ${
-      report
-        ? `${report.acknowledged} rows, ${report.missing} missing, longest gap ${report.longestGap.toFixed(1)} s`
-        : 'no connection'
-    }`,
-  );
   const after = await postmaster(stage, primary);
   expect(after === before, `the postmaster was ${before} and is ${after}`);
   expect(
     (await readFailures(stage)) === failuresBefore,
     `Pacemaker has recorded failures:\n${await readFailures(stage)}`,
   );
-  expect(!report || report.missing === 0, `${report?.missing ?? 0} acknowledged rows are missing`);
+  expect(report.missing === 0, `${report.missing} acknowledged rows are missing`);
 }
 
 const caseOf = (load: Load): RegionCase => ({

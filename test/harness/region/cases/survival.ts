@@ -2,6 +2,7 @@
 import { withClient } from '../../testbed/client-process.ts';
 import { unhealthy } from '../seen.ts';
 import type { Stage } from '../stage.ts';
+import { untilHealthy } from '../stage.ts';
 import { expectKept, survive, untilFollows } from '../survived.ts';
 import type { RegionCase } from '../../suite/on-testbed.ts';
 import { limitSteadyGap } from '../../suite/steady-gap.ts';
@@ -93,7 +94,7 @@ const quiet: RegionCase = {
   level: 'full',
   ends: 'as it began',
   play: async (stage) => {
-    const before = JSON.stringify((await stage.look())?.attributes);
+    const before = JSON.stringify((await untilHealthy(stage, 60)).attributes);
     const same = async (): Promise<boolean> => JSON.stringify((await stage.look())?.attributes) === before;
     const report = await staysWhile('the attributes of a healthy region', same, () => stage.client(30).report);
     expect(
