@@ -56,6 +56,7 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
   const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
+  // shellcheck disable=SC2154 -- Pacemaker sets the variables OCF_RESKEY_*
   return `#!/bin/bash
 # The resource agent ocf:custom:cfpgsql is ${executable}, called by this name.
 ${notificationFilter}

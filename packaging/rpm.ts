@@ -35,6 +35,7 @@ function formatChangelogDate(date: Date): string {
  * cfha.
  */
 export function formatSpecFile({ version, committed, packager, licence, architecture, files }: SpecValues): string {
+  // shellcheck disable=all -- a spec file
   return `%global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _build_id_links none

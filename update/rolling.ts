@@ -78,6 +78,7 @@ function listNodeSteps(
       ? []
       : [
           createStep(`command:${node}`, `run the command on ${node}`, () =>
+            // shellcheck disable=all -- the administrator's command
             runOn(region, node, ['sh', '-ec', command]),
           ),
         ]),

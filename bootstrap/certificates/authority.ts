@@ -74,9 +74,6 @@ for node; do
   mv -f -- "$work/pem" "$node.pem"
 done`;
 
-/** The script that issues certificates, exported for the checks in test/suites/shell/programs.ts. */
-export const authorityPrograms = { issuing: issueScript } as const;
-
 /** Lists an IP address also as a DNS name, because libpq 14 and earlier compare an address only with the DNS names of a certificate. */
 const formatAlternativeNames = (name: string): string => (isAddress(name) ? `IP:${name}, DNS:${name}` : `DNS:${name}`);
 

@@ -82,7 +82,7 @@ export function includeCfhaConfArgv(data: string, user = serviceUser): Argv {
 // collected the node's facts. The file is then missing, a broken link, a pipe, or unreadable for the service user. If the file exists, the
 // program renames it to FILE.before-cfha.
 const checkUnchangedProgram = `if [ -z "$2" ]; then
-  [ ! -e "$1" ] && [ ! -L "$1" ] || mv -T --backup=numbered -- "$1" "$1.before-cfha"
+  if [ -e "$1" ] || [ -L "$1" ]; then mv -T --backup=numbered -- "$1" "$1.before-cfha"; fi
   exit
 fi
 [ "$(sha256sum <"$1")" = "$2  -" ] || {

@@ -72,6 +72,3 @@ export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
     String(calculateMessageWait(sbd)),
   ];
 }
-
-/** The script that writes sbd's header, exported for the checks in test/suites/shell/programs.ts. */
-export const sbdPrograms = { creating: writeSbdHeaderProgram } as const;

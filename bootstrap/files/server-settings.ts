@@ -94,6 +94,7 @@ export function listLogrotateFiles({ postgres: { log } }: RegionSpec, { data, bi
   if (log.rotate !== 'logrotate') return [];
   const [directory, mode, group] =
     log.group === undefined ? [`${data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
+  // shellcheck disable=all -- a file of logrotate
   const content = `# Written by cfha bootstrap: change the region file, not this one.
 ${directory}/postgresql.log {
   daily

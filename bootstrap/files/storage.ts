@@ -75,6 +75,7 @@ made() { [ "$(blkid -p -o value -s UUID "$1" 2>/dev/null)" = "$uuid" ]; }
  * blank.
  */
 export function formatStorageScript({ device, filesystem, group, volume, tag, uuid }: NodeStorage): string {
+  // shellcheck disable=SC2154 -- the script below assigns uuid
   const mkfs = filesystem === 'ext4' ? 'mkfs.ext4 -q -U "$uuid"' : 'mkfs.xfs -q -m uuid="$uuid"';
   return `set -eu
 ${formatAssignments({ device, group, volume, tag, uuid })}${deviceCheckFunctions}

@@ -25,7 +25,7 @@ export type Capacity = {
  * Prints the free and the used bytes of the WAL archive ($1). Runs as the service user, because root may have no access to an NFS export.
  * $2: whether the directory must be a mount point.
  */
-export const measureArchiveSpaceProgram = `[ "$2" = no ] || mountpoint -q -- "$1" || exit 0
+const measureArchiveSpaceProgram = `[ "$2" = no ] || mountpoint -q -- "$1" || exit 0
 echo "archive-free $(df -B1 --output=avail -- "$1" | tail -n 1)"
 echo "archive-used $(du -sx -B1 -- "$1/." | cut -f 1)"`;
 

@@ -13,7 +13,7 @@ import { runScript } from './preflight-scripts.ts';
 
 // Prints the version of the installed cfha, and the package manager that installed it, if any. The script runs as root, so it executes the
 // file only if root owns it.
-export const installedExecutableScript = `file=${executablePath}
+const installedExecutableScript = `file=${executablePath}
 [ "$(stat -c %u "$file")" != 0 ] || echo "version $(timeout 60 "$file" --version 2>/dev/null </dev/null | head -n 1)"
 if dpkg-query --search "$file" >/dev/null 2>&1; then echo 'installer dpkg -i'
 elif rpm --query --file "$file" >/dev/null 2>&1; then echo 'installer rpm -U --oldpackage'
@@ -42,7 +42,7 @@ export async function checkInstalledExecutables(
 
 // Copies the new executable from standard input to the temporary file $1. That copy then validates the configuration of the Pacemaker
 // resource $2. The copy is next to the installed executable, because a file system such as /tmp may be mounted with noexec.
-export const tryExecutableScript = `trap 'rm -f "$1"' EXIT
+const tryExecutableScript = `trap 'rm -f "$1"' EXIT
 rm -f "$1"
 umask 077
 cat >"$1"

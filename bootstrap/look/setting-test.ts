@@ -64,9 +64,6 @@ printf '%s\\n' "$tls_files" | while read -r name file; do
 done
 `;
 
-/** Shell programs that the setting test runs as the service user. */
-export const serviceUserPrograms = { trying: trySettingsProgram } as const;
-
 /** Returns the script that tests `postgres.settings` on a host. The script changes nothing. */
 export function formatSettingTest({ spec, layout }: RegionContext): string {
   const { settings } = spec.postgres;

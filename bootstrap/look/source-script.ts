@@ -90,7 +90,7 @@ case $PGHOST in /*) export PGHOST PGPORT; exec sh -c "$@" ;; esac
 echo "database $(echo 'its server does not run, or has no socket' | base64 -w0)"`;
 
 /** The shell programs that the source script runs as the service user. */
-export const sourcePrograms = {
+const sourcePrograms = {
   asking: askServerProgram,
   locating: askLocalServerProgram,
   reading: readSettingsProgram,

@@ -114,6 +114,7 @@ fi
 
 /** Returns the command that prints whose archive a place is. For pgBackRest and Barman, use `inspectBackupsCommand`. */
 export function inspectOwnerCommand({ layout }: RegionContext, place: BackupPlace): CommandWithInputFile {
+  // shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
   return { argv: readPlaceArgv({ layout, place, variables: {} }, 'inspect-owner', `${printOwnerProgram}echo end`) };
 }
 
@@ -123,6 +124,7 @@ export function inspectBackupsCommand(
   { place, to, options: words }: BackupSource,
 ): CommandWithInputFile {
   const variables = { to, region: spec.region, printing: printBackupFileProgram };
+  // shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
   const program = `${printOwnerProgram}${printBackupsProgram}echo end`;
   return {
     argv: readPlaceArgv({ layout, place, variables, words }, 'inspect-backups', program),

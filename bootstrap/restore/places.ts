@@ -34,6 +34,7 @@ export function placeTablespacesArgv(destination: Destination, building: string)
 }
 
 // Prints `free yes` or `free no` for each location. The next run removes the tablespaces of an interrupted one, so their places are free.
+// shellcheck disable=SC2034 -- it calls only some of `tablespaceFunctions`
 const predictProgram = `${tablespaceFunctions}building=$1; shift
 is_free() {
   for link in "$building"/pg_tblspc/[0-9]*; do

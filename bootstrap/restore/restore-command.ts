@@ -16,11 +16,12 @@ const lockFile = '/run/cfha-jobs/region-restore.lock';
 
 // The restore needs a new directory, which the service user may be unable to create beside the data directory. So it restores into a
 // directory below the prepared one, and the files move up. former-settings.ts reads the copy of server.json.
-const moveUpProgram = `cd "$1/cfha-restored"
+const moveUpProgram = `cd "$1/cfha-restored" || exit
 [ ! -f "$2" ] || cp -- "$2" cfha-server.json
 find . -mindepth 1 -maxdepth 1 -exec mv -t .. -- {} +
 cd ..; rmdir cfha-restored`;
 
+// shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
 const restoreProgram = `open_place
 install -d -m 755 /run/cfha-jobs
 (umask 077; exec 9>${lockFile}; flock 9; exec sh -c 'echo $$ >&9; exec "$@"' restore "$executable" backup restore --json \\

@@ -184,6 +184,7 @@ export const cronFile = '/etc/cron.d/cfha-global';
 
 const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
   path: cronFile,
+  // shellcheck disable=all -- a file of cron
   text: `${generatedFileHeader}* * * * * root ${cfha} global check-promote >/dev/null 2>&1\n`,
 });
 

@@ -48,6 +48,7 @@ export async function readRegionInventory(hosts: ReachableHosts, cib: CibFacts):
   const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {
+    // shellcheck disable=SC2010 -- the names are only compared
     const { stdout } = await runScript(hosts, name, { text: buildNodeInventoryScript(pgdata, tmpdir), seconds: 30 });
     const lines = stdout.split('\n').filter(Boolean);
     return lines.map((line) => `${name}: ${line}`);

@@ -94,6 +94,7 @@ async function fetchSegment(name: string, segmentBytes: number, context: ActionC
     return exists(join(wal, name)) ? 'pg_wal has it' : findLackOfRoom(wal, segmentBytes);
   });
   if (obstacle !== undefined) return obstacle;
+  // shellcheck disable=all -- the administrator's restore_command
   const argv = ['env', '-C', pgdata, 'sh', '-c', expandRestoreCommand(command, name, part)] as const;
   // The time limit is long enough for a transfer at 1 MB/s.
   const result = await runRejoinProgram(context, argv, Math.min(60_000 + segmentBytes / 1000, timeLeftMs(context)));

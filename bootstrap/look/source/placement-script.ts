@@ -82,7 +82,7 @@ for location; do
 done`;
 
 /** The shell programs that the scripts run as the service user. */
-export const placementPrograms = {
+const placementPrograms = {
   surveying: askServerProgram,
   listing: readDirectoryProgram,
   choosing: chooseProgram,

@@ -125,7 +125,7 @@ export function buildAgentAdoptedGoals(context: RegionContext): Goal[] {
 // Tests whether the changes of `cfha adopt` can be reverted: creates the reverse patch, and applies it to a copy of the present CIB.
 // crm_diff exits with 1 both for a difference and for a patch that cannot be applied. The script therefore accepts exit code 1 only from
 // the call that creates the patch.
-const checkReleaseProgram = `cd "$1"
+const checkReleaseProgram = `cd "$1" || exit
 pcs cluster cib present.xml
 crm_diff --original adopted.xml --new former.xml --no-version >release.patch || [ "$?" = 1 ]
 crm_diff --original present.xml --patch release.patch >/dev/null || {

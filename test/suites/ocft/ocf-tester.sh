@@ -42,7 +42,7 @@ echo "unix_socket_directories = '$scratch/db'" >>"$scratch/db/data/postgresql.co
 
 export HA_SBIN_DIR=$scratch/side/n1/sbin PATH=$scratch/side/n1/sbin:$PATH
 export OCF_RESKEY_CRM_meta_on_node=n1 OCF_RESKEY_crm_feature_set=3.16.2
-options=(-o pgctl=$programs/pg_ctl -o psql=$programs/psql -o "pgdata=$scratch/db/data" -o "socketdir=$scratch/db" -o "tmpdir=$scratch/db/tmp")
+options=(-o "pgctl=$programs/pg_ctl" -o "psql=$programs/psql" -o "pgdata=$scratch/db/data" -o "socketdir=$scratch/db" -o "tmpdir=$scratch/db/tmp")
 if [ "$mode" != none ]; then
   export OCF_RESKEY_CRM_meta_promotable=true OCF_RESKEY_CRM_meta_notify=true
   options+=(-o "rep_mode=$mode" -o node_list=n1 -o "master_ip=$scratch/db")

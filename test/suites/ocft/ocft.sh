@@ -57,4 +57,4 @@ cd "$scratch"
 ocft make "$name" >make.log || { cat make.log; exit 1; }
 ocft test "$name" >test.log 2>&1 </dev/null && code=0 || code=$?
 sed 's/\x1b\[[0-9;]*m//g' test.log
-exit $code
+exit "$code"

@@ -95,7 +95,8 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${buildFillerFilePath(s)} 2>/dev/null; df ${buildFillerFilePath(s)}` },
-      { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for n in $(seq 60); do ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${buildPsqlCommand(s, 'checkpoint')} >/dev/null || break; done` },
+      // shellcheck disable=SC2069 -- only errors of psql are shown
+      { do: 'run', on: s.primary, says: 'WAL is written until the disk is full', seconds: 120, mayFail: true, script: `for _ in $(seq 60); do ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null || break; ${buildPsqlCommand(s, 'checkpoint')} >/dev/null || break; done` },
       buildFailoverWaitStep(s, 180),
       buildWriteWaitStep(),
     ],

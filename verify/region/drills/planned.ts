@@ -35,6 +35,7 @@ function buildRestoredWalCheckScript(baseline: RegionBaseline): string {
   const { restoreCommand } = baseline.archive;
   const command = expandRestoreCommand(restoreCommand, '$wal', '$place/restored');
   const row = buildPsqlCommand(baseline, "select wal || ' ' || hash from cfha_verify.archived");
+  // shellcheck disable=SC2034 -- the restore command uses wal
   const program = `wal=$1; place=$(mktemp -d)
 ( ${command} ) >&2
 sha256sum "$place/restored"; rm -rf -- "$place"`;
@@ -84,10 +85,11 @@ export const plannedDrills: readonly RegionDrill[] = [
     steps: (s) => [
       {
         do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: / is archived$/m,
+        // shellcheck disable=SC2069,SC3012 -- only errors of psql are shown; dash and bash compare texts with \<
         script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
 hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
 ( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
-for n in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
+for _ in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
       ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores the segment`, script: buildRestoredWalCheckScript(s), expects: /restored unchanged/, seconds: 30 })),
@@ -120,6 +122,7 @@ echo "$wal is not archived after 60 s"`,
     steps: (s) => {
       const address = s.cib.view.vip?.address ?? '';
       return [
+        // shellcheck disable=SC2046 -- the address and its device are two words
         { do: 'run', on: s.primary, says: `${address} is deleted on ${s.primary}`, breaks: true, script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"` },
         { do: 'poll', on: s.primary, says: `the cluster adds ${address} on ${s.primary} again`, seconds: 60, script: `ip -o address show to ${address}`, expects: /\binet6? / },
         buildWriteWaitStep(60),

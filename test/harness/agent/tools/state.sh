@@ -11,6 +11,7 @@ here=${0%/*}
 self=${here%/sbin}
 state=${self%/*}/state
 self=${self##*/}
+# shellcheck disable=SC2034 # the recorders use it
 resource=${OCF_RESOURCE_INSTANCE%%:*}
 
 folder_of() { # NODE -> folder, whatever the case of its name
