@@ -4,6 +4,8 @@ export default {
   testTimeout: 120_000,
   // Jest leaves one core idle otherwise: on two cores, the tests would take twice as long.
   maxWorkers: '100%',
+  // A worker keeps the modules of every file that it has run. With a large heap, each fork and garbage collection is slow.
+  workerIdleMemoryLimit: '300MB',
   roots: ['<rootDir>/test'],
   testMatch: ['<rootDir>/test/unit/**/*.test.ts'],
   extensionsToTreatAsEsm: ['.ts'],

@@ -10,8 +10,14 @@ const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `do
   name.endsWith('.md'),
 );
 
+/** Many pages have the same calls, and each call needs a new parser. */
+const objectionsByCall = new Map<string, readonly string[]>();
+
 /** Returns the objections of cfha's parser to the arguments. The commands are declared without their handlers, so none runs. */
 function listObjections(args: readonly string[]): readonly string[] {
+  const call = JSON.stringify(args);
+  const known = objectionsByCall.get(call);
+  if (known !== undefined) return known;
   const objections: string[] = [];
   const parser = yargs().locale('en').exitProcess(false);
   const declare = parser.command.bind(parser);
@@ -19,6 +25,7 @@ function listObjections(args: readonly string[]): readonly string[] {
   void declareCommandLine(parser, {} as CommandContext)
     .fail((message) => objections.push(message))
     .parse(args, {}, () => undefined);
+  objectionsByCall.set(call, objections);
   return objections;
 }
 
