@@ -46,6 +46,6 @@ describe('the table', () => {
       '| 07 | 1 | function | It broke. | It holds \\| it does. | ok |',
       '| 08 | 1 | function | It broke. | no | FAILED |',
     ]);
-    expect(countsOf([later, { ...result, good: true }])).toEqual({ passed: 1, failed: 1 });
+    expect(countsOf([later, { ...result, good: true }])).toEqual({ passed: 1, failed: 1, skipped: 0 });
   });
 });

@@ -3,7 +3,7 @@ import { expect, it, jest } from '@jest/globals';
 import { defaultSettings } from '../../../wal/settings.ts';
 
 const query = jest.fn((_target: object) => Promise.resolve([{ failure: { kind: 'absent', message: 'no socket' } }]));
-jest.unstable_mockModule('../../../lib/postgres/client/session.ts', () => ({ query }));
+jest.unstable_mockModule('../../../lib/postgres/client/session.ts', () => ({ query, openSession: jest.fn() }));
 const { queryServerWalState } = await import('../../../wal/server-query.ts');
 
 it('without a data directory in wal.conf, the default socket is used', async () => {
