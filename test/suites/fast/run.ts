@@ -123,7 +123,7 @@ async function cutRepeatedly(stage: Stage, cuts: number): Promise<void> {
 
 async function expectNoAction(stage: Stage, work: (primary: string) => Promise<unknown>): Promise<void> {
   const primary = await waitForWatcher(stage);
-  const hasNoFailure = () => stage.look().then((seen) => seen && seen.failures.length === 0);
+  const hasNoFailure = () => stage.look().then((seen) => (seen === undefined ? undefined : seen.failures.length === 0));
   await staysWhile('Pacemaker records no failure', hasNoFailure, () => work(primary));
   await untilHealthy(stage, 120);
   for (const node of stage.nodes) {
