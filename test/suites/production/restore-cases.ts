@@ -131,7 +131,11 @@ export const restoreCases: readonly ProductionCase[] = [
   },
   { name: 'restore: a standby’s backup reaches times before and after a failover', play: restoreAcrossFailover },
   { name: 'restore: the archive alone brings back a lost data directory and its volumes', play: restoreAfterLoss },
-  { name: 'restore: a time just before DROP DATABASE or DROP TABLESPACE has the object', play: restoreBeforeDrops },
+  {
+    name: 'restore: a time just before DROP DATABASE or DROP TABLESPACE has the object',
+    level: 'full',
+    play: restoreBeforeDrops,
+  },
   { name: 'restore: limits that were raised after the backup are followed', play: restoreAfterRaisedLimits },
   { name: 'restore: an incremental backup has a late tablespace', versions: [17, 18], play: restoreIncremental },
   { name: 'prove: the trial restore changes neither the primary nor the standby', play: proveOnStandby },

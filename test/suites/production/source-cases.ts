@@ -361,5 +361,10 @@ export const sourceCases: readonly ProductionCase[] = [
   },
   { name: 'source.in_place: outside settings, slots and linked WAL stay', play: (stage) => inPlace(stage, 'link') },
   { name: 'source.in_place: WAL on a mount stays', versions: [15], play: (stage) => inPlace(stage, 'mount') },
-  { name: 'source.dump and clone: 21,000 relations are copied', versions: [15], play: withManyRelations },
+  {
+    name: 'source.dump and clone: 21,000 relations are copied',
+    level: 'full',
+    versions: [15],
+    play: withManyRelations,
+  },
 ];

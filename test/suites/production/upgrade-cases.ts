@@ -224,7 +224,12 @@ async function followReplay(stage: Stage): Promise<void> {
 const versions = [13, 14, 15, 16, 17] as const;
 
 export const upgradeCases: readonly ProductionCase[] = [
-  { name: 'update: the dry run changes nothing, and the upgrade keeps everything', versions, play: upgradeNode },
+  {
+    name: 'update: the dry run changes nothing, and the upgrade keeps everything',
+    level: 'full',
+    versions,
+    play: upgradeNode,
+  },
   {
     name: 'update: twelve subscriptions of PostgreSQL 17 keep their positions',
     versions: [18],
@@ -232,12 +237,18 @@ export const upgradeCases: readonly ProductionCase[] = [
   },
   {
     name: 'update: tens of thousands of relations, with the default size of the lock table',
+    level: 'full',
     versions: [15],
     play: upgradeManyRelations,
   },
   { name: 'update: paths, room and settings are refused before anything changes', versions, play: refuseEarly },
   { name: 'update: a wait sees the replay of a standby advance', play: followReplay },
   { name: 'update: --back returns to the former tablespaces and WAL', versions, play: rollBack },
-  { name: 'source.upgrade: everything is kept, also after interrupted runs', versions, play: upgradeSource },
+  {
+    name: 'source.upgrade: everything is kept, also after interrupted runs',
+    level: 'full',
+    versions,
+    play: upgradeSource,
+  },
   { name: 'source.upgrade: the preflight has pg_upgrade check the running source', versions, play: checkRunningSource },
 ];

@@ -96,6 +96,7 @@ export const upkeepCases: readonly ProductionCase[] = [
   },
   {
     name: 'many relations: backup, restore, prove, scan and maintenance end',
+    level: 'full',
     versions: [15],
     play: handleManyRelations,
   },

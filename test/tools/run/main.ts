@@ -5,6 +5,7 @@ import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, none, sum } from '../../harness/suite/counts.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
+import { buildExecutable } from './executable.ts';
 import { readStandings } from './full/instalment.ts';
 import { formatStatus, hasPassed } from './full/standing.ts';
 import { runInLanes } from './lanes.ts';
@@ -62,7 +63,7 @@ async function printStatus(parts: readonly Part[]): Promise<number> {
 
 async function run(request: Request): Promise<number> {
   const sources = readCheckout();
-  if (request.parts.some(({ computes }) => !computes)) await mustRunNode('scripts/build.ts');
+  if (request.parts.some(({ computes }) => !computes)) await buildExecutable(sources);
   const results = await playParts(request, await choosePlayer(request, sources));
   printSummary(results);
   if (request.record) recordRun(results);
@@ -75,7 +76,7 @@ async function run(request: Request): Promise<number> {
 /** Plays a suite with options of its own. */
 async function playSuite({ name, kind, args }: Part, options: readonly string[]): Promise<number> {
   if (kind !== 'suite') throw new Error(`${name} is no suite; run scripts/test --only ${name}`);
-  if (!['--list', '--help', '-h'].some((option) => options.includes(option))) await mustRunNode('scripts/build.ts');
+  if (!['--list', '--help', '-h'].some((option) => options.includes(option))) await buildExecutable(readCheckout());
   // The suite gets a terminal's signals too, and needs time to remove its testbed.
   for (const signal of stopSignals) process.on(signal, () => undefined);
   return spawnSync(process.execPath, [...args, ...options], { cwd: root, stdio: 'inherit' }).status ?? 1;

@@ -19,7 +19,7 @@ const furtherSources: Readonly<Record<string, RegExp>> = {
 };
 
 /** All that the executable and the packages are built from. The executable itself has the commit in it, so its hash would never last. */
-const isOfProduct = (file: string): boolean => !/^test\/|\.md$/.test(file);
+export const isOfProduct = (file: string): boolean => !/^test\/|\.md$/.test(file);
 
 /** Files that a suite runs or reads without importing them. */
 const isRunByHarness = (file: string): boolean =>
