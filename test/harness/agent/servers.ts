@@ -1,6 +1,7 @@
 // The real servers of a side: what each is doing, asked over its socket, and the faults that befall them.
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, loadavg } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
@@ -194,9 +195,10 @@ async function unsettled(side: Side): Promise<boolean> {
 
 const caughtUp = (standby: Row, primary: Row) => standby.receiving === true && standby.lsn === primary.lsn;
 
-/** Waits until every standby that can stream does, and has everything; gives up on those that cannot. */
+/** Waits until every standby that can stream does, and has everything; gives up on those that cannot, later on a busy machine. */
 export async function settle(side: Side, limitMs = 2500): Promise<void> {
-  await becomesTrue(async () => !(await unsettled(side)), { seconds: limitMs / 1000, everyMs: 40 });
+  const slowdown = Math.max(1, (loadavg()[0] ?? 0) / availableParallelism());
+  await becomesTrue(async () => !(await unsettled(side)), { seconds: (slowdown * limitMs) / 1000, everyMs: 40 });
 }
 
 /** The process ids of a side's servers end here, however they are. */

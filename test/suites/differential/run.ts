@@ -25,5 +25,5 @@ const caseOf = (scenario: Scenario): Case<Rig> => ({
 await runSuite({
   cases: allScenarios().map(caseOf),
   sampleSize: 6,
-  play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 3, open: (rig) => rig }),
+  play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 2, open: (rig) => rig }),
 });
