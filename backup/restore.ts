@@ -4,11 +4,12 @@ import { isMissing, renameFile } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { formatSize } from '../lib/host/size-text.ts';
 import type { Job } from '../lib/jobs/job.ts';
+import { findLostRelations } from '../lib/jobs/lost-files/relations.ts';
 import { locateProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions } from '../lib/jobs/server.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { formatEndTime } from './backup-text.ts';
-import { examineDatabases, findLostRelations } from './recovery/databases.ts';
+import { examineDatabases } from './recovery/databases.ts';
 import { makeDataLasting } from './recovery/lasting-data.ts';
 import { locateRestoredData, type RecoveryPlan } from './recovery/plan.ts';
 import { recover, type RecoveryEnd } from './recovery/recovery.ts';
@@ -62,7 +63,7 @@ export async function restoreIntoDirectory(
   });
   if (restored.problems.length > 0)
     throw new OperationalError(
-      `the restore is incomplete, and is kept as ${incomplete}: ${restored.problems.join('; ')}`,
+      `the restore is incomplete, and is kept as ${incomplete}: ${restored.problems.join('; ')}. --from names another backup than ${restored.backup}`,
     );
   job.print(
     `${into} has ${restored.says}\nTo read it, as postgres: ${locateProgram(job, 'pg_ctl')} -D ${into} start; psql -p ${restoredServerPort}`,

@@ -3,6 +3,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { surveyFiles } from '../../lib/jobs/lost-files/live-server.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { listDatabases, queryServerStatus } from '../../lib/jobs/server.ts';
 import { scanSchema } from '../../lib/jobs/settings.ts';
@@ -72,6 +73,7 @@ async function runScans(job: Job): Promise<ScanResult> {
   // The WAL scan covers the WAL since the last checkpoint or restartpoint. That scan runs first, because the scan of the pages causes a new
   // checkpoint, which would leave almost no WAL to read.
   await run('the WAL', () => scanWal(job));
+  await run('the sizes of all files', () => scanFiles(job));
   await run('all pages', () => scanPages(job, scan.rate_mb));
   await run('the headers of all pages', () => scanPageHeaders(job, scan.rate_mb));
   const databases = await listDatabases(data).catch((error: unknown) => {
@@ -88,4 +90,9 @@ async function runScans(job: Job): Promise<ScanResult> {
     skipped: [...results.flatMap(({ skipped }) => skipped), ...failures],
     isIncomplete: results.some(({ isIncomplete }) => isIncomplete),
   };
+}
+
+async function scanFiles(job: Job): Promise<ScanResult> {
+  const { losses, unread } = await surveyFiles(job);
+  return { damage: losses, skipped: unread.map((one) => `the files of ${one}`) };
 }

@@ -3,7 +3,7 @@
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
-import { describeSessionFailure, readSqlState } from '../../lib/postgres/client/failure.ts';
+import { describeSessionFailure, indicatesDamage } from '../../lib/postgres/client/failure.ts';
 import { readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Row, Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
@@ -14,9 +14,6 @@ import type { ScanResult } from './pages.ts';
 const findAmcheckSql = `select nspname from pg_extension, pg_namespace n where n.oid = extnamespace and extname = 'amcheck'`;
 const indexesSql = `select c.oid, c.oid::regclass::text as name from pg_index, pg_class c, pg_am a
  where c.oid = indexrelid and a.oid = relam and amname = 'btree' and relkind = 'i' and relpersistence = 'p' and indisvalid order by relpages desc`;
-
-/** The SQLSTATE codes that indicate damage: data_corrupted, index_corrupted, io_error and undefined_file. */
-const damageSqlStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01'];
 
 /** `waiting`: the indexes that are not tested yet, the next one last. `sql` tests one index. */
 type IndexScan = {
@@ -78,7 +75,7 @@ async function checkIndexes(job: Job, { query }: Session, { database, sql, waiti
       await query(sql, [index['oid']]);
     } catch (error) {
       // An index that is skipped is tested by the next scan.
-      const list = damageSqlStates.includes(readSqlState(error)) ? found.damage : found.skipped;
+      const list = indicatesDamage(error) ? found.damage : found.skipped;
       list.push(`${database}.${readText(index, 'name')}: ${describeError(error)}`);
       return;
     } finally {

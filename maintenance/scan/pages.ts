@@ -42,7 +42,10 @@ export async function scanPages(job: Job, rateMb: number): Promise<ScanResult> {
   const failures = messages.matchAll(/(?:checksum verification failed in|could not read) file "(.+?)"[,:]/g);
   const files = [...new Set([...failures].map(([, file = '']) => toDataPath(file, tablespaces)))];
   if (files.length === 0 && failure !== undefined) throw new OperationalError(failure);
-  return { damage: await describeDamagedFiles(data, files), skipped: [] };
+  const skipped = [...messages.matchAll(/could not verify checksum in file "(.+?)",/g)].map(
+    ([, file = '']) => `the checksums of ${toDataPath(file, tablespaces)}, which ends within a page`,
+  );
+  return { damage: await describeDamagedFiles(data, files), skipped };
 }
 
 /** `messages`: the server's warnings and errors. `failure`: undefined if the backup has succeeded. */

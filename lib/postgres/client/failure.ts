@@ -21,6 +21,11 @@ export function readSqlState(error: unknown): string | undefined {
   return error instanceof Error && 'severity' in error && /^[0-9A-Z]{5}$/.test(code) ? code : undefined;
 }
 
+/** The SQLSTATE codes that indicate damage: data_corrupted, index_corrupted, io_error and undefined_file. */
+const damageSqlStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01'];
+
+export const indicatesDamage = (error: unknown): boolean => damageSqlStates.includes(readSqlState(error));
+
 export function describeSessionFailure(error: unknown): SessionFailure {
   return {
     kind: classifySessionError(error),
