@@ -12,10 +12,10 @@ import { checkStore } from './check.ts';
 import { writeMarker } from './markers.ts';
 import { planTrialRestore, runTrialRestore } from './proof.ts';
 import { surveyReach } from './reach.ts';
-import { dayMs, isDatedAhead, selectParentBackup } from './rules/retention.ts';
 import { findDueWork } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
-import { getBackupSettings, openBackupStore } from './store.ts';
+import { getBackupSettings } from './store.ts';
+import { addBackup } from './take.ts';
 
 /**
  * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
@@ -29,30 +29,11 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
   }
 }
 
-/** Takes a base backup of this node's server. `isFull`: take a full backup even if an incremental one is possible. */
-export async function takeBackup(job: Job, isFull = false): Promise<0> {
-  const { full_days: fullDays } = getBackupSettings(job);
+/** Takes a base backup of this node's server. `isFull` and `isScheduled`: see `BackupRequest`. */
+export async function takeBackup(job: Job, isFull = false, isScheduled = false): Promise<0> {
+  getBackupSettings(job);
   await expectPrimaryOrStreamingStandby(job);
-  await runAndPublishFailure(job, 'backup', async () => {
-    const { tool, backups, lineage } = await openBackupStore(job);
-    job.progress('taking a base backup');
-    // Backups start at the same hour each day, but the age of a full backup counts from its end. After exactly full_days, the last full
-    // backup would thus be slightly too young to be replaced. Subtracting half a day prevents that.
-    await tool.take(
-      isFull
-        ? undefined
-        : selectParentBackup(
-            backups.filter((one) => !isDatedAhead(one, timeOfDayMs())),
-            lineage,
-            timeOfDayMs() - (fullDays - 0.5) * dayMs,
-          ),
-      lineage,
-    );
-    const taken = (await tool.list()).findLast(({ id }) => !backups.some((one) => one.id === id));
-    if (taken === undefined)
-      throw new OperationalError('the backup tool lists no new complete backup. See the tool’s log');
-    job.print(formatBackup(taken, lineage), buildBackupJson(taken, lineage));
-  });
+  await runAndPublishFailure(job, 'backup', () => addBackup(job, { isFull, isScheduled }));
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`could not write the marker row for the next trial restore: ${describeError(error)}`),
@@ -155,7 +136,7 @@ export async function runDueWork(job: Job): Promise<0> {
   const mayRotate = findResult('check')?.problem === undefined;
   const steps = [
     [due.marker, () => writeMarker(job)],
-    [due.backup, () => takeBackup(job).then(() => checkBackups(job, mayRotate))],
+    [due.backup, () => takeBackup(job, false, true).then(() => checkBackups(job, mayRotate))],
     [due.proof, () => proveBackup(job, true)],
   ] as const;
   const errors: string[] = [];

@@ -31,7 +31,7 @@ export function openBarman(job: Job, server: string): BackupTool {
   return {
     ...wal,
     list: async () => (await refreshCatalog()).backups,
-    take: async () => takeBackup(job, await getBarman()),
+    take: async (order) => takeBackup(job, await getBarman(), order),
     checkBackups: async (only) => checkStore(job, await getBarman(), { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
       checkToolWal(job, wal, { backup, lineage, backups: (await getCatalog()).backups }),

@@ -34,8 +34,8 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   return {
     checkBackups,
     list: () => Promise.resolve(mergeBackups(readable.flatMap((one) => readBackupCatalog(one).backups))),
-    take: (parent, lineage) =>
-      open(directory).take(parent && findArchive(parent) === directory ? parent : undefined, lineage),
+    take: ({ parent, ...order }) =>
+      open(directory).take({ ...order, parent: parent && findArchive(parent) === directory ? parent : undefined }),
     checkWal: (backup, lineage) =>
       withTemporaryDirectory((folder) => {
         linkWalFiles(readable, folder);

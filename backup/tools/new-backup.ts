@@ -22,7 +22,14 @@ import {
   type Backup,
 } from '../../wal/archive-contents/backups.ts';
 import { expectFreeSpace, removeTree, withWorkDirectory, writePrivateFile } from '../work-directory.ts';
-import { buildBackupDataPath, serverRecordName, verifyArgv, type ServerRecord } from './stored-backup.ts';
+import {
+  buildBackupDataPath,
+  findRecordProblem,
+  serverRecordName,
+  verifyArgv,
+  type ServerRecord,
+} from './stored-backup.ts';
+import type { BackupOrder } from './tool.ts';
 
 /**
  * Returns the directory in the archive into which this node writes a backup until the backup is complete. Each node has its own such
@@ -43,7 +50,7 @@ const settingsSql = 'select lower(name) as name, setting from pg_file_settings w
 
 type Source = { readonly bytes: number; readonly summarizes: boolean; readonly record: ServerRecord };
 
-function querySource({ settings: { data } }: Job, archive: string): Promise<Source> {
+function querySource({ settings: { data } }: Job, archive: string, loss: string | undefined): Promise<Source> {
   // The server adds up the sizes of all files.
   return withSession({ data, timeoutMs: maxStallHours * 3_600_000 }, async (session) => {
     const facts = requireRow((await session.query(serverFactsSql))[0]);
@@ -54,6 +61,7 @@ function querySource({ settings: { data } }: Job, archive: string): Promise<Sour
     const record = {
       tablespaces: (await session.query(tablespacesSql)).map(readTablespace),
       settings: Object.fromEntries(settings),
+      loss,
     };
     return { bytes: readCount(facts, 'bytes'), summarizes: readBoolean(facts, 'summarizes'), record };
   });
@@ -69,9 +77,9 @@ function readTablespace(row: Row): ServerRecord['tablespaces'][number] {
 }
 
 /** Takes an incremental backup on top of `full` if that is possible, and otherwise a full backup. */
-export async function storeNewBackup(job: Job, archive: string, full: Backup | undefined): Promise<void> {
-  const source = await querySource(job, archive);
-  if (full !== undefined && source.summarizes)
+export async function storeNewBackup(job: Job, archive: string, { parent: full, loss }: BackupOrder): Promise<void> {
+  const source = await querySource(job, archive, loss);
+  if (full !== undefined && source.summarizes && findRecordProblem(archive, full.id) === undefined)
     try {
       await runProgram(job, verifyArgv(job, buildBackupDataPath(archive, full.id)));
       return await runPgBasebackup(job, archive, { ...source, parent: full.id });

@@ -21,7 +21,7 @@ import { buildUnfinishedPath, storeNewBackup } from './new-backup.ts';
 import {
   buildBackupDataPath,
   copyStoredBackup,
-  inspectServerRecord,
+  findRecordProblem,
   readServerRecord,
   verifyArgv,
 } from './stored-backup.ts';
@@ -31,14 +31,15 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
   readArchiveMark(nodeFileSystem, directory);
   return {
     list: () => Promise.resolve(readBackupCatalog(directory).backups),
-    take: async (parent, lineage) => {
+    take: async (order) => {
       // Expired backups are removed before the new backup is taken. In the opposite order, a full disk would make every backup fail before
       // any space is freed.
-      await removeOldBackups(job, { directory, keepDays }, lineage).catch((error: unknown) => {
-        job.signal.throwIfAborted();
-        job.progress(`the expired backups could not be removed: ${describeError(error)}`);
-      });
-      await storeNewBackup(job, directory, parent);
+      if (order.loss === undefined)
+        await removeOldBackups(job, { directory, keepDays }, order.lineage).catch((error: unknown) => {
+          job.signal.throwIfAborted();
+          job.progress(`the expired backups could not be removed: ${describeError(error)}`);
+        });
+      await storeNewBackup(job, directory, order);
     },
     checkBackups: (only) => checkBackups(job, directory, only),
     checkWal: (backup, lineage) => checkArchivedWal(job, { directory, backup, lineage }),
@@ -92,12 +93,15 @@ function listStaleWorkDirectories(archive: string): readonly string[] {
 }
 
 /**
- * Returns true if these backups and their parents pass pg_verifybackup. Backups expire only if the oldest and the newest remaining backup
+ * Returns true if these backups and their parents are complete and verified. Backups expire only if the oldest and the newest remaining backup
  * are intact. If one of the two is damaged, an expired backup may be the only way to restore the start of the retention period.
  */
 async function areBackupsIntact(job: Job, archive: string, backups: readonly Backup[]): Promise<boolean> {
   for (const id of new Set(backups.flatMap(({ id, parent }) => [parent ?? id, id])))
-    if ((await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, id)))).code !== 0) {
+    if (
+      findRecordProblem(archive, id) !== undefined ||
+      (await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, id)))).code !== 0
+    ) {
       job.progress(`no backup expires, because ${id} is damaged`);
       return false;
     }
@@ -123,8 +127,8 @@ async function checkBackups(
   const { backups, unreadable } = readBackupCatalog(archive);
   const problems = unreadable.map((folder) => `${folder}/backup.json is unreadable`);
   for (const { id, parent } of backups) {
-    const record = inspectServerRecord(archive, id);
-    if ('problem' in record) problems.push(record.problem);
+    const problem = findRecordProblem(archive, id);
+    if (problem !== undefined) problems.push(problem);
     if (parent !== undefined && !backups.some((one) => one.id === parent))
       problems.push(`the backup ${id} is based on ${parent}, which is missing`);
   }

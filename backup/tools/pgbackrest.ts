@@ -16,7 +16,7 @@ import {
 import { checkRepositories, findPageErrors } from './pgbackrest/check.ts';
 import { restoreBackup } from './pgbackrest/restore.ts';
 import { listOutlivingWal } from './pgbackrest/retention.ts';
-import type { BackupTool } from './tool.ts';
+import type { BackupOrder, BackupTool } from './tool.ts';
 
 export function openPgbackrest(job: Job, stanza: string): BackupTool {
   const program = openPgbackrestProgram(job, stanza);
@@ -34,7 +34,7 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     // A repository that is a copy of another has the same backups.
     list: async () =>
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
-    take: async (parent) => takeBackup(program, await getCatalog(), parent),
+    take: async (order) => takeBackup(program, await getCatalog(), order),
     checkBackups: async (only) => checkRepositories(job, program, { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
       checkToolWal(job, wal, { backup, lineage, backups: await markOutlivingWal(program, await getCatalog()) }),
@@ -54,17 +54,21 @@ async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<
  * Takes a backup into the first repository that can be used. Older backups expire only if the new one has no damaged page, because they may
  * have the last good copy of that page.
  */
-async function takeBackup(program: Pgbackrest, before: Catalog, parent: Backup | undefined): Promise<void> {
+async function takeBackup(program: Pgbackrest, before: Catalog, { parent, loss }: BackupOrder): Promise<void> {
   const key = before.repositories[0]?.key ?? 1;
   const stored = before.backups.filter(({ repository }) => repository === key);
   // pgBackRest bases a differential backup on the last full backup of the same repository, whichever `parent` is.
   const isDifferential = parent !== undefined && stored.findLast((one) => one.parent === undefined)?.id === parent.id;
   const type = isDifferential ? 'diff' : 'full';
   await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${type}`, '--no-expire-auto');
+  await expectIntactPages(program, key);
+  if (loss === undefined) await expireBackups(program, key);
+}
+
+async function expectIntactPages(program: Pgbackrest, key: number): Promise<void> {
   const taken = (await readCatalog(program)).backups.findLast(({ repository }) => repository === key);
   const [problem] = taken === undefined ? ['pgBackRest lists no new backup'] : await findPageErrors(program, taken);
   if (problem !== undefined) throw new OperationalError(`${problem}. No older backup has been removed`);
-  await expireBackups(program, key);
 }
 
 async function expireBackups(program: Pgbackrest, key: number): Promise<void> {

@@ -20,6 +20,8 @@ const serverRecordSchema = z.object({
   ),
   /** The settings from the server's configuration files, wherever those files are. */
   settings: z.record(z.string(), z.string()),
+  /** A sentence about a file that the server had lost before the backup. */
+  loss: z.string().optional(),
 });
 
 export type ServerRecord = z.infer<typeof serverRecordSchema>;
@@ -32,10 +34,17 @@ export const buildBackupDataPath = (archive: string, id: string): string => join
 export const verifyArgv = (job: Job, data: string): Argv => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
 /** Returns a backup's server.json, or else why that file is unusable. */
-export function inspectServerRecord(archive: string, id: string): ServerRecord | { readonly problem: string } {
+function inspectServerRecord(archive: string, id: string): ServerRecord | { readonly problem: string } {
   const file = join(buildBackupsPath(archive), id, serverRecordName);
   if (isMissing(file)) return { tablespaces: [], settings: {} };
   return serverRecordSchema.safeParse(parseJson(readText(file))).data ?? { problem: `${file} is unreadable` };
+}
+
+/** Returns what a backup lacks although pg_verifybackup accepts it; undefined if its server.json shows no such thing. */
+export function findRecordProblem(archive: string, id: string): string | undefined {
+  const record = inspectServerRecord(archive, id);
+  if ('problem' in record) return record.problem;
+  return record.loss && `the backup ${id} lacks data that its server had lost (${record.loss})`;
 }
 
 export function readServerRecord(archive: string, { id }: Backup): ServerRecord {

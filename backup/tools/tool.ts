@@ -11,12 +11,20 @@ export type BackupTablespace = { readonly oid: string; readonly location: string
 /** Returns the empty directory that must receive a tablespace. */
 export type TablespacePlacer = (tablespace: BackupTablespace) => string;
 
+export type BackupOrder = {
+  /** The full backup on which an incremental backup can be based. */
+  readonly parent: Backup | undefined;
+  readonly lineage: Lineage;
+  /** A sentence about a file that the server has lost. Then no backup may expire, because it may have the last copy. */
+  readonly loss: string | undefined;
+};
+
 /** The operations of pg_basebackup, pgBackRest or Barman. Each function throws if its work fails. */
 export type BackupTool = {
   /** Returns the complete backups of the current database cluster, the oldest first. */
   readonly list: () => Promise<readonly Backup[]>;
-  /** Takes a backup, and removes expired ones. `parent`: the full backup on which an incremental backup can be based. */
-  readonly take: (parent: Backup | undefined, lineage: Lineage) => Promise<unknown>;
+  /** Takes a backup, and removes expired ones. */
+  readonly take: (order: BackupOrder) => Promise<unknown>;
   /** Verifies the files of all backups, and returns the damage that it finds. `only`: the tool need not read other backups than these. */
   readonly checkBackups: (only?: readonly Backup[]) => Promise<readonly Damage[]>;
   /** Reads the WAL that was archived after a backup, and returns missing and damaged segments. */

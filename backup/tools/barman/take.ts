@@ -5,6 +5,7 @@ import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { writeMarker } from '../../markers.ts';
 import { catchToolError, ToolError } from '../external/program.ts';
+import type { BackupOrder } from '../tool.ts';
 import { query, type Barman } from './catalog.ts';
 import { listFailedChecks } from './check.ts';
 import { backupListSchema } from './formats.ts';
@@ -13,7 +14,11 @@ import { backupListSchema } from './formats.ts';
  * `barman backup --wait` does not serve. From PostgreSQL 17 on, Barman takes the segment after the backup for the last one, and an idle server
  * never completes that segment. The marker completes it.
  */
-export async function takeBackup(job: Job, barman: Barman): Promise<void> {
+export async function takeBackup(job: Job, barman: Barman, { loss }: BackupOrder): Promise<void> {
+  if (loss !== undefined)
+    throw new OperationalError(
+      `this server has lost data (${loss}), and after a new backup Barman may remove the complete ones. Run cfha scan. To save the remaining data anyway: barman backup ${barman.server}`,
+    );
   // Barman refuses a first backup until it has moved a WAL file out of `incoming`.
   await moveWal(barman);
   const result = await catchToolError(barman.run('backup', '--immediate-checkpoint', barman.server));
