@@ -50,7 +50,9 @@ export async function runTrialRestore(job: Job, { store, backup, marker }: Trial
       job,
       { store, backup, work, marker, purpose: 'trial', settings: {}, target: { kind: 'lsn', at: marker.archived } },
       {
-        whileRunning: async () => {
+        whileRunning: async ({ loggedLosses }) => {
+          if (loggedLosses.length > 0)
+            throw new OperationalError(`${loggedLosses.join('; ')}. Take a new backup: cfha backup take`);
           const seconds = Math.ceil((monotonicMs() - beganMs) / 1000);
           job.progress('reading all tables');
           return { seconds, ...(await examineDatabases(job, locateRestoredData({ work }), readAllRows)) };

@@ -30,6 +30,8 @@ export type RecoveryEnd = {
   readonly lastCommit: string;
   /** What a DROP has destroyed although it had not committed at the target, as `the database NAME`. */
   readonly lost: readonly string[];
+  /** A sentence for each loss of data that the server has logged. */
+  readonly loggedLosses: readonly string[];
 };
 
 /** `limits`: those in the backup's pg_control. */
@@ -101,6 +103,7 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   expectTimelineStartsArchived(plan, wal);
   return {
     ...{ plan, tablespaces, configured, wal, limits: parsePrimaryLimits(control) },
+    loggedLosses: new Set(),
     requests: { delivered: new Map(), furthest: '0'.repeat(16) },
     highestTimeline: Math.max(lineage.timeline, store.primaryTimeline ?? 0, ...listTimelines(names)),
   };
@@ -138,7 +141,8 @@ async function proveRecoveryEnd(copy: CopiedBackup, first: RecoveryEnd | undefin
     throw new OperationalError(
       `the restored data lack the test row (marker) of ${marker.at}, so the archive has lost WAL. See cfha backup check`,
     );
-  return { lsn, lastCommit, lost: target.kind === 'latest' ? [] : await listUnfinishedDrops(data) };
+  const lost = target.kind === 'latest' ? [] : await listUnfinishedDrops(data);
+  return { lsn, lastCommit, lost, loggedLosses: [...copy.loggedLosses] };
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 import type { ArchivedWal } from '../rules/coverage.ts';
 import {
   describeFailedRecovery,
+  findLoggedLoss,
   findMissingLibrary,
   findWantedTablespace,
   splitLibraries,
@@ -35,6 +36,8 @@ export type RestoredData = {
   readonly requests: WalRequests;
   readonly wal: ArchivedWal;
   readonly highestTimeline: number;
+  /** The losses of data that the server has logged, over all its starts. */
+  readonly loggedLosses: Set<string>;
   /** The settings that the database had. A library that is not installed is removed from them. */
   readonly configured: Record<string, string>;
 };
@@ -130,6 +133,8 @@ async function runOnce<T>(
     },
     plan.purpose === 'trial' ? [...idlePriority, ...argv] : argv,
     (line) => {
+      const loss = findLoggedLoss(line);
+      if (loss !== undefined) restored.loggedLosses.add(loss);
       if (!feed.answer(line) && log.push(cleanLine(line, 2000)) > keptLogLines) log.shift();
     },
   );

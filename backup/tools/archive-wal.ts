@@ -1,13 +1,13 @@
 // Checks the archived WAL. A recovery treats a missing or damaged segment as the end of the WAL, and reports no error.
 import { join } from 'node:path';
 import type { Job } from '../../lib/jobs/job.ts';
-import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
-import { findFailedSegment, verifySegmentRunArgv, type SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
+import type { SegmentRun } from '../../lib/postgres/wal/segment-runs.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 import { listArchive } from '../../wal/archive-contents/listing.ts';
 import { describeMissingSegments, findArchiveEnd, listRunsAfter } from '../rules/coverage.ts';
 import type { Lineage } from '../rules/target.ts';
 import { readSegmentSize } from '../wal-survey.ts';
+import { findReplayObstacle, type SegmentDirectory } from './replay-obstacle.ts';
 import type { Damage } from './tool.ts';
 
 type WalSinceBackup = { readonly backup: Backup; readonly lineage: Lineage };
@@ -43,35 +43,14 @@ export async function checkArchivedWal(
   return damage;
 }
 
-type ArchivedSegments = {
-  readonly directory: string;
-  readonly label: string;
-  readonly segmentBytes: number;
-  readonly present: ReadonlySet<string>;
-};
+type ArchivedSegments = SegmentDirectory & { readonly present: ReadonlySet<string> };
 
-/** Returns the damage in consecutive segments of one timeline: missing files, or else the record at which pg_waldump fails. */
+/** Returns the damage in consecutive segments of one timeline: missing files, or else what stops their replay. */
 async function checkSegmentRun(job: Job, run: SegmentRun, archive: ArchivedSegments): Promise<readonly Damage[]> {
   const { label, present } = archive;
   const gap = describeMissingSegments(
     run.names.filter((name) => !present.has(name)),
     label,
   );
-  return gap === undefined ? findDamagedRecord(job, run, archive) : [{ code: 'BACKUP_DAMAGED', says: gap }];
-}
-
-/** Returns the record at which pg_waldump fails in segments that lie in a directory. */
-export async function findDamagedRecord(
-  job: Job,
-  run: SegmentRun,
-  { directory, label, segmentBytes }: Omit<ArchivedSegments, 'present'>,
-): Promise<readonly Damage[]> {
-  const result = await tryProgram(job, verifySegmentRunArgv(locateProgram(job, 'pg_waldump'), directory, run));
-  if (result.code === 0) return [];
-  return [
-    {
-      code: 'BACKUP_DAMAGED',
-      says: `${findFailedSegment(result.stderr, run, segmentBytes)} in ${label} is damaged: ${formatLastOutputLines(result)}`,
-    },
-  ];
+  return gap === undefined ? findReplayObstacle(job, run, archive) : [{ code: 'BACKUP_DAMAGED', says: gap }];
 }

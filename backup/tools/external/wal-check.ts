@@ -17,7 +17,7 @@ import {
 import { isInTimelineHistory, type Lineage } from '../../rules/target.ts';
 import { surveyWal } from '../../wal-survey.ts';
 import { withTemporaryDirectory } from '../../work-directory.ts';
-import { findDamagedRecord } from '../archive-wal.ts';
+import { findReplayObstacle } from '../replay-obstacle.ts';
 import type { Damage } from '../tool.ts';
 import type { WalAccess } from './archive.ts';
 import { catchToolError, ToolError } from './program.ts';
@@ -97,10 +97,11 @@ async function readRun(job: Job, run: SegmentRun, reading: Reading): Promise<rea
     if (!(await access.fetchWal(name, join(directory, name)))) return [buildDamage(`the archive lacks ${name}`)];
     const next = run.names[index + 1];
     if (++copied < windowLength && next !== undefined) continue;
-    const span = { ...run, from, to: next === undefined ? run.to : findSegmentStart(next, segmentBytes) };
-    const damage = await findDamagedRecord(job, span, { ...reading, label: 'the archive' });
+    const names = run.names.slice(index + 1 - copied, index + 1);
+    const span = { ...run, names, from, to: next === undefined ? run.to : findSegmentStart(next, segmentBytes) };
+    const damage = await findReplayObstacle(job, span, { ...reading, label: 'the archive' });
     if (damage.length > 0) return damage;
-    for (const read of run.names.slice(index + 1 - copied, index)) deleteFile(join(directory, read));
+    for (const read of names.slice(0, -1)) deleteFile(join(directory, read));
     [from, copied] = [findSegmentStart(name, segmentBytes), 1];
   }
   return [];

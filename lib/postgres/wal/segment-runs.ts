@@ -26,15 +26,30 @@ export function listSegmentRuns(history: TimelineHistory, start: Lsn, segmentByt
 }
 
 /** Returns the pg_waldump command that verifies the checksum of each WAL record in a range. */
-export function verifySegmentRunArgv(waldump: string, directory: string, { timeline, from, to }: WalSpan): Argv {
+export function verifySegmentRunArgv(waldump: string, directory: string, span: WalSpan): Argv {
+  return [waldump, '--quiet', ...listRangeOptions(directory, span)];
+}
+
+/** The resource manager XLOG also logs page images, whose lines would exceed the limit of a program's output. */
+const minimalWalFilter = `"$0" "$@" | sed -n '/PARAMETER_CHANGE.* wal_level=minimal/p'`;
+
+/** Like `verifySegmentRunArgv`, but the command also prints each record of a server's start with wal_level = minimal. */
+export function findMinimalWalArgv(waldump: string, directory: string, span: WalSpan): Argv {
   return [
+    'bash',
+    '--norc',
+    '-o',
+    'pipefail',
+    '-c',
+    minimalWalFilter,
     waldump,
-    '--quiet',
-    `--path=${directory}`,
-    `--timeline=${timeline}`,
-    `--start=${formatLsn(from)}`,
-    `--end=${formatLsn(to)}`,
+    '--rmgr=XLOG',
+    ...listRangeOptions(directory, span),
   ];
+}
+
+function listRangeOptions(directory: string, { timeline, from, to }: WalSpan): readonly string[] {
+  return [`--path=${directory}`, `--timeline=${timeline}`, `--start=${formatLsn(from)}`, `--end=${formatLsn(to)}`];
 }
 
 /** Returns the name of the segment at which pg_waldump has failed, from the segment name or the last LSN in its error message. */
