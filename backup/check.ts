@@ -54,8 +54,8 @@ async function findDamage(
   { part, first }: { readonly part: Backup | undefined; readonly first: Backup | undefined },
 ): Promise<readonly Damage[]> {
   const found = [...(await tool.checkBackups(part && [part])), ...(first ? await tool.checkWal(first, lineage) : [])];
-  const isNew = lostEnd !== undefined && !found.some(({ says }) => says === lostEnd);
-  return isNew ? [...found, { code: 'BACKUP_DAMAGED', says: lostEnd }] : found;
+  if (lostEnd !== undefined) found.push({ code: 'BACKUP_DAMAGED', says: lostEnd });
+  return found.filter(({ says }, n) => found.findIndex((one) => one.says === says) === n);
 }
 
 function checkBackupAge(usable: readonly Backup[]): readonly Finding[] {

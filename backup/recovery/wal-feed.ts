@@ -5,7 +5,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { runProgram } from '../../lib/jobs/programs.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
-import { isInHistory, type ArchivedWal } from '../rules/coverage.ts';
+import { findSegmentStart, isInHistory, type ArchivedWal } from '../rules/coverage.ts';
 import { expectReserve, openPipe, removeTree, writePrivateFile } from '../work-directory.ts';
 import { confinedData, locateRestoredData, type RecoveryPlan } from './plan.ts';
 
@@ -103,10 +103,17 @@ async function deliverSegment({ name, timeline, place, path }: WantedSegment, so
   if (place > requests.furthest) requests.furthest = place;
   // If a segment is missing, the server asks for that of the former timeline, which has abandoned WAL.
   if (!isInHistory(name, lineage, wal.segmentBytes)) return false;
+  if (isCompleteInBackup(name, source)) return false;
   if (await tool.fetchWal(name, path, lineage)) {
     requests.delivered.set(place, name);
     return true;
   }
   // A promoted standby archives the incomplete last segment of the former timeline under this name. The file has the last commits.
   return timeline === lineage.timeline && highestTimeline > timeline && tool.fetchWal(`${name}.partial`, path, lineage);
+}
+
+/** The server reads a segment from pg_wal only if it gets none from the archive, whose copy may be damaged. */
+function isCompleteInBackup(name: string, { plan: { store, backup }, wal: { segmentBytes } }: FeedSource): boolean {
+  const end = findSegmentStart(name, segmentBytes) + BigInt(segmentBytes);
+  return end <= backup.end && store.tool.hasOwnSegment?.(backup, name) === true;
 }

@@ -14,6 +14,7 @@ import { formatError } from '../../wal/outcome.ts';
 import type { Lineage } from '../rules/target.ts';
 import { withTemporaryDirectory } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
+import { hasOwnSegment } from './own-wal.ts';
 import { openPgBasebackup } from './pg-basebackup.ts';
 import type { BackupTool } from './tool.ts';
 
@@ -44,6 +45,7 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
     listTablespaces: (backup) => open(findArchive(backup)).listTablespaces(backup),
     readSettings: (backup) => open(findArchive(backup)).readSettings?.(backup) ?? {},
     fetch: (backup, into, place) => open(findArchive(backup)).fetch(backup, into, place),
+    hasOwnSegment: (backup, name) => hasOwnSegment(findArchive(backup), backup, name),
     fetchWal: (name, path, lineage) =>
       fetchFromAny(readable.filter((one) => isOfHistory(one, name, lineage)).map(open), name, path),
     listWal: async () => [...new Set((await Promise.all(readable.map((one) => open(one).listWal()))).flat())].sort(),

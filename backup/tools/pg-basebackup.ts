@@ -18,6 +18,7 @@ import { orderBackups, type Lineage } from '../rules/target.ts';
 import { withWorkDirectory } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import { buildUnfinishedPath, storeNewBackup } from './new-backup.ts';
+import { checkArchivedCopies, hasOwnSegment } from './own-wal.ts';
 import {
   buildBackupDataPath,
   copyStoredBackup,
@@ -46,6 +47,7 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
     listTablespaces: (backup) => Promise.resolve(readServerRecord(directory, backup).tablespaces),
     readSettings: (backup) => readServerRecord(directory, backup).settings,
     fetch: (backup, into, place) => copyStoredBackup(job, directory, { backup, into, place }),
+    hasOwnSegment: (backup, name) => hasOwnSegment(directory, backup, name),
     fetchWal: (name, path) => {
       const { code, says } = restoreFile({ name, path, directory, standby: false }, nodeFileSystem);
       return says === undefined
@@ -132,10 +134,15 @@ async function checkBackups(
     if (parent !== undefined && !backups.some((one) => one.id === parent))
       problems.push(`the backup ${id} is based on ${parent}, which is missing`);
   }
-  for (const { id } of backups.filter((backup) => only?.some((one) => one.id === backup.id) ?? true)) {
-    const result = await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, id)));
-    if (result.code !== 0)
-      problems.push(`${buildBackupsPath(archive)}/${id} is damaged: ${formatLastOutputLines(result)}`);
-  }
-  return problems.map((says) => ({ code: 'BACKUP_DAMAGED', says }));
+  const damage = problems.map((says): Damage => ({ code: 'BACKUP_DAMAGED', says }));
+  for (const backup of backups.filter(({ id }) => only?.some((one) => one.id === id) ?? true))
+    damage.push(...(await readBackup(job, archive, backup)));
+  return damage;
+}
+
+async function readBackup(job: Job, archive: string, backup: Backup): Promise<readonly Damage[]> {
+  const result = await tryProgram(job, verifyArgv(job, buildBackupDataPath(archive, backup.id)));
+  if (result.code === 0) return checkArchivedCopies(job, archive, backup);
+  const says = `${buildBackupsPath(archive)}/${backup.id} is damaged: ${formatLastOutputLines(result)}`;
+  return [{ code: 'BACKUP_DAMAGED', says }];
 }

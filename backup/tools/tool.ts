@@ -37,6 +37,8 @@ export type BackupTool = {
    * directory has no tablespace_map, and its pg_wal is no link.
    */
   readonly fetch: (backup: Backup, directory: string, place: TablespacePlacer) => Promise<unknown>;
+  /** Returns true if `fetch` puts this segment into pg_wal, verified up to the backup's end. */
+  readonly hasOwnSegment?: (backup: Backup, name: string) => boolean;
   /**
    * Copies a file from the archive. Returns false only if the archive lacks the file. `lineage` decides between two archives that have
    * different timelines under one number.
