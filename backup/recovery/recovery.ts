@@ -19,6 +19,7 @@ import { fetchTimelineHistory, listTimelines } from '../timelines.ts';
 import { findLastTransactionEnd } from '../wal-survey.ts';
 import { expectFreeSpace, removeTree, writePrivateFile } from '../work-directory.ts';
 import { listUnfinishedDrops } from './databases.ts';
+import { createEmptyDirectories, createVersionDirectories } from './empty-directories.ts';
 import { locateRestoredData, type RecoveryPlan } from './plan.ts';
 import { readRestoredControl, withServer, type RestoredData } from './server.ts';
 import { readConfiguredSettings, setAutoSettingsAside } from './settings.ts';
@@ -88,6 +89,7 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   expectFreeSpace(needs);
   job.progress(`copying the backup ${backup.id}`);
   await tool.fetch(backup, data, ({ location }) => places.get(location) ?? throwUnlisted(location));
+  createEmptyDirectories(data);
   tablespaces.linkToLocations();
   const configured = readConfiguredSettings(job, plan);
   setAutoSettingsAside(data);
@@ -99,6 +101,7 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   const [control, names] = [await readRestoredControl(job, plan), await tool.listWal()];
   if (control.code !== 0 || readFileText(join(data, 'PG_VERSION')) === undefined)
     throw new OperationalError(`the backup ${backup.id} is no data directory: ${control.stderr.trim()}`);
+  createVersionDirectories(data, control, tablespaces.listDirectories());
   const wal = { segments: names.filter(isSegmentName), segmentBytes: parseControlData(control).segmentBytes };
   expectTimelineStartsArchived(plan, wal);
   return {

@@ -33,10 +33,20 @@ export const buildBackupDataPath = (archive: string, id: string): string => join
 /** Returns the pg_verifybackup command for the backup in the directory `data`. */
 export const verifyArgv = (job: Job, data: string): Argv => verifyBackupArgv(locateProgram(job, 'pg_ctl'), data, true);
 
+const locateServerRecord = (archive: string, id: string): string =>
+  join(buildBackupsPath(archive), id, serverRecordName);
+
+/** Without server.json, the locations are unknown. Any location serves a restore that keeps the tablespaces in its own directory. */
+function listUnrecordedTablespaces(archive: string, id: string): ServerRecord['tablespaces'] {
+  return listNames(join(buildBackupDataPath(archive, id), 'pg_tblspc'))
+    .filter((name) => /^\d+$/.test(name))
+    .map((oid) => ({ oid, location: `/cfha-unknown-location/${oid}`, bytes: 0 }));
+}
+
 /** Returns a backup's server.json, or else why that file is unusable. */
 function inspectServerRecord(archive: string, id: string): ServerRecord | { readonly problem: string } {
-  const file = join(buildBackupsPath(archive), id, serverRecordName);
-  if (isMissing(file)) return { tablespaces: [], settings: {} };
+  const file = locateServerRecord(archive, id);
+  if (isMissing(file)) return { tablespaces: listUnrecordedTablespaces(archive, id), settings: {} };
   return serverRecordSchema.safeParse(parseJson(readText(file))).data ?? { problem: `${file} is unreadable` };
 }
 
@@ -44,6 +54,9 @@ function inspectServerRecord(archive: string, id: string): ServerRecord | { read
 export function findRecordProblem(archive: string, id: string): string | undefined {
   const record = inspectServerRecord(archive, id);
   if ('problem' in record) return record.problem;
+  const file = locateServerRecord(archive, id);
+  if (isMissing(file) && record.tablespaces.length > 0)
+    return `${file} is missing, so the locations of the backup’s tablespaces are unknown`;
   return record.loss && `the backup ${id} lacks data that its server had lost (${record.loss})`;
 }
 
@@ -73,18 +86,23 @@ export async function copyStoredBackup(job: Job, archive: string, { backup, into
     await copyInto(job, makePrivateDirectory(join(into, 'pg_tblspc')), others);
   } else {
     expectFreeSpace([{ directory: into, bytes: backup.bytes }]); // the tablespaces are combined here, and then moved
+    makePrivateDirectory(join(data, 'pg_tblspc')); // pg_combinebackup fails if the backup has lost this empty directory
     await runProgram(job, [locateProgram(job, 'pg_combinebackup'), '--no-sync', `--output=${into}`, ...chain]);
   }
   for (const tablespace of tablespaces) {
     const [link, directory] = [join(into, 'pg_tblspc', tablespace.oid), place(tablespace)];
     if (backup.parent === undefined) await copyInto(job, directory, listPaths(join(data, 'pg_tblspc', tablespace.oid)));
-    else await runProgram(job, ['mv', `--target-directory=${directory}`, '--', ...listPaths(link)]);
+    else if (!isMissing(link))
+      await runProgram(job, ['mv', `--target-directory=${directory}`, '--', ...listPaths(link)]);
     await removeTree(link);
     replaceWithSymlink(link, directory);
   }
 }
 
-const listPaths = (directory: string): readonly string[] => readdirSync(directory).map((name) => join(directory, name));
+/** A backup may have lost an empty directory. pg_verifybackup notices the loss of any other. */
+const listNames = (directory: string): readonly string[] => (isMissing(directory) ? [] : readdirSync(directory));
+
+const listPaths = (directory: string): readonly string[] => listNames(directory).map((name) => join(directory, name));
 
 async function copyInto(job: Job, directory: string, paths: readonly string[]): Promise<void> {
   if (paths.length > 0)
