@@ -8,6 +8,7 @@ import { lowerPriority } from '../lib/jobs/programs.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { findNewestMarker } from './markers.ts';
 import { examineDatabases, readAllRows } from './recovery/databases.ts';
+import { findDamagedPages } from './recovery/page-checksums.ts';
 import { locateRestoredData } from './recovery/plan.ts';
 import { recover } from './recovery/recovery.ts';
 import type { Marker } from './rules/marker.ts';
@@ -40,7 +41,7 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
 
 /**
  * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker row or have an
- * unreadable table.
+ * unreadable table or page.
  */
 export async function runTrialRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
@@ -57,11 +58,17 @@ export async function runTrialRestore(job: Job, { store, backup, marker }: Trial
           job.progress('reading all tables');
           return { seconds, ...(await examineDatabases(job, locateRestoredData({ work }), readAllRows)) };
         },
-        afterwards: (result) => Promise.resolve(result),
+        afterwards: async (found, copy) => ({
+          ...found,
+          problems: [...found.problems, ...(await findDamagedPages(job, copy))],
+        }),
       },
     ),
   );
-  if (problems.length > 0) throw new OperationalError(`the restored data cannot be read: ${problems.join('; ')}`);
+  if (problems.length > 0)
+    throw new OperationalError(
+      `the restored data cannot be read: ${problems.join('; ')}. Run cfha scan on the node that took the backup`,
+    );
   job.print(
     `The restore of ${backup.id} took ${seconds} s. The restored data contain the test row (marker) of ${marker.at}, and all tables are readable.`,
     { backup: backup.id, marker: marker.at, restore_seconds: seconds, databases: read },
