@@ -9,6 +9,7 @@ import { locateProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions } from '../lib/jobs/server.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
 import { formatEndTime } from './backup-text.ts';
+import { expectSeparateDestination } from './destination.ts';
 import { examineDatabases } from './recovery/databases.ts';
 import { makeDataLasting } from './recovery/lasting-data.ts';
 import { locateRestoredData, type RecoveryPlan } from './recovery/plan.ts';
@@ -50,6 +51,7 @@ export async function restoreIntoDirectory(
     throw new OperationalError(
       `${taken} exists, or the user postgres cannot reach it. Name a new directory, such as ${job.home}/restored`,
     );
+  expectSeparateDestination(job, into);
   const restored = await withWorkDirectory(`${into}.cfha-unfinished`, async (work) => {
     const plan = { ...(await planRecovery(job, request)), work, purpose };
     return recover(job, plan, {
