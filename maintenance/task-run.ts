@@ -10,6 +10,7 @@ import type { Session } from '../lib/postgres/client/session.ts';
 import { lockTimeout, recordRebuiltIndexSize, recordRebuildStart, taskApplicationName } from './index-records.ts';
 import { addFreeSpace, listDemands } from './look/disk-space.ts';
 import { findLackOfRoom } from './rules/room.ts';
+import { findSearchPathRemedy } from './rules/search-path.ts';
 import { formatTaskSql, type Task } from './rules/tasks.ts';
 
 /** Returns why no task is allowed to run now, or undefined. `pid`: the backend of the running task; 0 if no task runs. */
@@ -67,7 +68,9 @@ export async function runGovernedStatement(
   const [result] = await outcome;
   if (result.status === 'fulfilled') return;
   const isTerminated = obstacle !== undefined && describeSessionFailure(result.reason).kind === 'hung';
-  throw isTerminated ? new Error(obstacle) : result.reason;
+  if (isTerminated) throw new Error(obstacle);
+  const remedy = findSearchPathRemedy(result.reason);
+  throw remedy === undefined ? result.reason : new Error(`${describeError(result.reason)}. ${remedy}`);
 }
 
 const progressSql = `select format('%s, %s of %s blocks', phase, blocks_done, blocks_total) as says from pg_stat_progress_create_index where pid = $1

@@ -98,8 +98,30 @@ async function interruptRebuilds(world: World): Promise<void> {
   );
 }
 
+async function nameSearchPathRemedy(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'archive_mode = off\nautovacuum = off');
+  await sql(
+    primary,
+    `create function callee(int) returns int immutable language sql as 'select $1';
+ create function caller(int) returns int immutable language plpgsql as 'begin return callee($1); end' set search_path = public;
+ create index on rows (caller(n)); insert into rows select generate_series(1, 30000); delete from rows where n % 10 > 0`,
+  );
+  await untilTrue(primary, "pg_stat_get_dead_tuples('rows'::regclass) > 0");
+  await sql(primary, 'analyze rows; alter function caller reset search_path');
+  world.settings = { maintenance: { tables: ['rows'], max_commit_ms: 5000 } };
+  const says = /ALTER FUNCTION public\.caller\(integer\) SET search_path/;
+  await expectJob(world, primary, { run: 'maintenance', code: 3, says });
+  await sql(primary, 'alter function caller set search_path = public, pg_temp');
+  await expectJob(world, primary, { run: 'maintenance', says: /kB freed/ });
+}
+
 export const cases: readonly Case<World>[] = [
   { level: 'default', name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
+  {
+    level: 'sampled',
+    name: 'an index function that needs a search_path is named with the remedy',
+    play: nameSearchPathRemedy,
+  },
   {
     level: 'default',
     name: 'Ctrl-C, a waiting migration, lag, and a kill with a failover each leave no invalid index of cfha',
