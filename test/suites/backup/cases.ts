@@ -1,7 +1,6 @@
 // Backups by pg_basebackup.
 import { existsSync, readdirSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { readBackupCatalog } from '../../../wal/archive-contents/backups.ts';
 import {
   asPostgres,
   expectJob,
@@ -23,9 +22,7 @@ import { pick, seeded } from '../../harness/random.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { addRow, expectRestore, type Point } from './points.ts';
-
-const listFolders = ({ archive }: World) =>
-  readBackupCatalog(archive).backups.map(({ id }) => join(archive, 'backups', id));
+import { listFolders, passDays } from './stored.ts';
 
 async function restoreAcrossFailover(world: World): Promise<void> {
   const primary = await startPrimary(world);
@@ -76,17 +73,6 @@ async function restoreUnarchived(world: World): Promise<void> {
   expect(await promote(standby), 'the standby is not promoted');
   await expectRestore(world, standby, point);
   await expectJob(world, standby, { run: 'backup check' });
-}
-
-/** Makes the backups and the archived files older. */
-function passDays(world: World, days: number): void {
-  for (const file of listFolders(world).map((folder) => join(folder, 'backup.json')))
-    writeFileSync(
-      file,
-      readFileSync(file, 'utf8').replace(/(?<="endedMs":)\d+/, (ms) => String(Number(ms) - days * 86_400_000)),
-    );
-  for (const name of readdirSync(world.archive).filter((one) => one.startsWith('0')))
-    utimesSync(join(world.archive, name), 1, 1);
 }
 
 async function findDamage(world: World): Promise<void> {

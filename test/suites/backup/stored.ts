@@ -1,0 +1,19 @@
+// The backups in a world's archive.
+import { readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readBackupCatalog } from '../../../wal/archive-contents/backups.ts';
+import type { World } from '../../harness/backup/servers.ts';
+
+export const listFolders = ({ archive }: World) =>
+  readBackupCatalog(archive).backups.map(({ id }) => join(archive, 'backups', id));
+
+/** Makes the backups and the archived files older. */
+export function passDays(world: World, days: number): void {
+  for (const file of listFolders(world).map((folder) => join(folder, 'backup.json')))
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(/(?<="endedMs":)\d+/, (ms) => String(Number(ms) - days * 86_400_000)),
+    );
+  for (const name of readdirSync(world.archive).filter((one) => one.startsWith('0')))
+    utimesSync(join(world.archive, name), 1, 1);
+}
