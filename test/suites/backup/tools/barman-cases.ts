@@ -49,7 +49,7 @@ async function findCutFile(world: World): Promise<void> {
   await archiveSegment(primary);
   await stop(primary, 'fast');
   asPostgres('barman', '--quiet', 'archive-wal', 'dc1');
-  await expectJob(world, primary, { run: 'backup check', says: /intact/ });
+  await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   truncateSync(findFile(`${locateStore(world)}/**/${name}`), 100);
   const says = new RegExp(`${name}.* damaged`);
   await expectJob(world, primary, { run: 'backup check', code: 3, says });

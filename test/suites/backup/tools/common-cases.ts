@@ -72,7 +72,7 @@ async function findDamagedWal(world: World, tool: ToolName): Promise<void> {
   const last = await addRow(primary);
   await archiveSegment(primary);
   await stop(primary, 'fast');
-  await expectJob(world, primary, { run: 'backup check', says: /intact/ });
+  await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   const segment = findFile(`${locateStore(world)}/**/${name}*`);
   const bytes = readFileSync(segment);
   flipByte(segment, 60);
@@ -92,7 +92,7 @@ async function findMissingEndOfBackup(world: World, tool: ToolName): Promise<voi
   const kept = await archiveSegment(primary);
   await expectJob(world, primary, { run: 'backup take' });
   await stop(primary, 'immediate');
-  await expectJob(world, primary, { run: 'backup check', says: /intact/ });
+  await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   const findLast = () => findFile(`${locateStore(world)}/**/${kept.slice(0, 16)}/*`);
   while (!basename(findLast()).startsWith(kept)) rmSync(findLast());
   await expectRefusal(world, primary, /BACKUP_DAMAGED.*lacks/);

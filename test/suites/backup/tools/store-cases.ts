@@ -50,7 +50,7 @@ async function restoreFromReadOnlyStore(world: World, tool: ToolName): Promise<v
   try {
     await expectJob(world, primary, { run: 'backup list', says: /can reach times/ });
     await expectRestore(world, primary, { ...last, to: 'latest' });
-    await expectJob(world, primary, { run: 'backup check', says: /intact/ });
+    await expectJob(world, primary, { run: 'backup check', says: /have no damage/ });
   } finally {
     execFileSync('umount', ['--lazy', store]);
   }
