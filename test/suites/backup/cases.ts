@@ -215,17 +215,17 @@ async function playHistory(world: World, seed: number): Promise<void> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'default',
+    level: 'full',
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
   },
   {
-    level: 'default',
+    level: 'sampled',
     name: 'the new primary archives the segments that the lost one had not archived',
     play: restoreUnarchived,
   },
   {
-    level: 'default',
+    level: 'full',
     name: 'a changed byte in a backup or in WAL, a missing segment and an old backup are each reported',
     play: findDamage,
   },

@@ -116,14 +116,19 @@ async function nameSearchPathRemedy(world: World): Promise<void> {
 }
 
 export const cases: readonly Case<World>[] = [
-  { level: 'default', name: 'bloat is planned, and removed only while a standby streams', play: removeBloat },
+  {
+    level: 'default',
+    covers: ['maintenance'],
+    name: 'bloat is planned, and removed only while a standby streams',
+    play: removeBloat,
+  },
   {
     level: 'sampled',
     name: 'an index function that needs a search_path is named with the remedy',
     play: nameSearchPathRemedy,
   },
   {
-    level: 'default',
+    level: 'full',
     name: 'Ctrl-C, a waiting migration, lag, and a kill with a failover each leave no invalid index of cfha',
     play: interruptRebuilds,
   },

@@ -109,6 +109,7 @@ async function restoreIncrementalTablespace(plain: World): Promise<void> {
 export const tablespaceCases: readonly Case<World>[] = [
   {
     level: 'default',
+    covers: ['backup take', 'backup restore', 'backup prove'],
     name: 'a tablespace that was created after the backup is restored apart from the live one',
     play: restoreLateTablespace,
   },

@@ -183,7 +183,6 @@ export const commonCases = (['pgbackrest', 'barman'] as const).flatMap((tool) =>
     {
       name: 'without the data directory, a tablespace and a linked pg_wal are restored, and their originals stay unchanged',
       play: (world: World) => restoreLayout(world, tool, compressed[tool]),
-      ...(tool === 'pgbackrest' && { level: 'default' as const }),
     },
   ].flatMap((one) => onReleases({ tool, ...one })),
 );
