@@ -87,9 +87,10 @@ export function attributesOf(seen: Seen): string {
   return JSON.stringify(Object.fromEntries(known));
 }
 
+/** Returns NaN, which equals nothing, if the server does not answer or lacks the table. */
 export async function rowsOn(stage: Stage, node: string): Promise<number> {
   const script = `runuser -u postgres -- env -C / psql -XAtq -d vmdb_production -c 'select count(*) from cfha_client'`;
-  return Number(await shell(stage, node, script).catch(() => '0')); // before the client has made the table
+  return Number(await shell(stage, node, script).catch(() => NaN));
 }
 
 /** Does the work while the client writes: no acknowledged row is lost, and both servers keep their processes. Returns the client's report. */

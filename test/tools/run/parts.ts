@@ -117,6 +117,7 @@ export const parts: readonly Part[] = [
   }),
   suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
     testbed: 'own',
+    timed: true,
   }),
   suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {

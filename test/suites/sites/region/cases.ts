@@ -60,7 +60,7 @@ async function failOverLocally(pair: Pair, nodes: readonly string[], follower: s
   const before = await untilServing(pair, nodes);
   await untilRegionHealthy(pair, before.host);
   await tell(pair, { name: `a failover within the region of ${before.host}`, lossless: true }, async () => {
-    const isNotPromoted = async () => (await readStatus(pair, follower))?.here.server !== 'primary';
+    const isNotPromoted = () => readStatus(pair, follower).then((status) => status && status.here.server !== 'primary');
     const after = await staysWhile(`${follower} is not promoted`, isNotPromoted, async () => {
       await pair.testbed.power('off', before.host);
       return untilServing(pair, nodes.filter((node) => node !== before.host)); // prettier-ignore
