@@ -52,7 +52,7 @@ function judgeError(error: unknown): Judgement {
 export const isOutOfTime = ({ instalment }: Options): boolean => Date.now() > (instalment?.untilMs ?? Infinity);
 
 /**
- * Calls `play` for all, `options.jobs` at a time, in their order. When the time is over, only a begun chain continues. The first case is
+ * Calls `play` for all, `options.jobs` at a time, in their order. When the time is over, only a started chain continues. The first case is
  * played in any case, because its stage has been built for it.
  */
 export async function playAll<C extends Entry>(
@@ -61,10 +61,10 @@ export async function playAll<C extends Entry>(
   play: (one: C, index: number) => Promise<Verdict>,
 ): Promise<Counts> {
   const verdicts: Verdict[] = [];
-  const begunChains = new Set<string | undefined>();
+  const startedChains = new Set<string | undefined>();
   await inLanes([...cases.entries()], options.jobs, async ([index, one]) => {
-    if (index > 0 && isOutOfTime(options) && !begunChains.has(one.chain)) return;
-    if (one.chain !== undefined) begunChains.add(one.chain);
+    if (index > 0 && isOutOfTime(options) && !startedChains.has(one.chain)) return;
+    if (one.chain !== undefined) startedChains.add(one.chain);
     verdicts.push(await play(one, index));
   });
   return countVerdicts(verdicts);

@@ -12,7 +12,15 @@ export type Instalment = Readonly<{ ledger: string; names: readonly string[]; un
 /** JSON has no raw tab, so this marks a line that was written completely. */
 const end = '\t';
 
+let isInterrupted = false;
+
+/** After a signal, a case fails because its servers are removed. Such a case must stay without a result. */
+export function stopRecording(): void {
+  isInterrupted = true;
+}
+
 export function recordResult(ledger: string, result: CaseResult): void {
+  if (isInterrupted) return;
   mkdirSync(dirname(ledger), { recursive: true });
   appendFileSync(ledger, `\n${JSON.stringify(result)}${end}`);
 }

@@ -4,6 +4,7 @@ import { begin, ensureExecutable, openStage, stageOn, type Stage, type State, ty
 import { openTestbed, type Testbed } from '../testbed/testbed.ts';
 import { isOutOfTime, playAll, playCase, say, type Case } from './case.ts';
 import { sum, type Counts } from './counts.ts';
+import { stopRecording } from './ledger.ts';
 import type { Options } from './options.ts';
 
 /** The testbed and the region that a test needs. */
@@ -56,7 +57,10 @@ export async function withTestbed<T>({ name, keep }: Place, play: (testbed: Test
   const wipe = async (): Promise<void> => {
     if (!keep) await testbed.down({ wipe: true });
   };
-  const stop = (): void => void wipe().finally(() => process.exit(130));
+  const stop = (): void => {
+    stopRecording();
+    void wipe().finally(() => process.exit(130));
+  };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, stop);
   try {
     await ensureExecutable(say);

@@ -25,17 +25,21 @@ export async function runSuite<C extends Entry>(suite: Suite<C>, argv = process.
   try {
     const options = readOptions(argv, Object.keys(suite.flags ?? {}));
     if (options.help) return say(helpText(suite.flags));
-    const chosen = chooseCases(listCases(suite, options), options, suite.sampleSize);
-    if (options.list) return say(formatList(chosen, options));
-    if (chosen.length === 0) throw new Error('no test has such a name, label or level; --list prints them');
-    const counts = await suite.play(chosen, options);
-    if (counts !== undefined) conclude(failUnplayed(counts, chosen, options), suite.summary);
+    await playChosen(suite, options);
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exitCode = 2;
   } finally {
     limitTimeToExit(suite.exitLimitMs);
   }
+}
+
+async function playChosen<C extends Entry>(suite: Suite<C>, options: Options): Promise<void> {
+  const chosen = chooseCases(listCases(suite, options), options, suite.sampleSize);
+  if (options.list) return say(formatList(chosen, options));
+  if (chosen.length === 0) throw new Error('no test has such a name, label or level; --list prints them');
+  const counts = await suite.play(chosen, options);
+  if (counts !== undefined) conclude(failUnplayed(counts, chosen, options), suite.summary);
 }
 
 function listCases<C extends Entry>({ cases, labels = [] }: Suite<C>, options: Options): readonly C[] {

@@ -4,6 +4,7 @@ import { readCheckout } from '../../harness/cache/sources.ts';
 import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, none, sum } from '../../harness/suite/counts.ts';
+import { stopRecording } from '../../harness/suite/ledger.ts';
 import { findPart, readCommandLine, type Request } from './command-line.ts';
 import { buildExecutable } from './executable.ts';
 import { readStandings } from './full/instalment.ts';
@@ -27,7 +28,7 @@ const fail = (part: Part, reason: string): Result => ({
 async function playParts({ parts, extent }: Request, play: Player): Promise<readonly Result[]> {
   const interruption = new AbortController();
   // The parts that run get the signal as well, and end.
-  for (const signal of stopSignals) process.on(signal, () => interruption.abort());
+  for (const signal of stopSignals) process.on(signal, () => interruption.abort()).on(signal, stopRecording);
   const results: Result[] = [];
   const unfinished = new Set(parts);
   await runInLanes(parts, ['whole', 'full'].includes(extent), async (part) => {

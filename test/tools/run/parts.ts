@@ -9,7 +9,7 @@ export const sharedTestbeds = ['test', 'test-sync'] as const;
 type Traits = Readonly<{
   /** Where it boots nodes. Other suites use PostgreSQL servers on this machine. */
   testbed?: (typeof sharedTestbeds)[number] | 'own';
-  /** It starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts leave. */
+  /** The part starts no server and has no deadlines, so it needs no root, and takes only processor time that other parts leave. */
   computes?: true;
   /** The default run has none of its cases. */
   fullOnly?: true;
@@ -17,7 +17,7 @@ type Traits = Readonly<{
   alone?: true;
   /** The whole suite limits the gaps that clients see, so it has the host alone. Other suites would lengthen those gaps. */
   timed?: true;
-  /** It needs emulated machines. The status of the full run counts it apart. */
+  /** The part needs emulated machines. The status of the full run counts it apart. */
   emulated?: true;
 }>;
 
@@ -111,13 +111,13 @@ export const parts: readonly Part[] = [
     timed: true,
   }),
   suite('endings', 'every ending: two nodes again, and nothing lost', { testbed: 'test', timed: true }),
-  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', { testbed: 'test-sync' }),
-  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
-    testbed: 'test-sync',
-  }),
   suite('sites', 'the pair of sites without a cluster manager: cuts, lost power, failback; never two open gates', {
     testbed: 'own',
     timed: true,
+  }),
+  suite('sync', 'synchronous mode: no acknowledged row is lost, whatever is cut', { testbed: 'test-sync' }),
+  suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
+    testbed: 'test-sync',
   }),
   suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {

@@ -9,7 +9,7 @@ type RunOptions = Readonly<{
   /** The program is stopped after this time without any output. */
   silentMinutes: number;
   onLine?: ((line: string) => void) | undefined;
-  /** It gets only processor time that others leave. */
+  /** The program gets only processor time that others leave. */
   isIdle?: boolean | undefined;
 }>;
 

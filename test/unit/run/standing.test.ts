@@ -26,8 +26,8 @@ test('emulated machines decide only if nothing else was asked for', () => {
 
 test('a failed case is played again after all others', () => {
   const failed = standing('feed', ['a', 'failed'], ['b', 'passed']);
-  const begun = standing('wal', ['a', 'passed']);
-  expect([failed, begun].map((one, _, all) => listDue(one, all))).toEqual([[], ['b']]);
+  const started = standing('wal', ['a', 'passed']);
+  expect([failed, started].map((one, _, all) => listDue(one, all))).toEqual([[], ['b']]);
   expect([failed, passed].map((one, _, all) => listDue(one, all))).toEqual([['a'], []]);
 });
 

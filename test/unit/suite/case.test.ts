@@ -36,7 +36,7 @@ test('each result is counted and recorded, and a failure stops no later case', a
   });
 });
 
-test('when the time is over, only the begun chain continues', async () => {
+test('when the time is over, only the started chain continues', async () => {
   const { recorded } = await play('late', [{ chain: 'a' }, { chain: 'a' }, { chain: 'b' }, {}], 1);
   expect(recorded).toEqual(['0 passed', '1 passed']);
 });
