@@ -23,7 +23,30 @@ type IndexScan = {
   readonly found: { readonly damage: string[]; readonly skipped: string[] };
 };
 
+/** A database that is dropped meanwhile does not fail the scan. */
 export async function scanIndexes(job: Job, database: string): Promise<ScanResult> {
+  const { data } = job.settings;
+  const oid = await queryOid(data, database);
+  const dropped = { damage: [], skipped: [`the indexes of ${database}, which was dropped`] };
+  const result = await scanDatabase(job, database).catch((error: unknown): ScanResult => ({
+    damage: [],
+    skipped: [],
+    failures: [describeError(error)],
+  }));
+  if (result.failures === undefined || result.damage.length > 0) return result;
+  // DROP DATABASE ends the sessions before it commits. A new session waits for that commit.
+  await withSession({ data, database }, () => Promise.resolve()).catch((error: unknown) =>
+    job.progress(describeError(error)),
+  );
+  return oid !== undefined && (await queryOid(data, database)) === oid ? result : dropped;
+}
+
+async function queryOid(data: string, database: string): Promise<number | undefined> {
+  const [row] = await queryServer(data, 'select oid from pg_database where datname = $1', [database]);
+  return row && readCount(row, 'oid');
+}
+
+async function scanDatabase(job: Job, database: string): Promise<ScanResult> {
   const { data } = job.settings;
   const scan = await withSession({ data, database }, (session) => prepareScan(session, database)).catch(
     (error: unknown) => {

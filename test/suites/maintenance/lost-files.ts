@@ -1,8 +1,15 @@
 // cfha scan tells files that are lost or cut from those that the server removes and shortens itself.
 import { appendFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { expectJob, readValue, startPrimary, startStandby, type World } from '../../harness/backup/servers.ts';
-import { sql, type Instance } from '../../harness/postgres/instance.ts';
+import {
+  untilTrue,
+  expectJob,
+  readValue,
+  startPrimary,
+  startStandby,
+  type World,
+} from '../../harness/backup/servers.ts';
+import { postgres, sql, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { expect } from '../../harness/waiting.ts';
 
@@ -51,7 +58,32 @@ async function passBusyServers(world: World): Promise<void> {
   ]);
 }
 
+async function passDroppedDatabase(world: World): Promise<void> {
+  world.settings = { scan: { rate_mb: 1000 } };
+  const primary = await startPrimary(world, 'archive_mode = off');
+  await sql(primary, 'create database brief');
+  const holder = postgres(world.rig, [
+    'psql',
+    '-h',
+    primary.folder,
+    'brief',
+    '-c',
+    'lock pg_extension; select pg_sleep(900)',
+  ]);
+  await untilTrue(primary, "select true from pg_stat_activity where wait_event = 'PgSleep'");
+  const drop = async (): Promise<void> => {
+    await untilTrue(primary, "select true from pg_stat_activity where wait_event_type = 'Lock' and query ~ 'amcheck'");
+    await sql(primary, 'drop database brief with (force)');
+  };
+  await Promise.all([expectJob(world, primary, { run: 'scan', says: /brief, which was dropped/ }), drop(), holder]);
+}
+
 export const lostFileCases: readonly Case<World>[] = [
+  {
+    level: 'sampled',
+    name: 'files: a database that is dropped during the scan fails nothing',
+    play: passDroppedDatabase,
+  },
   { level: 'sampled', name: 'files: a lost, emptied or cut file is found by name', play: findLostFiles },
-  { level: 'sampled', name: 'files: concurrent drops and truncations are no damage', play: passBusyServers },
+  { level: 'full', name: 'files: concurrent drops and truncations are no damage', play: passBusyServers },
 ];

@@ -11,6 +11,5 @@ import { workloadCase } from './workload.ts';
 await runSuite({
   cases: [...cases, scanCase, ...lostFileCases, ...obstacleCases, workloadCase],
   labels: ['data-safety'],
-  sampleSize: 2,
   play: onServers({ prefix: '/var/tmp/cfm-', jobs: 1, open: makeWorld, close: stopWorld }),
 });
