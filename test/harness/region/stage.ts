@@ -126,8 +126,8 @@ export async function untilHealthy(stage: Stage, seconds: number): Promise<Seen>
   });
 }
 
-/** Gives the nodes a state; a bootstrapped region is up and healthy afterwards. */
-export async function begin(stage: Stage, state: State): Promise<void> {
+/** Gives the nodes a state; a bootstrapped region is up and healthy afterwards. `saves`: a later test may load a new region. */
+export async function begin(stage: Stage, state: State, { saves = true } = {}): Promise<void> {
   const start = performance.now();
   const { testbed } = stage;
   const save = saveOf(stage, state);
@@ -137,6 +137,7 @@ export async function begin(stage: Stage, state: State): Promise<void> {
   } else {
     await testbed.load('bare');
     await makeBootstrapped(stage);
+    await (saves ? keepBootstrapped(stage) : untilHealthy(stage, 60));
   }
   stage.say(`(state ${state} after ${((performance.now() - start) / 1000).toFixed(0)} s)`);
 }
@@ -152,7 +153,6 @@ function saveOf({ cfha, region }: Stage, state: State): string {
 async function makeBootstrapped(stage: Stage): Promise<void> {
   const { code, stdout, stderr } = await stage.bootstrap();
   if (code !== 0) throw new Error(`cfha bootstrap: exit code ${code}\n${stdout}${stderr}`);
-  await keepBootstrapped(stage);
 }
 
 /** Keeps the present region as "bootstrapped": shut down in order, and up again. */

@@ -80,7 +80,8 @@ function playEach({ testbed }: Stage, cases: readonly RegionCase[], options: Opt
     const stage = stageOn(testbed, say, one);
     const wanted = JSON.stringify({ mode, parameters, failover, from });
     const play = async (): Promise<readonly string[]> => {
-      if (from !== undefined && present !== wanted) await begin(stage, from);
+      if (from !== undefined && present !== wanted)
+        await begin(stage, from, { saves: options.keep || cases.length > 1 });
       return (await one.play(stage, options)) ?? [];
     };
     const verdict = await playCase({ ...one, play }, stage, options);

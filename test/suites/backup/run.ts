@@ -29,7 +29,6 @@ await runSuite({
     ...pairCases,
   ],
   labels: ['data-safety'],
-  sampleSize: 2,
   play: onServers({
     prefix: '/var/tmp/cfb-',
     packages: { rsync: '/usr/bin/rsync' },

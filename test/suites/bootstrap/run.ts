@@ -8,6 +8,5 @@ import { replacedNode } from './cases/replacement.ts';
 
 await runSuite<RegionCase>({
   cases: [...bootstrapScenarios, ipv6Alone, bothFamilies, namesOfAnyCase, replacedNode, { ...quorumDevice, nodes: 3 }],
-  sampleSize: 2,
   play: onTestbed(),
 });

@@ -89,10 +89,10 @@ const bringCase = (name: string, level: Level, play: (move: Move) => Promise<voi
 
 await runSuite<BringCase>({
   cases: [
-    bringCase('a running server is dumped into a new version, also after a killed run', 'default', byDump),
+    bringCase('a running server is dumped into a new version, also after a killed run', 'sampled', byDump),
     bringCase('rows that are written to the source meanwhile are reported', 'full', byDumpOfBusyServer),
     bringCase('a file of pg_dump becomes the database of the region’s owner', 'full', byFile),
-    bringCase('old data are upgraded, also after killed runs, and stay complete', 'default', byUpgrade),
+    bringCase('old data are upgraded, also after killed runs, and stay complete', 'sampled', byUpgrade),
     bringCase('dump: interrupted after each command', 'full', (move) => interruptAfterEachCommand(move, dumped(move))),
     bringCase('upgrade: interrupted after each command', 'full', (move) =>
       interruptAfterEachCommand(move, upgraded(move)),

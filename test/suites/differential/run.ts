@@ -24,6 +24,6 @@ const caseOf = (scenario: Scenario): Case<Rig> => ({
 
 await runSuite({
   cases: allScenarios().map(caseOf),
-  sampleSize: 6,
+  sampleSize: 4,
   play: onServers({ prefix: join(tmpdir(), 'cfd-'), jobs: 2, open: (rig) => rig }),
 });

@@ -10,7 +10,6 @@ import { encrypted } from './tls.ts';
 
 await runSuite({
   cases: [...tests, encrypted, behindHaproxy, alerting, balancerConfigurations, throughPgbouncer],
-  sampleSize: 2,
   play: onServers({
     prefix: '/var/tmp/cfs-',
     packages: {

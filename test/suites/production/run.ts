@@ -30,6 +30,5 @@ await runSuite({
   cases: (options) => forEachVersion(cases, options),
   // One at a time, because the jobs of all stages share their locks.
   labels: ['data-safety'],
-  sampleSize: 2,
   play: onServers({ prefix: '/var/tmp/cfp-', jobs: 1, open: (rig, n) => ({ rig, n }) }),
 });

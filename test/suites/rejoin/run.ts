@@ -73,7 +73,7 @@ const histories = ({ seed: first = 1 }: Options): readonly Case<Rig>[] =>
 await runSuite<Case<Rig>>({
   cases: (options) => [...histories(options), ...goneWal, ...rejoins.map(interruptedAnywhere)],
   labels: ['data-safety'],
-  sampleSize: 4,
+  sampleSize: 2,
   play: onServers({ prefix: '/var/tmp/cfr-', jobs: 2, open: (rig) => rig }),
   summary: () => `verdicts: ${JSON.stringify(tally)}`,
 });

@@ -92,6 +92,6 @@ await runSuite({
     ...cases.map((one) => ({ ...one, level: 'sampled' as const })),
   ],
   labels: ['data-safety'],
-  sampleSize: 3,
+  sampleSize: 2,
   play: playHere,
 });

@@ -9,6 +9,5 @@ const inSync: readonly RegionCase[] = everyDrill.map((one) => ({ ...one, name: `
 await runSuite<RegionCase>({
   cases: [...someDrills, ...plantedCases, ...interrupted, ...particularDrills, ...everyDrill, ...inSync, encryptedIpv6],
   // The region of an earlier suite may be healthy and still differ from this region file.
-  sampleSize: 2,
   play: onTestbed({ from: 'bootstrapped', ends: 'as it began' }),
 });

@@ -9,6 +9,5 @@ import { tests } from './tests.ts';
 await runSuite({
   cases: [...tests, ...reachCases, startUp],
   labels: ['data-safety'],
-  sampleSize: 2,
   play: onServers({ prefix: '/var/tmp/cfw-', jobs: 2, open: (rig, n) => makeSite(rig, `t${n}`), close: endSite }),
 });

@@ -26,7 +26,7 @@ function age(site: Site, names: readonly string[], days = 30): void {
 }
 
 const standbyFromArchive: Case<Site> = {
-  level: 'default',
+  level: 'sampled',
   name: '25 segments are archived, and a standby made of the archive alone has every row',
   play: async (site) => {
     const one = await primary(site);

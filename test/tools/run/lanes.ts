@@ -16,7 +16,8 @@ export function fitsBeside(part: Part, running: readonly Part[], isWhole: boolea
   const rivals = running.filter((other) => laneOf(other) === lane);
   const isTestbedTaken =
     lane === 'testbed' && rivals.some(({ testbed }) => testbed !== 'own' && testbed === part.testbed);
-  return rivals.length < widths[lane] && !isTestbedTaken;
+  const isCoreFree = lane === 'local' && running.every(({ testbed }) => testbed === undefined);
+  return rivals.length < widths[lane] + Number(isCoreFree) && !isTestbedTaken;
 }
 
 const needsHost = ({ alone, timed }: Part, isWhole: boolean): boolean => alone === true || (isWhole && timed === true);

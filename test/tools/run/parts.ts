@@ -13,6 +13,8 @@ type Traits = Readonly<{
   computes?: true;
   /** The default run has none of its cases. */
   fullOnly?: true;
+  /** The default run plays only one of the parts that take turns, and the next commit's run another. */
+  takesTurns?: true;
   /** No other part runs beside it: it emulates processors, or needs most of the disk. */
   alone?: true;
   /** The whole suite limits the gaps that clients see, so it has the host alone. Other suites would lengthen those gaps. */
@@ -102,9 +104,13 @@ export const parts: readonly Part[] = [
   suite('update', 'cfha update on the testbed: node by node, and major versions, killed at every step', {
     testbed: 'own',
   }),
-  suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', { testbed: 'test' }),
+  suite('regionfile', 'the region file on a running region: access, databases, roles, TLS', {
+    testbed: 'test',
+    takesTurns: true,
+  }),
   suite('daytwo', 'status, checks, alerts, history, events and reports in provoked states; balancers and clients', {
     testbed: 'test',
+    takesTurns: true,
   }),
   suite('reports', 'what broke other tools: every report played, what happened before and what happens now', {
     testbed: 'test',
@@ -123,7 +129,7 @@ export const parts: readonly Part[] = [
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
     testbed: 'own',
   }),
-  suite('testbed', 'the testbed behaves as servers do', { testbed: 'own' }),
+  suite('testbed', 'the testbed behaves as servers do', { testbed: 'own', takesTurns: true }),
   suite('production', 'the commands that handle data, on a production database with PostgreSQL 13, 15 and 18'),
   suite('backup', 'cfha backup with real servers: restores across failovers, damage, pgBackRest, Barman'),
   suite('wal', 'the WAL archive with real servers: faults, two primaries, pruning'),
@@ -153,6 +159,7 @@ export const parts: readonly Part[] = [
   }),
   suite('el', 'nodes in the shape of EL 8, 9 and 10, with AppStream’s and PGDG’s paths', {
     testbed: 'test-sync',
+    takesTurns: true,
   }),
   suite('ansible', 'the Ansible role cfha, and the role ha_cluster beside it', { testbed: 'test', fullOnly: true }),
   suite('saturation', 'a saturated server is not a dead one', { testbed: 'test', fullOnly: true, timed: true }),

@@ -4,6 +4,7 @@ import { readStore, writeStore } from '../../harness/cache/store.ts';
 import { countCommits } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import type { Counts } from '../../harness/suite/counts.ts';
+import { takeSample } from '../../harness/suite/entry.ts';
 import type { Request } from './command-line.ts';
 import { playInstalment, readStandings } from './full/instalment.ts';
 import { listDue } from './full/standing.ts';
@@ -19,7 +20,7 @@ export async function choosePlayer(request: Request, sources: Sources): Promise<
     case 'fast':
       return (part) => (part.computes ? playUnlessPassed(part, sources) : perform(part, ['--cached']));
     case 'default':
-      return playSample(request.sample ?? countCommits());
+      return playSample(request);
     case 'whole':
       return (part) => playWhole(part, request, sources);
     case 'full':
@@ -39,9 +40,17 @@ async function playUnlessPassed(part: Part, sources: Sources): Promise<Result> {
   return result;
 }
 
-function playSample(sample: number): Player {
+function playSample({ parts, sample = countCommits() }: Request): Player {
   say(`To play these cases again: scripts/test --sample ${sample}`);
-  return (part) => perform(part, part.kind === 'suite' ? ['--level=default', `--sample=${sample}`] : []);
+  const turn = takeSample(
+    parts.filter(({ takesTurns }) => takesTurns).map(({ name }) => name),
+    1,
+    sample,
+  );
+  return async (part) => {
+    if (part.takesTurns && !turn.includes(part.name)) return undefined;
+    return perform(part, part.kind === 'suite' ? ['--level=default', `--sample=${sample}`] : []);
+  };
 }
 
 async function playWhole(part: Part, { label }: Request, sources: Sources): Promise<Result | undefined> {

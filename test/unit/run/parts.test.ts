@@ -37,6 +37,7 @@ test.each([
   ['sites', 'three', false, true],
   ['wal', 'region', false, true],
   ['wal', 'region', true, false],
+  ['wal', 'feed', true, true],
   ['machines', 'lint', false, false],
 ])('%s beside %s, whole: %s, fits: %s', (...[part, running, isWhole, fits]) => {
   expect(fitsBeside(findPart(part), [findPart(running)], isWhole)).toBe(fits);

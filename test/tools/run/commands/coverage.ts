@@ -20,7 +20,7 @@ const changeHostOnly = [...under('', 'certificates upgrade'), 'sites gate'];
 const runByServers: Readonly<Record<string, string>> = {
   'wal archive': 'backup restore',
   'wal restore': 'backup restore-region',
-  watcher: 'verify',
+  watcher: 'cleanup', // of the failure that the watcher has reported
   'sites archive-wal': 'sites prune',
   'sites watch': 'sites switchover',
   'sites keeper': 'sites switchover',

@@ -14,7 +14,7 @@ for (const part of parts) {
   const own = (await listCases(part, sources)).filter(({ level }) => level !== 'full');
   if (part.fullOnly)
     problems.push(...own.map(({ name }) => `the default run leaves out ${part.name}, but it has "${name}"`));
-  else cases.push(...own);
+  else if (!part.takesTurns) cases.push(...own);
 }
 const commands = listCommands(recordCommandTree())
   .filter(({ subcommands }) => subcommands.length === 0)
