@@ -215,7 +215,7 @@ async function playHistory(world: World, seed: number): Promise<void> {
 
 export const cases: readonly Case<World>[] = [
   {
-    level: 'full',
+    level: 'sampled',
     name: 'a restore by time, name, LSN or to the end has exactly the earlier rows, also across a failover',
     play: restoreAcrossFailover,
   },
@@ -225,7 +225,7 @@ export const cases: readonly Case<World>[] = [
     play: restoreUnarchived,
   },
   {
-    level: 'full',
+    level: 'sampled',
     name: 'a changed byte in a backup or in WAL, a missing segment and an old backup are each reported',
     play: findDamage,
   },

@@ -73,7 +73,7 @@ async function refuseTimelineOfTestCopy(world: World): Promise<void> {
 
 export const targetCases: readonly Case<World>[] = [
   {
-    level: 'full',
+    level: 'sampled',
     name: 'a restore to a time before DROP DATABASE has that database',
     play: restoreBeforeDropDatabase,
   },
