@@ -70,7 +70,7 @@ async function restoreAfterLoss(stage: Stage): Promise<void> {
   if (primary.combination.features.includes('tablespaces')) execFileSync('umount', [join(primary.volumes, 'fast')]);
   for (const path of [primary.data, primary.volumes]) rmSync(path, { recursive: true });
   await expectReadingJob(stage, primary, { run: 'backup list', says: /full/ });
-  await expectReadingJob(stage, primary, { run: 'backup check', says: /intact/ });
+  await expectReadingJob(stage, primary, { run: 'backup check', says: /have no damage.*no server runs/ });
   await expectRestoredContent(stage, primary, { ...point, to: 'latest' });
 }
 
