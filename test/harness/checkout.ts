@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 export const root = join(import.meta.dirname, '../..');
 
-/** Results that outlast a run: those of the checks, and the ledgers of the full run. git ignores the folder. */
+/** The results of the checks, which outlast a run. git ignores the folder. */
 export const resultsFolder = join(root, '.test-results');
 
 export const git = (...args: readonly string[]): string =>

@@ -1,16 +1,19 @@
 // An instalment of the full run: plays the cases that have no result for this tree yet.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readCheckout, type Sources } from '../../../harness/cache/sources.ts';
-import { resultsFolder } from '../../../harness/checkout.ts';
 import { readLedger, recordResult, type Instalment } from '../../../harness/suite/ledger.ts';
 import { hashPart, listCases } from '../part-sources.ts';
 import type { Part } from '../parts.ts';
 import { perform, type Result } from '../perform.ts';
 import type { Standing } from './standing.ts';
 
+/** Outside the checkout, so that a new clone of the same tree continues the run. */
+const ledgerFolder = join(process.env['XDG_STATE_HOME'] ?? join(homedir(), '.local/state'), 'cfha-test');
+
 const findLedger = (part: Part, sources: Sources): string =>
-  join(resultsFolder, 'full', `${part.name}-${hashPart(part, sources)}`);
+  join(ledgerFolder, `${part.name}-${hashPart(part, sources)}`);
 
 export async function readStandings(parts: readonly Part[], sources: Sources): Promise<readonly Standing[]> {
   const standings: Standing[] = [];
@@ -28,7 +31,7 @@ export async function playInstalment(part: Part, instalment: Instalment): Promis
   if (findLedger(part, readCheckout()) !== ledger)
     throw new Error('its sources have changed since the run began; run the command again');
   if (part.kind !== 'suite') return recordWhole(ledger, await perform(part, []));
-  const file = `${ledger}.due`;
+  const file = `${ledger}.due-${process.pid}`;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, JSON.stringify(instalment));
   return perform(part, ['--instalment', file]).finally(() => rmSync(file));
