@@ -47,8 +47,16 @@ async function runAndCount(
   };
   const { code, lines } = await runNode(args, { silentMinutes, onLine, isIdle: computes });
   const counts =
-    kind === 'tool' ? countVerdicts([code === 0 ? 'passed' : 'failed']) : judged(countsOfOutput(lines), code);
+    kind === 'tool'
+      ? countVerdicts([code === 0 ? 'passed' : 'failed'])
+      : judged(countsOfOutput(lines) ?? countUnfinished(lines), code);
   const remarks = findUnpassed(lines);
   const isExplained = counts.failed === 0 || remarks.some((line) => line.startsWith('FAIL'));
   return { counts, remarks: isExplained ? remarks : [...remarks, ...lines.slice(-shownAgain), `exit code ${code}`] };
+}
+
+/** Counts the results that a part has printed before it was stopped. The stop itself is one more failure. */
+function countUnfinished(lines: readonly string[]): Counts {
+  const count = (mark: string): number => lines.filter((line) => line.startsWith(mark)).length;
+  return { passed: count('ok '), failed: count('FAIL ') + 1, skipped: count('SKIP ') };
 }
