@@ -26,12 +26,15 @@ afterEach(() => {
   rmSync(data, { recursive: true });
 });
 
-/** A postmaster that ends at SIGINT, and a child that runs the shell commands in `child`. With `set -m` the child does not ignore SIGQUIT. */
+/**
+ * A postmaster that ends only at SIGINT, and a child that runs the shell commands in `child`. These print a line when the child is ready for
+ * signals. With `set -m` the child does not ignore SIGQUIT.
+ */
 async function serverWithChild(child: string): Promise<Process> {
   const server = spawn(
     join(data, 'postgres'),
-    ['-c', `set -m; trap 'exit 0' INT; ./postgres -c "${child}" & echo ready; wait`],
-    { cwd: data, stdio: ['ignore', 'pipe', 'ignore'] },
+    ['-c', `set -m; trap 'exit 0' INT; ./postgres -c "${child}" </dev/null & while :; do read -t 0.05; done`],
+    { cwd: data, stdio: ['pipe', 'pipe', 'ignore'] },
   );
   await new Promise((resolve) => server.stdout.once('data', resolve));
   const found = findProcess(server.pid ?? 0);
@@ -40,7 +43,7 @@ async function serverWithChild(child: string): Promise<Process> {
 }
 
 test('it waits for the last child, because the logger outlives its postmaster by a moment', async () => {
-  const postmaster = await serverWithChild('sleep 0.5; :');
+  const postmaster = await serverWithChild('echo; sleep 0.5; :');
 
   expect(await shutDown(postmaster, server(), { fastMs: 10_000, killMs: 20_000 })).toBe('fast');
 
@@ -49,7 +52,7 @@ test('it waits for the last child, because the logger outlives its postmaster by
 });
 
 test('a child that outlives its postmaster receives SIGQUIT', async () => {
-  const postmaster = await serverWithChild("trap 'exit 2' QUIT; while :; do sleep 0.05; done");
+  const postmaster = await serverWithChild("trap 'exit 2' QUIT; echo; while :; do sleep 0.05; done");
 
   expect(await shutDown(postmaster, server(), { fastMs: 300, killMs: 20_000 })).toBe('immediate');
 
@@ -57,7 +60,7 @@ test('a child that outlives its postmaster receives SIGQUIT', async () => {
 });
 
 test('a child that outlives its postmaster and ignores SIGQUIT is killed', async () => {
-  const postmaster = await serverWithChild("trap '' QUIT; while :; do sleep 0.05; done");
+  const postmaster = await serverWithChild("trap '' QUIT; echo; while :; do sleep 0.05; done");
 
   expect(await shutDown(postmaster, server(), { fastMs: 300, killMs: 600 })).toBe('killed');
 
@@ -69,7 +72,7 @@ test.each([
   ['the archiver waits for its exit', `exec -a "postgres: archiver" ./postgres -c 'sleep 100; :'`],
 ])('a command that hangs after the end of the postmaster is killed: %s', async (_, script) => {
   writeFileSync(join(data, 'child.sh'), `${script} &`);
-  const postmaster = await serverWithChild('. ./child.sh');
+  const postmaster = await serverWithChild('echo; . ./child.sh');
   const hasChild = () => listServerProcesses(server()).some((one) => readCommandLine(one).startsWith('postgres: '));
   while (!hasChild()) await sleep(20);
 
