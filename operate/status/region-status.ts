@@ -1,11 +1,10 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { quorumRemedy, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
-import { findMaintenanceObjection, describePause, describeScheduledSwitchover, formatLocalTime } from './pause-text.ts';
+import { findMaintenanceObjection, describePause, describeScheduledSwitchover } from './pause-text.ts';
 import { findNodeProblems, findRemedyWithoutPrimary } from './remedies.ts';
 import {
   getNodeName,
@@ -17,7 +16,7 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeLostPrimary, predictReactionToResume, type ServerStates } from './pause-end.ts';
 import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
-import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
+import { describeReadyFencing, findFencingProblems, type FencingFacts } from './fencing/problems.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import { describeBackups, findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
@@ -26,14 +25,12 @@ import { formatNode } from '../observation/node-line.ts';
 export type StatusExitCode = 0 | 3 | 4;
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
-export type FactsOutsideCib = {
+export type FactsOutsideCib = FencingFacts & {
   /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
   readonly copyObstacle?: string | undefined;
   readonly local: LocalReplication | undefined;
   /** The lag of every standby; undefined if no server could be queried. */
   readonly lags?: readonly StandbyLag[] | undefined;
-  /** All recorded fencings, the oldest first. */
-  readonly fencing: readonly FenceEvent[] | undefined;
   /** The nodes whose PostgreSQL does not answer, although Pacemaker lists it as running. The values are the reasons. */
   readonly silent?: Readonly<Record<string, string>> | undefined;
   /** The role of PostgreSQL on each node; read in maintenance mode only. */
@@ -43,8 +40,6 @@ export type FactsOutsideCib = {
   readonly warnings?: readonly Warning[] | undefined;
   /** The settings of the region file that another file overrides on this node. */
   readonly drift?: readonly string[] | undefined;
-  /** The result of this node's last test of the fence devices. */
-  readonly fenceProof?: FenceProof | undefined;
   readonly now: Date;
 };
 
@@ -162,20 +157,9 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
   return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }
 
-function describeWhyFailoverIsReady(view: View, { fencing }: FactsOutsideCib): string {
+function describeWhyFailoverIsReady(view: View, facts: FactsOutsideCib): string {
   const names = listStreamingStandbys(view).map(({ name }) => name);
-  const last = findLastFencing(fencing);
-  return `yes: ${names.join(', ')} streams; fencing is on and its devices answer${last === undefined ? ' (never used)' : ` (last: ${describeFencing(last)})`}; the cluster has quorum`;
-}
-
-/** Returns the last fencing that has ended. */
-function findLastFencing(fencing: FactsOutsideCib['fencing']): FenceEvent | undefined {
-  return fencing?.findLast(({ status }) => status !== 'pending');
-}
-
-function describeFencing({ action, target, status, endedMs }: FenceEvent): string {
-  const at = endedMs === undefined ? '' : ` at ${formatLocalTime(endedMs)}`;
-  return `${action} of ${target}${at}: ${status}`;
+  return `yes: ${names.join(', ')} streams; ${describeReadyFencing(facts)}; the cluster has quorum`;
 }
 
 type ProblemText = readonly [code: ProblemCode, says: string, todo: string];
@@ -190,7 +174,6 @@ function findFailoverProblems(
     holds ? [{ code, says, todo }] : [];
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   const maintenance = findMaintenanceObjection(view);
-  const failed = view.devices.filter((device) => device.failed).map(({ id }) => id);
   const banIds = view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
   return [
     ...(change === undefined
@@ -231,25 +214,7 @@ function findFailoverProblems(
       .flatMap((node) => findNodeProblems(view, node, facts.now)),
     ...findUnresponsiveServers(facts),
     ...findDamagedNodes(view),
-    ...listProblemIf(
-      !view.stonith,
-      'FENCING_OFF',
-      'no: fencing is off (stonith-enabled=false)',
-      'pcs property set stonith-enabled=true',
-    ),
-    ...listProblemIf(
-      view.stonith && view.devices.length === 0 && view.watchdogFencing !== true,
-      'FENCE_DEVICE_MISSING',
-      'no: the cluster has no fence device',
-      'create one: pcs stonith create …',
-    ),
-    ...failed.map((id) => ({
-      code: 'FENCE_DEVICE_FAILED' as const,
-      says: `no: the fence device ${id} does not answer`,
-      todo: `find the cause in pacemaker.log and repair it; then pcs stonith cleanup ${id}`,
-    })),
-    ...findFenceTestProblems(facts),
-    ...findFencingProblem(facts.fencing),
+    ...findFencingProblems(view, facts),
     ...(verifiesCertificates(view) ? findCertificateExpiryWarning(facts) : []).map((one) => ({
       ...one,
       says: `unsure: ${one.says}`,
@@ -317,24 +282,6 @@ function hasUnlimitedSlots({ parameters }: View, local: LocalReplication | undef
 /** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
 function formatUnusedSlotNames(local: LocalReplication | undefined): string {
   return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
-}
-
-function findFenceTestProblems({ fenceProof }: FactsOutsideCib): readonly Problem[] {
-  const todo = 'correct the fence device (journalctl -t cfha-status), then on each node: systemctl restart cfha-status';
-  return (fenceProof?.failures ?? []).map(({ node, says }) => ({
-    code: 'FENCE_PROOF_FAILED',
-    node,
-    says: `no: ${says}`,
-    todo,
-  }));
-}
-
-function findFencingProblem(fencing: FactsOutsideCib['fencing']): readonly Problem[] {
-  const last = findLastFencing(fencing);
-  if (last?.status !== 'failed') return [];
-  const { target: node } = last;
-  const says = `unsure: the last fencing failed (${describeFencing(last)})`;
-  return [{ code: 'FENCING_FAILED', node, says, todo: 'pcs stonith history' }];
 }
 
 const certificateWarningMs = 30 * 86_400_000;
