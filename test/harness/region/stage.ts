@@ -2,9 +2,11 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { executablePath } from '../../../bootstrap/inventory/paths.ts';
 import { root } from '../checkout.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
 import { postgresVersions } from '../testbed/disks/rootfs.ts';
+import { nodeFiles } from '../testbed/layout.ts';
 import { must } from '../testbed/processes.ts';
 import type { Outcome, RunOptions, RunningClient, Testbed } from '../testbed/testbed.ts';
 import { openTestbed } from '../testbed/testbed.ts';
@@ -13,6 +15,9 @@ import { writeRegionFile, type Kind, type RegionFile } from './region-file.ts';
 import { readCrmMon, unhealthy, type Seen } from './seen.ts';
 
 const built = join(root, 'dist/cfha');
+
+/** For development: a saved region outlives a build, and only gets the new executable. */
+const reusesRegions = process.env['CFHA_REUSE_REGIONS'] === '1';
 
 export type Say = (line: string) => void;
 
@@ -133,7 +138,7 @@ export async function begin(stage: Stage, state: State, { saves = true } = {}): 
   const save = saveOf(stage, state);
   if (testbed.status().saves.includes(save)) {
     await testbed.load(save);
-    if (state === 'bootstrapped') await untilHealthy(stage, 180);
+    if (state === 'bootstrapped') await resumeRegion(stage);
   } else {
     await testbed.load('bare');
     await makeBootstrapped(stage);
@@ -146,8 +151,22 @@ export async function begin(stage: Stage, state: State, { saves = true } = {}): 
 function saveOf({ cfha, region }: Stage, state: State): string {
   if (state === 'bare') return state;
   // and what differs is in its file
-  const made = createHash('sha256').update(readFileSync(cfha)).update(region.text);
+  const made = createHash('sha256')
+    .update(reusesRegions ? '' : readFileSync(cfha))
+    .update(region.text);
   return `${state}-${made.digest('hex').slice(0, 12)}`;
+}
+
+async function resumeRegion(stage: Stage): Promise<void> {
+  if (reusesRegions) await Promise.all(stage.nodes.map((node) => replaceExecutable(stage, node)));
+  await untilHealthy(stage, 180);
+}
+
+async function replaceExecutable({ testbed, cfha, must }: Stage, node: string): Promise<void> {
+  const path = join(nodeFiles(testbed.layout, node).root, executablePath);
+  copyFileSync(cfha, `${path}.new`);
+  renameSync(`${path}.new`, path);
+  await must(node, ['systemctl', 'try-restart', 'cfha-*.service']);
 }
 
 async function makeBootstrapped(stage: Stage): Promise<void> {
