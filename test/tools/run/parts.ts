@@ -125,6 +125,9 @@ export const parts: readonly Part[] = [
   suite('fast', 'the watcher and the short timeouts: failures are answered early, and nothing else is', {
     testbed: 'test-sync',
   }),
+  suite('outages', 'partial outages: the status is true, and its advice leads to a healthy region', {
+    testbed: 'test-sync',
+  }),
   suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
     testbed: 'own',
