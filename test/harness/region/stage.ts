@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { executablePath } from '../../../bootstrap/inventory/paths.ts';
 import { root } from '../checkout.ts';
 import type { ClientOptions } from '../testbed/client-process.ts';
+import { dataDiskOf } from '../testbed/disks/data-disk.ts';
 import { postgresVersions } from '../testbed/disks/rootfs.ts';
 import { nodeFiles } from '../testbed/layout.ts';
 import { must } from '../testbed/processes.ts';
@@ -21,8 +22,8 @@ const reusesRegions = process.env['CFHA_REUSE_REGIONS'] === '1';
 
 export type Say = (line: string) => void;
 
-/** The states that scenarios begin from. */
-export type State = 'bare' | 'bootstrapped';
+/** The states that scenarios begin from. `on-data-disks`: bootstrapped, and each node has a data disk. */
+export type State = 'bare' | 'bootstrapped' | 'on-data-disks';
 
 /** The directories of PostgreSQL on the nodes: its programs, its data, and the home of its user. */
 export type Paths = Readonly<{ programs: string; data: string; home: string }>;
@@ -138,11 +139,12 @@ export async function begin(stage: Stage, state: State, { saves = true } = {}): 
   const save = saveOf(stage, state);
   if (testbed.status().saves.includes(save)) {
     await testbed.load(save);
-    if (state === 'bootstrapped') await resumeRegion(stage);
+    if (state !== 'bare') await resumeRegion(stage);
   } else {
     await testbed.load('bare');
+    if (state === 'on-data-disks') await Promise.all(stage.nodes.map((node) => dataDiskOf(testbed, node).create()));
     await makeBootstrapped(stage);
-    await (saves ? keepBootstrapped(stage) : untilHealthy(stage, 60));
+    await (saves ? keepBootstrapped(stage, state) : untilHealthy(stage, 60));
   }
   stage.say(`(state ${state} after ${((performance.now() - start) / 1000).toFixed(0)} s)`);
 }
@@ -175,14 +177,14 @@ async function makeBootstrapped(stage: Stage): Promise<void> {
 }
 
 /** Keeps the present region as "bootstrapped": shut down in order, and up again. */
-export async function keepBootstrapped(stage: Stage): Promise<void> {
+export async function keepBootstrapped(stage: Stage, state: State = 'bootstrapped'): Promise<void> {
   const seen = await untilHealthy(stage, 60);
   // the standby stops first: the last node to stop has the newest data, and leaves no PGSQL.lock
   const [primary = ''] = seen.promoted;
   for (const standby of stage.nodes.filter((node) => node !== primary))
     await stage.must(primary, ['pcs', 'cluster', 'stop', standby, '--force']);
   await stage.must(primary, ['pcs', 'cluster', 'stop', primary, '--force']);
-  await stage.testbed.save(saveOf(stage, 'bootstrapped'));
+  await stage.testbed.save(saveOf(stage, state));
   await untilHealthy(stage, 180);
 }
 

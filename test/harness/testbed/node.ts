@@ -1,6 +1,7 @@
 // Power of one node, and the way into it.
 import { openSync, closeSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { becomesTrue } from '../waiting.ts';
+import { openLoopMounts, thawAndClose } from './disks/loop-mounts.ts';
 import { createGroups, groupsOf, isOccupied, killGroup, removeGroups } from './host/cgroups.ts';
 import {
   addressOf,
@@ -56,7 +57,9 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
 /** Pulls the plug: no shutdown, no farewell on the network; the disk stays as it is. */
 export async function powerOff(layout: Layout, node: string): Promise<void> {
   await unplug(layout, node);
-  await killGroup(layout, node);
+  const init = initOf(layout, node);
+  const disks = init === undefined ? [] : openLoopMounts(init);
+  await killGroup(layout, node, () => thawAndClose(disks));
   await unplug(layout, node); // the node may have been plugging in at that moment
   await removeGroups(layout, node);
   await removeTraces(layout, node);

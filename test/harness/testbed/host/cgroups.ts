@@ -34,10 +34,10 @@ export function isOccupied(layout: Layout, member: string): boolean {
   return existsSync(events) && readFileSync(events, 'utf8').includes('populated 1');
 }
 
-/** SIGKILL for all that runs in the group, at once, and wait until it is gone. */
-export async function killGroup(layout: Layout, member: string): Promise<void> {
-  if (!isOccupied(layout, member)) return;
-  writeFileSync(`${groupsOf(layout, member)[0]}/cgroup.kill`, '1');
+/** SIGKILL for all that runs in the group, at once, and wait until it is gone. `unblock` ends waits that no signal ends. */
+export async function killGroup(layout: Layout, member: string, unblock?: () => Promise<void>): Promise<void> {
+  if (isOccupied(layout, member)) writeFileSync(`${groupsOf(layout, member)[0]}/cgroup.kill`, '1');
+  await unblock?.();
   const gone = await becomesTrue(() => !isOccupied(layout, member), { seconds: 20, everyMs: 10 });
   if (!gone)
     throw new Refusal(
