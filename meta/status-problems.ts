@@ -116,6 +116,10 @@ export const statusProblems = {
     'the node cannot be cloned, although the parameter `rejoin` allows it',
     'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
   ],
+  NOT_MEASURED: [
+    'a node has not measured something that a failover needs, so it is unknown whether a failover works',
+    'Run `cfha watcher --install` on that node. If the node has an older cfha, upgrade it first.',
+  ],
   CONSTRAINTS_LEFT: [
     'location constraints keep PostgreSQL or its promotion away from a node',
     'Run `pcs constraint delete ID`.',

@@ -12,6 +12,10 @@ export const asyncmonFailureExplanation = `the postmaster has died (journalctl -
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;
 
+/** The unit that only measures, on a node without the watcher, and its RuntimeDirectory. */
+export const measurerName = 'cfha-measure';
+export const measurerDirectory = `/run/${measurerName}`;
+
 /**
  * The files through which the agent's start script (launcher.ts) asks the watcher for the result of a monitor operation
  * (docs/decisions/0030).

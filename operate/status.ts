@@ -21,6 +21,7 @@ import { readRegion } from './command-run.ts';
 import { exists } from '../lib/host/files/disk.ts';
 import { deliveryFailureFile } from '../lib/pacemaker/status-record.ts';
 import type { Warning } from '../meta/status-problems.ts';
+import { readMeasurements } from './measurements/exchange.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
@@ -57,23 +58,30 @@ export async function readRegionStatus(view: View, exec: Exec): Promise<RegionSt
   return judgeRegion(view, await collectStatusFacts(view, exec));
 }
 
-/** Reads the facts of the status that are not in the CIB. Each query has its own time limit. */
+type FactCollector = (view: View, exec: Exec) => Promise<Partial<FactsOutsideCib>>;
+
+/** The collectors run at the same time, and each has its own time limit. */
+const factCollectors: readonly FactCollector[] = [
+  collectPostgresFacts,
+  async (_, exec) => ({ fencing: parseFenceHistory(await exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs })) }),
+  () => Promise.resolve({ fenceProof: readFenceTestResult() }),
+  async (view, exec) => ({ servers: view.maintenance ? await readServerStates(view, exec) : undefined }),
+  async (view, exec) => ({ silent: await findUnresponsiveNodes(view, exec) }),
+  async (_, exec) => ({ measurements: await readMeasurements(exec) }),
+  (view) => Promise.resolve({ copyObstacle: findCloneObstacle(view) }),
+];
+
+/** Reads the facts of the status that are not in the CIB. Several collectors may add to `silent` and to `warnings`. */
 export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
-  const [own, history, servers, silent] = await Promise.all([
-    collectPostgresFacts(view, exec),
-    exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs }),
-    view.maintenance ? readServerStates(view, exec) : undefined,
-    findUnresponsiveNodes(view, exec),
-  ]);
-  const copyObstacle = findCloneObstacle(view);
+  const parts = await Promise.all(factCollectors.map((collect) => collect(view, exec)));
   return {
-    ...own,
-    servers,
-    silent: { ...own.silent, ...silent },
-    fenceProof: readFenceTestResult(),
-    fencing: parseFenceHistory(history),
-    now: new Date(),
-    copyObstacle,
+    ...parts.reduce<FactsOutsideCib>((all, part) => ({ ...all, ...part }), {
+      local: undefined,
+      fencing: undefined,
+      now: new Date(),
+    }),
+    silent: Object.fromEntries(parts.flatMap(({ silent = {} }) => Object.entries(silent))),
+    warnings: parts.flatMap(({ warnings = [] }) => warnings),
   };
 }
 

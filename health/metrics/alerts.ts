@@ -174,6 +174,7 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   SLOTS_UNLIMITED: [15, 'alter system set max_slot_wal_keep_size = -1, then reload'],
   SLOTS_UNUSED: [3600, 'create a logical slot on the standby and do not read it'],
   CLONE_IMPOSSIBLE: [15, 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin'],
+  NOT_MEASURED: [300, 'systemctl stop cfha-watcher on the standby'],
   CONSTRAINTS_LEFT: [3600, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
 };
 

@@ -30,9 +30,11 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
  */
 export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);
-  const { fencing, servers, now } = facts;
+  const { fencing, servers, measurements, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
-  const visible = listProblemCodes(judgeRegion(view, { local: undefined, fencing, silent, servers, now }));
+  const visible = listProblemCodes(
+    judgeRegion(view, { local: undefined, fencing, silent, servers, measurements, now }),
+  );
   const codes = listProblemCodes(status)
     .filter((code) => !visible.includes(code))
     .join(' ');

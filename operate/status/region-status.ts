@@ -1,11 +1,11 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import { quorumRemedy, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
-import type { LocalReplication, StandbyLag } from './local-server.ts';
+import type { Problem, ProblemCode, Warning } from '../../meta/status-problems.ts';
+import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
-import { findMaintenanceObjection, describePause, describeScheduledSwitchover } from './pause-text.ts';
-import { findNodeProblems, findRemedyWithoutPrimary } from './remedies.ts';
+import { describePause, describeScheduledSwitchover } from './pause-text.ts';
+import { findFailoverProblems, findWarnings } from './findings.ts';
 import {
   getNodeName,
   findPrimaryNode,
@@ -14,34 +14,16 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { describeLostPrimary, predictReactionToResume, type ServerStates } from './pause-end.ts';
+import { describeLostPrimary } from './pause-end.ts';
 import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
-import { describeReadyFencing, findFencingProblems, type FencingFacts } from './fencing/problems.ts';
-import type { HealthState } from '../../lib/postgres/server/health-state.ts';
-import { describeBackups, findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { describeReadyFencing } from './fencing/problems.ts';
+import { describeBackups } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
 
-/** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
-export type FactsOutsideCib = FencingFacts & {
-  /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
-  readonly copyObstacle?: string | undefined;
-  readonly local: LocalReplication | undefined;
-  /** The lag of every standby; undefined if no server could be queried. */
-  readonly lags?: readonly StandbyLag[] | undefined;
-  /** The nodes whose PostgreSQL does not answer, although Pacemaker lists it as running. The values are the reasons. */
-  readonly silent?: Readonly<Record<string, string>> | undefined;
-  /** The role of PostgreSQL on each node; read in maintenance mode only. */
-  readonly servers?: ServerStates | undefined;
-  /** The state of PostgreSQL on this node, including its replication slots and its archiver. */
-  readonly state?: HealthState | undefined;
-  readonly warnings?: readonly Warning[] | undefined;
-  /** The settings of the region file that another file overrides on this node. */
-  readonly drift?: readonly string[] | undefined;
-  readonly now: Date;
-};
+export type { FactsOutsideCib };
 
 export type RegionStatus = {
   /**
@@ -79,13 +61,8 @@ export type RegionStatus = {
 export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const write = judgeRegionWritability(view, facts);
   const change = findOngoingChange(view, facts);
-  const problems = findFailoverProblems(view, facts, change);
-  const warnings = [
-    ...(facts.warnings ?? []),
-    ...(verifiesCertificates(view) ? [] : findCertificateExpiryWarning(facts)),
-    ...findBackupWarnings(view, facts.now),
-    ...findFailedScans(view),
-  ];
+  const problems = findFailoverProblems(view, facts);
+  const warnings = findWarnings(view, facts);
   const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
   return {
     ...{ code, change, problems, warnings, notWritable: write.code },
@@ -160,148 +137,4 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
 function describeWhyFailoverIsReady(view: View, facts: FactsOutsideCib): string {
   const names = listStreamingStandbys(view).map(({ name }) => name);
   return `yes: ${names.join(', ')} streams; ${describeReadyFencing(facts)}; the cluster has quorum`;
-}
-
-type ProblemText = readonly [code: ProblemCode, says: string, todo: string];
-
-/** Returns every reason why a failover would fail or lose data, the worst first, each with its remedy. */
-function findFailoverProblems(
-  view: View,
-  facts: FactsOutsideCib,
-  change: OngoingChange | undefined,
-): readonly Problem[] {
-  const listProblemIf = (holds: boolean, ...[code, says, todo]: ProblemText): readonly Problem[] =>
-    holds ? [{ code, says, todo }] : [];
-  const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
-  const maintenance = findMaintenanceObjection(view);
-  const banIds = view.bans.filter(({ avoids }) => avoids).map(({ id }) => id);
-  return [
-    ...(change === undefined
-      ? []
-      : [
-          {
-            code: 'CHANGE_UNDER_WAY',
-            node: change.node,
-            says: `not yet: ${change.says}`,
-            todo: findWaitAdvice(view, change),
-          } as const,
-        ]),
-    ...listProblemIf(!view.quorate, 'QUORUM_LOST', 'no: this partition of the cluster has no quorum', quorumRemedy),
-    ...findManualPromotion(view, facts),
-    ...(maintenance === undefined
-      ? []
-      : [
-          {
-            code: 'MAINTENANCE',
-            says: `no: ${maintenance.says}, and failures are ignored`,
-            todo: maintenance.todo,
-          } as const,
-        ]),
-    ...listProblemIf(
-      findPrimaryNode(view) === undefined,
-      'PRIMARY_MISSING',
-      'no: there is no primary',
-      findRemedyWithoutPrimary(view) ?? '',
-    ),
-    ...listProblemIf(
-      promoted.length > 1,
-      'PRIMARIES_SEVERAL',
-      `no: several nodes are promoted: ${promoted.join(', ')}`,
-      'cfha explain, on each of them',
-    ),
-    ...view.nodes
-      .filter(({ name, online }) => online || name !== change?.node)
-      .flatMap((node) => findNodeProblems(view, node, facts.now)),
-    ...findUnresponsiveServers(facts),
-    ...findDamagedNodes(view),
-    ...findFencingProblems(view, facts),
-    ...(verifiesCertificates(view) ? findCertificateExpiryWarning(facts) : []).map((one) => ({
-      ...one,
-      says: `unsure: ${one.says}`,
-    })),
-    ...listProblemIf(
-      hasUnlimitedSlots(view, facts.local),
-      'SLOTS_UNLIMITED',
-      'unsure: the slot of an absent standby retains WAL until the disk of the primary is full (max_slot_wal_keep_size = -1)',
-      "on each node: alter system set max_slot_wal_keep_size = '4GB'; select pg_reload_conf()",
-    ),
-    ...listProblemIf(
-      facts.copyObstacle !== undefined,
-      'CLONE_IMPOSSIBLE',
-      `unsure: this node cannot be cloned, although the parameter rejoin allows it: ${facts.copyObstacle ?? ''}`,
-      'move the data directory below the mount point, with pg_wal inside it; or set rejoin=rewind',
-    ),
-    ...listProblemIf(
-      formatUnusedSlotNames(facts.local) !== '',
-      'SLOTS_UNUSED',
-      `unsure: logical slots of a former primary retain WAL on this standby: ${formatUnusedSlotNames(facts.local)}`,
-      'if no client will read them again, here: select pg_drop_replication_slot(NAME); or set logical_slots=drop',
-    ),
-    ...listProblemIf(
-      banIds.length > 0,
-      'CONSTRAINTS_LEFT',
-      `unsure: location constraints ban PostgreSQL from nodes: ${banIds.join(', ')}`,
-      `pcs constraint delete ${banIds.join(' ')}`,
-    ),
-  ];
-}
-
-/** Returns what to do during a failover or switchover: usually to wait. */
-function findWaitAdvice(view: View, { phase }: OngoingChange): string {
-  const isElection = phase === 'election' || phase === 'promotion';
-  const advice = isElection && findPrimaryNode(view) === undefined ? findRemedyWithoutPrimary(view) : undefined;
-  return advice ?? 'wait: no action is needed';
-}
-
-/** Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the pause ends. */
-function findManualPromotion(view: View, { servers }: FactsOutsideCib): readonly Problem[] {
-  const changes = view.pause && servers && predictReactionToResume(view, servers);
-  return changes !== undefined && 'refused' in changes
-    ? [{ code: 'PROMOTED_BY_HAND', says: `no: ${changes.refused}`, todo: changes.todo }]
-    : [];
-}
-
-/**
- * Returns a problem for each server that does not answer although Pacemaker lists it as running. If that server is the primary, the status
- * line `Writable` reports it too.
- */
-function findUnresponsiveServers({ silent = {} }: FactsOutsideCib): readonly Problem[] {
-  return Object.entries(silent).map(([node, because]) => ({
-    ...{ code: 'SERVER_SILENT', node },
-    says: `no: the server on ${node} does not answer (${because})`,
-    todo: `wait for the next monitor; if nothing changes: cfha explain, on ${node}`,
-  }));
-}
-
-/** True if replication slots can retain WAL without a limit: max_slot_wal_keep_size is -1 on this node. */
-function hasUnlimitedSlots({ parameters }: View, local: LocalReplication | undefined): boolean {
-  const wanted = (parameters['replication_slot_name'] ?? '') !== '';
-  return local?.slots.limit === '-1' && (wanted || local.slots.count > 0);
-}
-
-/** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
-function formatUnusedSlotNames(local: LocalReplication | undefined): string {
-  return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
-}
-
-const certificateWarningMs = 30 * 86_400_000;
-
-/**
- * True if standbys verify the primary's TLS certificate. Such standbys cannot reconnect after the certificate has expired, although open
- * connections stay. So an expiring certificate then counts as a failover problem, not only as a warning.
- */
-const verifiesCertificates = ({ parameters }: View): boolean =>
-  /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
-
-function findCertificateExpiryWarning({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
-  const expiry = local?.certificateExpiry;
-  if (expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
-  const date = expiry.toISOString().slice(0, 10);
-  return [
-    {
-      code: 'CERTIFICATE_EXPIRES',
-      says: `the TLS certificate of this node's server is valid until ${date}; after that, standbys and clients cannot verify it`,
-      todo: 'renew it: cfha certificates REGION.yaml --renew, then cfha bootstrap REGION.yaml',
-    },
-  ];
 }

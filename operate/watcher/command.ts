@@ -8,6 +8,8 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
+import { createMeasurers } from '../measurements/measurers.ts';
+import { publishMeasurements } from '../measurements/publisher.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
@@ -56,6 +58,7 @@ export async function runWatcher(
         ),
     reportOnly ? undefined : repeat(() => watchPeer(context)),
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
+    publishMeasurements(context, createMeasurers(), watcherDirectory),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
   return 0;

@@ -24,7 +24,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.1',
     says: 'PostgreSQL answers on every node',
-    codes: ['NODES_ANSWER', 'NODES_ONLINE', 'SERVERS_ANSWER', 'SERVER_SILENT', 'SERVER_FAILED', 'SERVER_STOPPED', 'NODE_OFFLINE', 'NODE_IN_STANDBY', 'NODE_REJOINING'],
+    codes: ['NODES_ANSWER', 'NODES_ONLINE', 'SERVERS_ANSWER', 'SERVER_SILENT', 'SERVER_FAILED', 'SERVER_STOPPED', 'NODE_OFFLINE', 'NODE_IN_STANDBY', 'NODE_REJOINING', 'NOT_MEASURED'],
     command: 'cfha explain, on NODE',
   },
   {

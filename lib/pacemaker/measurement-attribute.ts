@@ -1,0 +1,40 @@
+// The private node attribute in which a node publishes what it has measured about itself. Pacemaker copies such an attribute to all nodes,
+// never writes it to the CIB, and forgets it when the node leaves. Pacemaker logs each change, so the value has no heartbeat. Instead the
+// publisher renews a stamp on its own node, and the agent's monitor withdraws the value if the stamp is old.
+import { existsSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
+import { monotonicMs } from '../host/clock.ts';
+import type { Argv, Exec } from '../host/processes/exec.ts';
+
+const nameOption = '--name=cfha-measured';
+const maxStampAgeMs = 15_000;
+
+export const queryMeasurementsArgv: Argv = ['attrd_updater', nameOption, '--query', '--all'];
+
+export function publishMeasurementsArgv(value: string): Argv {
+  return ['attrd_updater', nameOption, '--private', `--update=${value}`];
+}
+
+export const withdrawMeasurementsArgv = publishMeasurementsArgv('withdrawn');
+
+const locateStamp = (directory: string): string => `${directory}/measured`;
+
+/** Records that the publisher works. The file's time holds the monotonic clock, so a renewal needs no room in a full /run. */
+export function renewMeasurementStamp(directory: string, nowMs = monotonicMs()): void {
+  const file = locateStamp(directory);
+  if (!existsSync(file)) writeFileSync(file, '');
+  utimesSync(file, nowMs / 1000, nowMs / 1000);
+}
+
+/** Withdraws this node's measurements if their publisher hangs. After a failure the stamp stays, so the next call tries again. */
+export async function withdrawStaleMeasurements(
+  exec: Exec,
+  directories: readonly string[] = [watcherDirectory, measurerDirectory],
+): Promise<void> {
+  for (const file of directories.map(locateStamp).filter((path) => existsSync(path))) {
+    const renewedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+    if (monotonicMs() - renewedMs <= maxStampAgeMs) continue;
+    const { code } = await exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
+    if (code === 0) rmSync(file, { force: true });
+  }
+}

@@ -1,0 +1,42 @@
+// Writes and reads the value of the node attribute that holds a node's measurements.
+import * as z from 'zod';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { parseJson } from '../../lib/json.ts';
+import { queryMeasurementsArgv } from '../../lib/pacemaker/measurement-attribute.ts';
+import type { Measurements } from './topic.ts';
+
+const entriesSchema = z.record(
+  z.string(),
+  z.object({ value: z.unknown().optional(), failure: z.string().optional(), role: z.string().optional() }),
+);
+
+/**
+ * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would escape: `'` stands
+ * for `"`, `+` for a space, and `%` with four hexadecimal digits for any other special character.
+ */
+export function encodeEntries(entries: Measurements[string]): string {
+  return JSON.stringify(entries, (_, value: unknown) => (typeof value === 'string' ? cleanLine(value) : value))
+    .replaceAll(/[^\w "{}[\]:,./()-]/g, (one) => `%${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+    .replaceAll('"', "'")
+    .replaceAll(' ', '+');
+}
+
+function decodeEntries(value: string): Measurements[string] | undefined {
+  const json = value
+    .replaceAll('+', ' ')
+    .replaceAll("'", '"')
+    .replaceAll(/%([\da-f]{4})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
+  return entriesSchema.safeParse(parseJson(json)).data;
+}
+
+/** Returns the measurements of all nodes. Without an answer of Pacemaker the result is empty, so every topic is unknown. */
+export async function readMeasurements(exec: Exec): Promise<Measurements> {
+  const { stdout } = await exec({ argv: queryMeasurementsArgv, timeoutMs: 5000 });
+  return Object.fromEntries(
+    [...stdout.matchAll(/ host="([^"]+)" value="([^"]*)"/g)].flatMap(([, node = '', value = '']) => {
+      const entries = decodeEntries(value);
+      return entries === undefined ? [] : [[node, entries] as const];
+    }),
+  );
+}

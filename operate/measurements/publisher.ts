@@ -1,0 +1,67 @@
+// Runs the measurements of this node, and publishes their results to all nodes.
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
+import {
+  publishMeasurementsArgv,
+  renewMeasurementStamp,
+  withdrawMeasurementsArgv,
+} from '../../lib/pacemaker/measurement-attribute.ts';
+import type { WatcherContext } from '../watcher/region.ts';
+import { encodeEntries } from './exchange.ts';
+import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
+
+/** The time between two looks at the results. A look starts no process unless something is due. */
+const tickMs = 500;
+/** The time after which the CIB is read again. */
+const steadyMs = 5000;
+/** The same for `unsettledForMs` after a change of roles, because further changes follow. */
+const unsettledMs = 1000;
+const unsettledForMs = 15_000;
+/** The time after which an unchanged value is sent again, because a restart of Pacemaker loses it. */
+const resendMs = 10_000;
+/** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
+const maxRegionAgeMs = 15_000;
+
+/** Measures and publishes until the signal is aborted, and then withdraws the results. `directory`: where the stamp is kept. */
+export async function publishMeasurements(
+  context: WatcherContext,
+  measurers: readonly Measurer[],
+  directory: string,
+): Promise<void> {
+  const topics = measurers.map((measurer) => startMeasuring(measurer, monotonicMs));
+  const send = createSender(context.exec);
+  let region: MeasureContext | undefined;
+  let [readMs, changedMs, roles] = [0, monotonicMs(), ''];
+  const follow = async (): Promise<void> => {
+    region = { ...context, ...(await context.readRegion()) };
+    readMs = monotonicMs();
+    if (roles !== describeRoles(region)) [changedMs, roles] = [readMs, describeRoles(region)];
+  };
+  const publish = async (): Promise<void> => {
+    if (region === undefined) return;
+    if (monotonicMs() - readMs > maxRegionAgeMs) {
+      region = undefined;
+      return send(encodeEntries({}), roles);
+    }
+    for (const { advance } of topics) advance(region);
+    await send(encodeEntries(Object.fromEntries(topics.map(({ name, readEntry }) => [name, readEntry()]))), roles);
+    renewMeasurementStamp(directory);
+  };
+  await Promise.all([
+    repeatTask(follow, () => (monotonicMs() - changedMs < unsettledForMs ? unsettledMs : steadyMs), context),
+    repeatTask(publish, () => tickMs, context),
+  ]);
+  await context.exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
+}
+
+/** Returns a function that publishes a value if it or the roles have changed, or after `resendMs`. That function throws on a failure. */
+function createSender(exec: Exec): (value: string, roles: string) => Promise<void> {
+  let sent = { value: '', roles: '', atMs: 0 };
+  return async (value, roles) => {
+    if (value === sent.value && roles === sent.roles && monotonicMs() - sent.atMs < resendMs) return;
+    const { code, failure, stderr } = await exec({ argv: publishMeasurementsArgv(value), timeoutMs: 3000 });
+    if (code !== 0) throw new OperationalError(`the measurements are not published: ${failure ?? stderr.trim()}`);
+    sent = { value, roles, atMs: monotonicMs() };
+  };
+}

@@ -1,0 +1,28 @@
+// What `cfha status` reads besides the CIB.
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import type { Warning } from '../../meta/status-problems.ts';
+import type { Measurements } from '../measurements/topic.ts';
+import type { FencingFacts } from './fencing/problems.ts';
+import type { LocalReplication, StandbyLag } from './local-server.ts';
+import type { ServerStates } from './pause-end.ts';
+
+/** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
+export type FactsOutsideCib = FencingFacts & {
+  /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
+  readonly copyObstacle?: string | undefined;
+  readonly local: LocalReplication | undefined;
+  /** The lag of every standby; undefined if no server could be queried. */
+  readonly lags?: readonly StandbyLag[] | undefined;
+  /** The nodes whose PostgreSQL does not answer, although Pacemaker lists it as running. The values are the reasons. */
+  readonly silent?: Readonly<Record<string, string>> | undefined;
+  /** The role of PostgreSQL on each node; read in maintenance mode only. */
+  readonly servers?: ServerStates | undefined;
+  /** The state of PostgreSQL on this node, including its replication slots and its archiver. */
+  readonly state?: HealthState | undefined;
+  readonly warnings?: readonly Warning[] | undefined;
+  /** The settings of the region file that another file overrides on this node. */
+  readonly drift?: readonly string[] | undefined;
+  /** What each node has measured about itself; undefined if the caller has not asked. */
+  readonly measurements?: Measurements | undefined;
+  readonly now: Date;
+};

@@ -1,0 +1,56 @@
+// Every source of the problems and warnings of `cfha status`. Pure.
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { Problem, Warning } from '../../meta/status-problems.ts';
+import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import {
+  findChangeUnderWay,
+  findLeftConstraints,
+  findLostQuorum,
+  findMaintenance,
+  findManualPromotion,
+  findProblemsOfNodes,
+  findUnresponsiveServers,
+  findWrongPrimaryCount,
+} from './advice/cluster-problems.ts';
+import { findOwnServerProblems, findOwnServerWarnings } from './advice/server-problems.ts';
+import type { FactsOutsideCib } from './facts.ts';
+import { findFencingProblems } from './fencing/problems.ts';
+
+type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];
+
+/** The worst first, and a cause before its effects: the first remedy becomes the advice. */
+const problemFinders: readonly Finder<Problem>[] = [
+  findChangeUnderWay,
+  findLostQuorum,
+  findManualPromotion,
+  findMaintenance,
+  findWrongPrimaryCount,
+  findProblemsOfNodes,
+  findUnresponsiveServers,
+  findDamagedNodes,
+  findFencingProblems,
+  findOwnServerProblems,
+  findLeftConstraints,
+];
+
+const warningFinders: readonly Finder<Warning>[] = [
+  findOwnServerWarnings,
+  (view, { now }) => findBackupWarnings(view, now),
+  findFailedScans,
+];
+
+/** True if the problem is only that something could not be measured. No command refuses to work because of such a problem. */
+export function isUnknown({ says }: Pick<Problem, 'says'>): boolean {
+  return says.startsWith('unknown: ');
+}
+
+/** Returns every reason why a failover would fail or lose data, each once. What is merely unknown comes last. */
+export function findFailoverProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {
+  const found = problemFinders.flatMap((find) => find(view, facts));
+  const distinct = found.filter((one, n) => found.findIndex(({ says }) => says === one.says) === n);
+  return [...distinct.filter((one) => !isUnknown(one)), ...distinct.filter(isUnknown)];
+}
+
+export function findWarnings(view: View, facts: FactsOutsideCib): readonly Warning[] {
+  return warningFinders.flatMap((find) => find(view, facts));
+}
