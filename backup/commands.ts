@@ -15,7 +15,7 @@ import { surveyReach } from './reach.ts';
 import { findDueWork } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
 import { getBackupSettings } from './store.ts';
-import { addBackup } from './take.ts';
+import { addBackup, type BackupRequest } from './take.ts';
 
 /**
  * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
@@ -29,11 +29,11 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
   }
 }
 
-/** Takes a base backup of this node's server. `isFull` and `isScheduled`: see `BackupRequest`. */
-export async function takeBackup(job: Job, isFull = false, isScheduled = false): Promise<0> {
+/** Takes a base backup of this node's server. */
+export async function takeBackup(job: Job, request: BackupRequest): Promise<0> {
   getBackupSettings(job);
   await expectPrimaryOrStreamingStandby(job);
-  await runAndPublishFailure(job, 'backup', () => addBackup(job, { isFull, isScheduled }));
+  await runAndPublishFailure(job, 'backup', () => addBackup(job, request));
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
     job.progress(`could not write the marker row for the next trial restore: ${describeError(error)}`),
@@ -136,7 +136,7 @@ export async function runDueWork(job: Job): Promise<0> {
   const mayRotate = findResult('check')?.problem === undefined;
   const steps = [
     [due.marker, () => writeMarker(job)],
-    [due.backup, () => takeBackup(job, false, true).then(() => checkBackups(job, mayRotate))],
+    [due.backup, () => takeBackup(job, { isFull: false, isScheduled: true }).then(() => checkBackups(job, mayRotate))],
     [due.proof, () => proveBackup(job, true)],
   ] as const;
   const errors: string[] = [];

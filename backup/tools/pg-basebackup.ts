@@ -35,7 +35,7 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
     take: async (order) => {
       // Expired backups are removed before the new backup is taken. In the opposite order, a full disk would make every backup fail before
       // any space is freed.
-      if (order.loss === undefined)
+      if (order.doubt === undefined)
         await removeOldBackups(job, { directory, keepDays }, order.lineage).catch((error: unknown) => {
           job.signal.throwIfAborted();
           job.progress(`the expired backups could not be removed: ${describeError(error)}`);

@@ -54,7 +54,7 @@ async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<
  * Takes a backup into the first repository that can be used. Older backups expire only if the new one has no damaged page, because they may
  * have the last good copy of that page.
  */
-async function takeBackup(program: Pgbackrest, before: Catalog, { parent, loss }: BackupOrder): Promise<void> {
+async function takeBackup(program: Pgbackrest, before: Catalog, { parent, doubt }: BackupOrder): Promise<void> {
   const key = before.repositories[0]?.key ?? 1;
   const stored = before.backups.filter(({ repository }) => repository === key);
   // pgBackRest bases a differential backup on the last full backup of the same repository, whichever `parent` is.
@@ -62,7 +62,7 @@ async function takeBackup(program: Pgbackrest, before: Catalog, { parent, loss }
   const type = isDifferential ? 'diff' : 'full';
   await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${type}`, '--no-expire-auto');
   await expectIntactPages(program, key);
-  if (loss === undefined) await expireBackups(program, key);
+  if (doubt === undefined) await expireBackups(program, key);
 }
 
 async function expectIntactPages(program: Pgbackrest, key: number): Promise<void> {

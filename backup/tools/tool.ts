@@ -15,8 +15,10 @@ export type BackupOrder = {
   /** The full backup on which an incremental backup can be based. */
   readonly parent: Backup | undefined;
   readonly lineage: Lineage;
-  /** A sentence about a file that the server has lost. Then no backup may expire, because it may have the last copy. */
+  /** A sentence about a file that the server has lost. */
   readonly loss: string | undefined;
+  /** Why the server may lack data. Then no backup may expire, because it may have the last copy. */
+  readonly doubt: string | undefined;
 };
 
 /** The operations of pg_basebackup, pgBackRest or Barman. Each function throws if its work fails. */

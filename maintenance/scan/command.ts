@@ -3,9 +3,10 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getOwnPid } from '../../lib/host/processes/processes.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { isOrdinary, listDatabaseStates } from '../../lib/jobs/lost-files/databases.ts';
 import { surveyFiles } from '../../lib/jobs/lost-files/live-server.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
-import { listDatabases, queryServerStatus } from '../../lib/jobs/server.ts';
+import { queryServerStatus } from '../../lib/jobs/server.ts';
 import { scanSchema } from '../../lib/jobs/settings.ts';
 import { readJobResult } from '../../meta/job-results.ts';
 import { scanIndexes } from './indexes.ts';
@@ -76,12 +77,12 @@ async function runScans(job: Job): Promise<ScanResult> {
   await run('the sizes of all files', () => scanFiles(job));
   await run('all pages', () => scanPages(job, scan.rate_mb));
   await run('the headers of all pages', () => scanPageHeaders(job, scan.rate_mb));
-  const databases = await listDatabases(data).catch((error: unknown) => {
+  const databases = await listDatabaseStates(data).catch((error: unknown) => {
     results.push({ damage: [], skipped: [], failures: [`the indexes: ${describeError(error)}`] });
     return [];
   });
-  for (const database of databases)
-    await run(`the indexes of ${cleanLine(database)}`, () => scanIndexes(job, database));
+  for (const database of databases.filter(isOrdinary))
+    await run(`the indexes of ${cleanLine(database.name)}`, () => scanIndexes(job, database));
   const [damage, failures] = [listDamage(), results.flatMap((result) => result.failures ?? [])];
   if (damage.length === 0) job.signal.throwIfAborted();
   if (damage.length === 0 && failures.length > 0) throw new OperationalError(`could not read ${failures.join('; ')}`);
@@ -93,6 +94,6 @@ async function runScans(job: Job): Promise<ScanResult> {
 }
 
 async function scanFiles(job: Job): Promise<ScanResult> {
-  const { losses, unread } = await surveyFiles(job);
-  return { damage: losses, skipped: unread.map((one) => `the files of ${one}`) };
+  const { losses, barred, failures } = await surveyFiles(job);
+  return { damage: losses, skipped: barred.map((one) => `the files of ${one}`), failures };
 }

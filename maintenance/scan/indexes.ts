@@ -1,6 +1,7 @@
 // Tests the key order of each B-tree index with amcheck. Checksums do not detect an index that was sorted with another version of a
 // collation.
 import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { wasDropped, type DatabaseState } from '../../lib/jobs/lost-files/databases.ts';
 import { lowerPriority } from '../../lib/jobs/programs.ts';
 import { queryServer, withSession } from '../../lib/jobs/server.ts';
 import { describeSessionFailure, indicatesDamage } from '../../lib/postgres/client/failure.ts';
@@ -24,26 +25,14 @@ type IndexScan = {
 };
 
 /** A database that is dropped meanwhile does not fail the scan. */
-export async function scanIndexes(job: Job, database: string): Promise<ScanResult> {
-  const { data } = job.settings;
-  const oid = await queryOid(data, database);
-  const dropped = { damage: [], skipped: [`the indexes of ${database}, which was dropped`] };
-  const result = await scanDatabase(job, database).catch((error: unknown): ScanResult => ({
+export async function scanIndexes(job: Job, database: DatabaseState): Promise<ScanResult> {
+  const result = await scanDatabase(job, database.name).catch((error: unknown): ScanResult => ({
     damage: [],
     skipped: [],
     failures: [describeError(error)],
   }));
-  if (result.failures === undefined || result.damage.length > 0) return result;
-  // DROP DATABASE ends the sessions before it commits. A new session waits for that commit.
-  await withSession({ data, database }, () => Promise.resolve()).catch((error: unknown) =>
-    job.progress(describeError(error)),
-  );
-  return oid !== undefined && (await queryOid(data, database)) === oid ? result : dropped;
-}
-
-async function queryOid(data: string, database: string): Promise<number | undefined> {
-  const [row] = await queryServer(data, 'select oid from pg_database where datname = $1', [database]);
-  return row && readCount(row, 'oid');
+  if (result.failures === undefined || result.damage.length > 0 || !(await wasDropped(job, database))) return result;
+  return { damage: [], skipped: [`the indexes of ${database.name}, which was dropped`] };
 }
 
 async function scanDatabase(job: Job, database: string): Promise<ScanResult> {

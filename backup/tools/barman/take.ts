@@ -14,10 +14,10 @@ import { backupListSchema } from './formats.ts';
  * `barman backup --wait` does not serve. From PostgreSQL 17 on, Barman takes the segment after the backup for the last one, and an idle server
  * never completes that segment. The marker completes it.
  */
-export async function takeBackup(job: Job, barman: Barman, { loss }: BackupOrder): Promise<void> {
-  if (loss !== undefined)
+export async function takeBackup(job: Job, barman: Barman, { doubt }: BackupOrder): Promise<void> {
+  if (doubt !== undefined)
     throw new OperationalError(
-      `this server has lost data (${loss}), and after a new backup Barman may remove the complete ones. Run cfha scan. To save the remaining data anyway: barman backup ${barman.server}`,
+      `${doubt}, and after a new backup Barman may remove the complete ones. Run cfha scan. To save the remaining data anyway: barman backup ${barman.server}`,
     );
   // Barman refuses a first backup until it has moved a WAL file out of `incoming`.
   await moveWal(barman);

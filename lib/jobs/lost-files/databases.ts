@@ -2,12 +2,14 @@
 import { join } from 'node:path';
 import { readByteRange } from '../../host/files/bounded-read.ts';
 import { readBoolean, readCount, readText } from '../../postgres/client/row.ts';
-import { queryServer } from '../server.ts';
+import { describeError, type Job } from '../job.ts';
+import { queryServer, withSession } from '../server.ts';
 
 export type DatabaseState = {
   readonly oid: number;
   readonly name: string;
   readonly isOpen: boolean;
+  readonly isTemplate: boolean;
   /** DROP DATABASE has made the database unusable, and has not committed. */
   readonly isDropped: boolean;
   /** That statement has not rolled back either. */
@@ -16,7 +18,7 @@ export type DatabaseState = {
   readonly loss: string | undefined;
 };
 
-const databasesSql = `select d.oid, datname, datallowconn, xmax::text::float8 as xmax, datconnlimit = -2 as invalid,
+const databasesSql = `select d.oid, datname, datallowconn, datistemplate, xmax::text::float8 as xmax, datconnlimit = -2 as invalid,
  (select coalesce(min(file), '') from unnest(array['pg_filenode.map', 'PG_VERSION']) name, concat_ws('/', root, d.oid, name) file
    where pg_stat_file(file, true) is null) as missing
  from pg_database d, pg_control_system(), lateral (select case when dattablespace = 1663 then 'base' else
@@ -33,10 +35,29 @@ export async function listDatabaseStates(data: string): Promise<readonly Databas
     const isDropUnderWay = (isInvalid || missing !== '') && xmax !== 0 && !hasEnded(data, xmax);
     const isDropped = isInvalid || isDropUnderWay;
     return {
-      ...{ oid: readCount(row, 'oid'), name: readText(row, 'datname'), isOpen: readBoolean(row, 'datallowconn') },
-      ...{ isDropped, isDropUnderWay, loss: isDropped || missing === '' ? undefined : `${missing} is missing` },
+      oid: readCount(row, 'oid'),
+      name: readText(row, 'datname'),
+      isOpen: readBoolean(row, 'datallowconn'),
+      isTemplate: readBoolean(row, 'datistemplate'),
+      isDropped,
+      isDropUnderWay,
+      loss: isDropped || missing === '' ? undefined : `${missing} is missing`,
     };
   });
+}
+
+/** A session in a template would make CREATE DATABASE fail. */
+export const isOrdinary = ({ isOpen, isTemplate, isDropped }: DatabaseState): boolean =>
+  isOpen && !isTemplate && !isDropped;
+
+/** Returns true if DROP DATABASE explains why a session has failed. */
+export async function wasDropped(job: Job, { oid, name }: DatabaseState): Promise<boolean> {
+  const { data } = job.settings;
+  // DROP DATABASE ends the sessions before it commits. A new session waits for that commit.
+  await withSession({ data, database: name }, () => Promise.resolve()).catch((error: unknown) =>
+    job.progress(describeError(error)),
+  );
+  return (await queryServer(data, 'select from pg_database where oid = $1', [oid])).length === 0;
 }
 
 /**

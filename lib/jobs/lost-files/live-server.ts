@@ -1,41 +1,55 @@
 // Finds the lost files of this node's server, while clients or the replay remove and shorten other files.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { indicatesDamage } from '../../postgres/client/failure.ts';
+import { describeSessionFailure, indicatesDamage } from '../../postgres/client/failure.ts';
 import { describeError, type Job } from '../job.ts';
 import { maxStallHours } from '../programs.ts';
-import { listDatabases, withSession } from '../server.ts';
-import { listDatabaseStates } from './databases.ts';
+import { withSession } from '../server.ts';
+import { isOrdinary, listDatabaseStates, wasDropped, type DatabaseState } from './databases.ts';
 import { findLostRelations } from './relations.ts';
 
-/** `losses`: a sentence for each loss. `unread`: one for each database whose relations could not be listed. */
-export type FileSurvey = { readonly losses: readonly string[]; readonly unread: readonly string[] };
+/** Sentences about databases. `barred`: those that refuse the login, as they will next time. `failures`: others that could not be read. */
+export type FileSurvey = Readonly<Record<'losses' | 'barred' | 'failures', readonly string[]>>;
 
 const secondLookDelayMs = 1000;
 
 /** A finding counts only if a second look has it too, with the same file and size. By then the catalog shows a concurrent change. */
 export async function surveyFiles(job: Job): Promise<FileSurvey> {
-  const first = await lookAtFiles(job);
-  if (first.losses.length + first.unread.length === 0) return first;
-  await sleep(secondLookDelayMs, undefined, { signal: job.signal });
-  const { losses, unread } = await lookAtFiles(job);
-  return { losses: losses.filter((loss) => first.losses.includes(loss)), unread };
+  const lookAgain = (): Promise<FileSurvey> => sleep(secondLookDelayMs, job, { signal: job.signal }).then(lookAtFiles);
+  const attempt = await lookAtFiles(job);
+  const first = attempt.failures.length === 0 ? attempt : await lookAgain();
+  if (first.losses.length === 0) return first;
+  const { losses, barred, failures } = await lookAgain();
+  return {
+    losses: losses.filter((loss) => first.losses.includes(loss)),
+    barred,
+    failures: [...new Set([...first.failures, ...failures])],
+  };
 }
 
-/** Opens no template, because a session there would make CREATE DATABASE fail. */
 async function lookAtFiles(job: Job): Promise<FileSurvey> {
-  const [losses, unread]: [string[], string[]] = [[], []];
-  const ordinary = await listDatabases(job.settings.data);
-  for (const { name, loss, isDropped } of await listDatabaseStates(job.settings.data)) {
-    const describe = (what: string): string => `the database ${name}: ${what}`;
-    if (loss !== undefined) losses.push(describe(loss));
-    else if (!isDropped && ordinary.includes(name))
-      await lookAtRelations(job, name).then(
-        (found) => losses.push(...found.map(describe)),
-        (error: unknown) => (indicatesDamage(error) ? losses : unread).push(describe(describeError(error))),
-      );
-    job.signal.throwIfAborted();
+  const survey: Record<keyof FileSurvey, string[]> = { losses: [], barred: [], failures: [] };
+  for (const database of await listDatabaseStates(job.settings.data)) {
+    const [kind, sentences] = await lookAtDatabase(job, database);
+    survey[kind].push(...sentences.map((says) => `the database ${database.name}: ${says}`));
   }
-  return { losses, unread };
+  return survey;
+}
+
+async function lookAtDatabase(
+  job: Job,
+  database: DatabaseState,
+): Promise<readonly [keyof FileSurvey, readonly string[]]> {
+  job.signal.throwIfAborted();
+  if (database.loss !== undefined) return ['losses', [database.loss]];
+  try {
+    return ['losses', isOrdinary(database) ? await lookAtRelations(job, database.name) : []];
+  } catch (error) {
+    job.signal.throwIfAborted();
+    const sentences = [describeError(error)];
+    if (indicatesDamage(error)) return ['losses', sentences];
+    if (describeSessionFailure(error).kind === 'refused') return ['barred', sentences];
+    return ['failures', (await wasDropped(job, database)) ? [] : sentences];
+  }
 }
 
 function lookAtRelations({ settings: { data }, signal }: Job, database: string): Promise<readonly string[]> {

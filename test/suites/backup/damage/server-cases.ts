@@ -60,6 +60,25 @@ async function loseDatabase(world: World): Promise<void> {
   expect(listFolders(world).length === 3, 'the last complete backup has expired');
 }
 
+async function failSurvey(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off');
+  await sql(primary, 'create database shop');
+  await take(world, primary);
+  await take(world, primary);
+  passDays(world, 4);
+  await must(world.rig, [
+    'psql',
+    '-h',
+    primary.folder,
+    'shop',
+    '-c',
+    'alter function pg_relation_filepath rename to other',
+  ]);
+  for (const run of ['backup take', 'scan'])
+    await expectJob(world, primary, { run, code: 1, says: /the database shop: .*pg_relation_filepath/ });
+  expect(listFolders(world).length === 3, 'a backup has expired, or the new one is not kept');
+}
+
 async function emptyTable(world: World): Promise<void> {
   const primary = await startPrimary(world, 'autovacuum = off');
   await sql(primary, 'insert into rows select generate_series(1, 1000)');
@@ -101,6 +120,11 @@ export const serverDamageCases: readonly Case<World>[] = [
     level: 'sampled',
     name: 'source: a lost database is reported by each command, and expires no backup',
     play: loseDatabase,
+  },
+  {
+    level: 'sampled',
+    name: 'source: a failed search for lost files is no success, and expires no backup',
+    play: failSurvey,
   },
   { level: 'sampled', name: 'source: an emptied table fails the backup and its restores', play: emptyTable },
   {
