@@ -1,7 +1,7 @@
 // docs/getting-started.md, block by block. The third node is the administrator's host, because the testbed's `admin` is this machine.
 import { copyFileSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { root, runPackaging } from '../packages/packages.ts';
+import { runPackaging } from '../packages/packages.ts';
 import { strip } from '../region/kinds/bare-servers.ts';
 import { say, type Case } from '../suite/case.ts';
 import { offerPackages } from '../testbed/disks/packages.ts';
@@ -9,6 +9,7 @@ import { nodeFiles, switchAddress } from '../testbed/layout.ts';
 import type { Testbed } from '../testbed/testbed.ts';
 import { expect } from '../waiting.ts';
 import { listPackages, readBlocks, replaceValues, type Block } from './blocks.ts';
+import { root } from '../checkout.ts';
 
 const administrator = 'db3';
 const nodesOf = { servers: ['db1', 'db2'], administrator: [administrator] } as const;

@@ -1,10 +1,9 @@
 // Builds packages for tests, of this checkout or of a commit.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { root } from '../checkout.ts';
 
 export type Packages = Readonly<{ deb: string; rpm: string }>;
-
-export const root = join(import.meta.dirname, '../../..');
 
 /** Runs scripts/package in a checkout with these arguments, and returns the paths that it prints. */
 export function runPackaging(checkout: string, args: readonly string[], env = process.env): readonly string[] {

@@ -10,7 +10,8 @@ import { shell } from '../region/words.ts';
 import { whileUndisturbed, whileWriting } from '../region/writing.ts';
 import { expect } from '../waiting.ts';
 import { installPackage, type PackageTool } from './package-tool.ts';
-import { cloneRepository, makePackages, root, type Packages } from './packages.ts';
+import { cloneRepository, makePackages, type Packages } from './packages.ts';
+import { root } from '../checkout.ts';
 
 type Release = Readonly<{ packages: Packages; cfha: string }>;
 

@@ -1,6 +1,6 @@
 // Regions on nodes in the shape of EL 8, 9 and 10, through sudo: from dnf to the removal of cfha. docs/support.md names what this leaves open.
 import { changeOwnerArgv } from '../../../bootstrap/files/storage.ts';
-import { makePackages, root, type Packages } from '../../harness/packages/packages.ts';
+import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { shapes, type Shape } from '../../harness/region/kinds/el-shape.ts';
 import type { Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
@@ -9,6 +9,7 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { adaptStage, coreSteps, steps } from './steps.ts';
+import { root } from '../../harness/checkout.ts';
 
 /** Without these capabilities root is any other user, as on an export with root_squash. */
 async function prepareSquashedArchive(stage: Stage): Promise<void> {

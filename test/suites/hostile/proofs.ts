@@ -1,8 +1,5 @@
 // Lines whose proof is a unit test: named here as what was open, and run with the other lines.
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { runJest, type FileReport } from '../../harness/suite/jest.ts';
 
 export type Proof = { readonly name: string; readonly file: string; readonly says: readonly string[] };
 
@@ -161,41 +158,23 @@ export const proofs: readonly Proof[] = [
   },
 ];
 
-type Asserted = { readonly fullName: string; readonly status: string; readonly failureMessages: readonly string[] };
-type Report = { readonly testResults: readonly { readonly name: string; readonly message: string; readonly assertionResults: readonly Asserted[] }[] }; // prettier-ignore
-
 /** The first words of a problem without any test result. */
 export const notRun = 'not run';
 
-const reports = new Map<string, Report>();
+const reports = new Map<string, FileReport | undefined>();
 
 /** Returns what does not hold. Jest runs each file once. */
 export function findProblems({ file, says }: Proof): readonly string[] {
-  const report = reports.get(file) ?? runJest([file]);
+  // A test that fails may leave a connection open, which Jest would wait for.
+  const report = reports.get(file) ?? runJest([file], ['--forceExit']).reports[0];
   reports.set(file, report);
   return says.flatMap((text) => problemOf(report, file, text));
 }
 
-function problemOf(report: Report, file: string, says: string): readonly string[] {
-  const ran = report.testResults.find(({ name }) => name.endsWith(`/${file}`));
-  const tests = (ran?.assertionResults ?? []).filter(({ fullName }) => fullName.includes(says));
-  if (tests.length === 0) return [`${notRun}: ${file} has no test "${says}" ${ran?.message ?? ''}`];
-  return tests.filter(({ status }) => status !== 'passed').map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages.join('\n')}`); // prettier-ignore
-}
-
-/** A test that fails may leave a connection open, which Jest would wait for. */
-function runJest(files: readonly string[]): Report {
-  const root = join(import.meta.dirname, '../../..');
-  const folder = mkdtempSync(join(tmpdir(), 'cfx-jest-'));
-  const words = ['--experimental-vm-modules', '--no-warnings', 'node_modules/jest/bin/jest.js', '--forceExit', '--json', `--outputFile=${folder}/report.json`, ...files]; // prettier-ignore
-  try {
-    try {
-      execFileSync(process.execPath, words, { cwd: root, stdio: 'ignore' });
-    } catch {
-      // the report has what failed
-    }
-    return JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8')) as Report;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+function problemOf(report: FileReport | undefined, file: string, says: string): readonly string[] {
+  const tests = (report?.assertionResults ?? []).filter(({ fullName }) => fullName.includes(says));
+  if (tests.length === 0) return [`${notRun}: ${file} has no test "${says}" ${report?.message ?? ''}`];
+  return tests
+    .filter(({ status }) => status !== 'passed')
+    .map(({ fullName, failureMessages = [] }) => `${fullName}: ${failureMessages.join('\n')}`);
 }

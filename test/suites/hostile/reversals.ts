@@ -1,10 +1,11 @@
 // Disables the mechanisms of test/suites/hostile/mechanisms.ts one after the other, and runs the cases that have to fail then. A case that
 // passes proves nothing. Each trial has its own copy of the sources.
 //   scripts/with-node test/suites/hostile/reversals.ts [--case TEXT …]    TEXT: a part of the name of a mechanism or of a case
-import { execFile, execFileSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { chmodSync, cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { readCheckout } from '../../harness/cache/sources.ts';
 import { root } from '../../harness/checkout.ts';
 import { mechanisms, reversed, type Mechanism } from './mechanisms.ts';
 import { notRun } from './proofs.ts';
@@ -19,9 +20,7 @@ function copySources(): string {
   const copy = mkdtempSync('/var/tmp/cfha-reversed-');
   copies.push(copy);
   chmodSync(copy, 0o755);
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root, encoding: 'utf8' }); // prettier-ignore
-  for (const name of listed.split('\0').filter((one) => one !== '' && one !== 'node_modules'))
-    if (existsSync(join(root, name))) cpSync(join(root, name), join(copy, name));
+  for (const name of readCheckout().files) cpSync(join(root, name), join(copy, name));
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   return copy;
 }

@@ -1,5 +1,5 @@
 // Every platform, from bare servers through the failures to a migration. Prints the table of docs/support.md.
-import { makePackages, root, type Packages } from '../../harness/packages/packages.ts';
+import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { addFeedKeys } from '../../harness/platforms/feed.ts';
 import { platforms, type Platform } from '../../harness/platforms/platforms.ts';
 import { listChains, type Step } from '../../harness/platforms/steps.ts';
@@ -10,6 +10,7 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import type { Options } from '../../harness/suite/options.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
+import { root } from '../../harness/checkout.ts';
 
 type Cell = RegionCase & Readonly<{ platform: Platform }>;
 

@@ -1,7 +1,6 @@
 // A newcomer's machine: a minimal Debian with sudo, a user, and a clone of the present commit. No Node.js, no git, no caches.
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root as repository } from '../../harness/packages/packages.ts';
 import { say } from '../../harness/suite/case.ts';
 import { ensureRootfs, type Suite } from '../../harness/testbed/disks/rootfs.ts';
 import { createGroups } from '../../harness/testbed/host/cgroups.ts';
@@ -9,6 +8,7 @@ import { ensureRequirements } from '../../harness/testbed/host/requirements.ts';
 import type { Layout } from '../../harness/testbed/layout.ts';
 import { rootPath } from '../../harness/testbed/node.ts';
 import { must, type Command } from '../../harness/testbed/processes.ts';
+import { root as repository } from '../../harness/checkout.ts';
 
 export type Machine = Readonly<{
   /** The machine's root directory on this host. */

@@ -4,13 +4,14 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { join } from 'node:path';
 import type { ofUpgrade } from '../../harness/bootstrap/provocations.ts';
 import { copyTo } from '../../harness/packages/package-tool.ts';
-import { cloneRepository, root, type Packages } from '../../harness/packages/packages.ts';
+import { cloneRepository, type Packages } from '../../harness/packages/packages.ts';
 import { expectCurrentService, expectMixedVersionsWarning, expectUpgrade } from '../../harness/packages/upgrade.ts';
 import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
 import { begin, expectBootstrap, untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 import { whileUndisturbed } from '../../harness/region/writing.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
+import { root } from '../../harness/checkout.ts';
 
 /** Builds the two other versions. Returns stages on which the administrator has these versions. */
 function buildOtherVersions(stage: Stage): Readonly<{ later: Stage; incompatible: Stage }> {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildAliasScript, buildLauncherScript } from '../../../meta/launcher.ts';
 import { copyTo, packageTools } from '../../harness/packages/package-tool.ts';
-import { makePackages, root, type Packages } from '../../harness/packages/packages.ts';
+import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import { replaceWhileWriting } from '../../harness/packages/upgrade.ts';
 import { begin, untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
@@ -15,6 +15,7 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { expectAgentNames, runUnderAlias } from './alias.ts';
 import { rollWhileWriting } from './rolling.ts';
+import { root } from '../../harness/checkout.ts';
 
 /** Debian's rpm warns on standard error that it is not Debian's way. */
 const quiet: ExecFileSyncOptions = { stdio: ['ignore', 'ignore', 'pipe'] };

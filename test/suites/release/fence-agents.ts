@@ -8,10 +8,10 @@ import { listFenceDeviceFindings } from '../../../bootstrap/preflight/findings/f
 import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
-import { root } from '../../harness/packages/packages.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { aFile, aSurvey } from '../../unit/bootstrap/pretend-hosts.ts';
 import { defineCase, unless } from './workshop.ts';
+import { root } from '../../harness/checkout.ts';
 
 const page = readFileSync(join(root, 'docs/fence-agents.md'), 'utf8');
 const examples = [...page.matchAll(/^## (.+)\n(?:(?!^## )[^])*?^```yaml\n([^`]+)```/gm)];

@@ -2,9 +2,9 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { root } from '../../harness/packages/packages.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { defineCase, runProgram, unless, type Workshop } from './workshop.ts';
+import { root } from '../../harness/checkout.ts';
 
 const env = { ...process.env, LC_ALL: 'C.UTF-8', MANWIDTH: '80' };
 

@@ -5,10 +5,11 @@ import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rea
 import { basename, join } from 'node:path';
 import { parseElf } from '../../../scripts/elf.ts';
 import { arm64Emulator } from '../../../scripts/target-node.ts';
-import { cloneRepository, makePackages, root, runPackaging } from '../../harness/packages/packages.ts';
+import { cloneRepository, makePackages, runPackaging } from '../../harness/packages/packages.ts';
 import { say } from '../../harness/suite/case.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { defineCase, runProgram, unless, type Workshop } from './workshop.ts';
+import { root } from '../../harness/checkout.ts';
 
 /** Returns a new folder with the files of a .deb. */
 function unpack(deb: string, { folder }: Workshop): string {

@@ -1,9 +1,10 @@
 // The files that the tests of a release examine. Each is made when the first test asks for it.
 import { execFileSync, spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { join } from 'node:path';
-import { makePackages, root, type Packages } from '../../harness/packages/packages.ts';
+import { makePackages, type Packages } from '../../harness/packages/packages.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import type { Level } from '../../harness/suite/entry.ts';
+import { root } from '../../harness/checkout.ts';
 
 export type Workshop = Readonly<{
   /** A folder for temporary files. */

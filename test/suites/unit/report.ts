@@ -1,13 +1,6 @@
 // Reads the report of `jest --json`.
 import { countVerdicts, type Counts, type Verdict } from '../../harness/suite/counts.ts';
-
-type Assertion = Readonly<{ fullName: string; status: string }>;
-export type FileReport = Readonly<{
-  name: string;
-  status: string;
-  message: string;
-  assertionResults: readonly Assertion[];
-}>;
+import type { Assertion, FileReport } from '../../harness/suite/jest.ts';
 
 const verdictOf = ({ status }: Assertion): Verdict => (status === 'passed' || status === 'failed' ? status : 'skipped');
 

@@ -8,6 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'esbuild';
 import { withSwitches, type NumberedMutant } from './switches.ts';
 import type { UnitTest } from './test-list.ts';
+import { root } from '../../harness/checkout.ts';
 
 export type Preparation = {
   /** All mutants of the files that are tried. */
@@ -31,7 +32,6 @@ export type Verdict = {
   readonly order?: readonly string[];
 };
 
-const root = resolve(import.meta.dirname, '../../..');
 const testList = new URL('./test-list.ts', import.meta.url).href;
 
 const none = -1;

@@ -7,7 +7,7 @@ import { root } from '../../harness/checkout.ts';
 import { countsLine, sum, type Counts } from '../../harness/suite/counts.ts';
 
 export type PartResult = Readonly<{ part: Readonly<{ name: string }>; counts: Counts; seconds: number }>;
-export type RunFacts = Readonly<{ command: string; commit: string; machine: string; began: Date; seconds: number }>;
+export type RunFacts = Readonly<{ command: string; commit: string; machine: string; seconds: number }>;
 
 const formatMinutes = (seconds: number): string => (seconds / 60).toFixed(1);
 
@@ -23,7 +23,6 @@ The option \`--record\` of \`scripts/test\` writes this page. Several parts run 
 - Command: \`${run.command}\`
 - Commit: \`${run.commit}\`
 - Machine: ${run.machine}
-- Start: ${run.began.toISOString().slice(0, 16).replace('T', ' ')} UTC
 - Duration: ${formatMinutes(run.seconds)} minutes
 - ${countsLine(sum(results.map(({ counts }) => counts)))}
 
@@ -42,7 +41,6 @@ export function recordRun(results: readonly PartResult[]): void {
     command: ['scripts/test', ...process.argv.slice(2)].join(' '),
     commit: execFileSync('git', describe, { encoding: 'utf8' }).trim(),
     machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim() ?? 'unknown'}), ${memory}, Linux ${release()}`,
-    began: new Date(performance.timeOrigin),
     seconds: process.uptime(),
   };
   writeFileSync(file, formatReport(run, results));

@@ -1,8 +1,6 @@
-import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { build, type Metafile } from 'esbuild';
-
-const root = join(import.meta.dirname, '../../..');
+import { root } from '../../harness/checkout.ts';
 
 /** The files that a start loads: the static imports of a file, and theirs, without dynamic imports. */
 function loadedBy(entry: string, { inputs }: Metafile): ReadonlySet<string> {

@@ -4,8 +4,8 @@ import { expect, test } from '@jest/globals';
 import yargs, { type Argv } from 'yargs';
 import type { CommandContext } from '../../../cli/context.ts';
 import { declareCommandLine } from '../../../cli/command-line.ts';
+import { root } from '../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)].filter((name) =>
   name.endsWith('.md'),
 );

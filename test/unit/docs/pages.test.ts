@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/message-list.ts';
 import { alerts } from '../../../health/metrics/alerts.ts';
+import { root } from '../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 /** Returns the anchors that GitHub gives to the headings of a page. */

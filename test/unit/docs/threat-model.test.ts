@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import { root } from '../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const page = readFileSync(join(root, 'docs/threat-model.md'), 'utf8');
 
 /** Returns the text between a heading of the second level and the next one. */

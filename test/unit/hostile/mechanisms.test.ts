@@ -6,8 +6,8 @@ import { mechanisms, reversed } from '../../suites/hostile/mechanisms.ts';
 import { allScenes } from '../../suites/hostile/other-scenes.ts';
 import { proofs } from '../../suites/hostile/proofs.ts';
 import { cases } from '../../suites/hostile/server/cases.ts';
+import { root } from '../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const names = new Set([
   ...[...proofs, ...cases].map(({ name }) => name),
   ...allScenes.flatMap(casesOf).map(({ name }) => name),

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { formatReport } from '../../tools/run/report.ts';
 
 it('the report has the commit, the machine, the duration, and the counts of each part and of all', () => {
-  const run = { command: 'scripts/test --full', commit: 'abc', machine: '2 cores', began: new Date(0), seconds: 90 };
+  const run = { command: 'scripts/test --full', commit: 'abc', machine: '2 cores', seconds: 90 };
   const page = formatReport(run, [
     { part: { name: 'unit' }, counts: { passed: 7, failed: 0, skipped: 0 }, seconds: 30 },
     { part: { name: 'wal' }, counts: { passed: 2, failed: 1, skipped: 0 }, seconds: 84 },

@@ -5,8 +5,8 @@ import { faultGroups } from '../../../scripts/faults.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { staticChecks } from '../../../verify/static/checks.ts';
 import { numbers } from '../../suites/reports/numbers.ts';
+import { root } from '../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../..');
 const faults = Object.values(faultGroups).flat();
 
 test('the faults have consecutive numbers', () => {

@@ -2,8 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
-
-const root = join(import.meta.dirname, '../../../..');
+import { root } from '../../../harness/checkout.ts';
 
 /** Files whose settings come from elsewhere, or nothing depends on any: which, and why. */
 const known: Readonly<Record<string, string>> = {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { build } from 'esbuild';
+import { root } from '../../../../harness/checkout.ts';
 
-const root = join(import.meta.dirname, '../../../../..');
 
 /** A program in a snapshot, built while a timer of a second was set and cleared, as the agent's rehearsal leaves one. */
 const program = `

@@ -12,6 +12,7 @@ import {
   parseDurationSeconds,
 } from '../../../../../lib/pacemaker/cib/values.ts';
 import { normalizePropertyNames } from '../../../../../lib/pacemaker/dialect.ts';
+import { root } from '../../../../harness/checkout.ts';
 
 describe('values as Pacemaker reads them', () => {
   it('booleans', () => {
@@ -81,8 +82,6 @@ describe('values as Pacemaker reads them', () => {
       expect(normalizePropertyNames({ ...both, x: 'y' })).toEqual({ x: 'y', 'stonith-timeout': '2' });
   }); // prettier-ignore
 });
-
-const root = join(import.meta.dirname, '../../../../..');
 
 function sources(folder: string): readonly string[] {
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
