@@ -1,0 +1,50 @@
+// An application that needs an extension and a collation. It shares no code with cfha.
+import { createInterface } from 'node:readline';
+import { sqlOn } from '../region/several.ts';
+import type { Stage } from '../region/stage.ts';
+import { killProcessGroup } from '../testbed/processes.ts';
+import { expect } from '../waiting.ts';
+
+/** `beganMs` is also the key of the row. A committed attempt has an error if the extension or the collation has failed. */
+export type Attempt = Readonly<{ beganMs: number; endedMs: number; committed: boolean; error?: string }>;
+
+export type Application = Readonly<{
+  /** Grows until `stop`. */
+  attempts: readonly Attempt[];
+  stop: () => Promise<void>;
+}>;
+
+export const applicationLocale = 'de_DE.utf8';
+
+const schema = `
+create extension citext;
+set role cloudforms;
+create collation german (locale = '${applicationLocale}');
+create table orders (id bigint primary key);
+create table customers (name text collate german primary key, mail citext unique);
+insert into customers values ('a', 'a@example.org'), ('b', 'b@example.org'), ('c', 'c@example.org');`;
+
+export async function installApplication(stage: Stage, primary: string): Promise<void> {
+  // The nodes have no sources of locales.
+  for (const node of stage.nodes)
+    await stage.must(node, ['cp', '-a', '/usr/lib/locale/C.utf8', `/usr/lib/locale/${applicationLocale}`]);
+  await sqlOn(stage, primary, schema);
+}
+
+/** `say` gets a line whenever the result changes. */
+export function startApplication({ testbed, region, say }: Stage): Application {
+  const argv = [process.execPath, `${import.meta.dirname}/application-client.ts`, region.passwords.cloudforms.file];
+  const child = testbed.start('admin', argv, { stdio: ['ignore', 'pipe', 'inherit'], detached: true });
+  expect(child.stdout !== null, 'the application has no output');
+  const attempts: Attempt[] = [];
+  createInterface(child.stdout).on('line', (line) => {
+    const attempt = JSON.parse(line) as Attempt;
+    if (attempt.error !== attempts.at(-1)?.error) say(`the application: ${attempt.error ?? 'works'}`);
+    attempts.push(attempt);
+  });
+  return { attempts, stop: () => killProcessGroup(child) };
+}
+
+export async function readOrders(stage: Stage, primary: string): Promise<ReadonlySet<number>> {
+  return new Set((await sqlOn(stage, primary, 'select id from orders')).split('\n').map(Number));
+}
