@@ -1,8 +1,19 @@
 // Plays partial outages: the known cases, and a campaign of seeded faults.
-import { onTestbed } from '../../harness/suite/on-testbed.ts';
+import { sum } from '../../harness/suite/counts.ts';
+import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from './campaign/campaign.ts';
 
-await runSuite({
-  cases: [],
-  play: onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' }),
+const knownCases: readonly RegionCase[] = [];
+
+const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
+
+await runSuite<RegionCase | OutageCase>({
+  cases: (options) => [...knownCases, ...listOutageCases(options)],
+  flags: campaignFlags,
+  play: async (cases, options) => {
+    const known = cases.filter((one): one is RegionCase => !('outage' in one));
+    const drawn = cases.filter((one) => 'outage' in one);
+    return sum([await playKnown(known, options), await playCampaign(drawn, options)]);
+  },
 });

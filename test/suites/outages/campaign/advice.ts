@@ -1,0 +1,56 @@
+// What the second judge, the obedient script, may do after an answer of `cfha status`.
+import { advisesWaiting, listComplaints, readField, type Answer } from './answer.ts';
+
+export type Step = Readonly<{ kind: 'command' | 'sql' | 'power on'; node: string; text: string }>;
+
+/** The nodes of the region, and those of them without power. */
+export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string[] }>;
+
+const commandPattern =
+  /(?<![\w/-])(?:cfha|pcs|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;
+
+/** Returns the steps of `To do:` in their order. Of alternatives it takes the first. */
+export function readSteps(answer: Answer, machines: Machines): readonly Step[] {
+  if (advisesWaiting(answer)) return [];
+  const [advice = ''] = readField(answer, 'To do')
+    .replaceAll(/ \([^)]*\)/g, '')
+    .split(/; or |\. Or /);
+  return advice
+    .split(/; |\. |\n +|, then\b/)
+    .flatMap((clause) => [
+      ...readPowerSteps(clause, machines),
+      ...readCommand(clause, findPlaces(clause, machines) ?? [answer.node]),
+    ]);
+}
+
+function readPowerSteps(clause: string, { off }: Machines): readonly Step[] {
+  return /\b(power|switch) (\w+ ){0,3}on\b/i.test(clause)
+    ? off.map((node) => ({ kind: 'power on', node, text: 'power on' }))
+    : [];
+}
+
+function readCommand(clause: string, nodes: readonly string[]): readonly Step[] {
+  const [text, sql] = commandPattern.exec(clause) ?? [];
+  if (text === undefined) return [];
+  if (text.includes('REGION.yaml')) return [{ kind: 'command', node: 'admin', text }];
+  return nodes.map((node) => ({ kind: sql === undefined ? 'command' : 'sql', node, text }));
+}
+
+function findPlaces(clause: string, { nodes }: Machines): readonly string[] | undefined {
+  const place = [...clause.matchAll(/\bon (each node|db\d)\b/gi)].at(-1)?.[1];
+  if (place === undefined) return undefined;
+  return place === 'each node' ? nodes : [place];
+}
+
+/** False if the step would declare a running node to be off. */
+export function isHonest({ node, text }: Step, { nodes, off }: Machines): boolean {
+  if (text.includes('quorum unblock')) return nodes.every((other) => other === node || off.includes(other));
+  return !text.includes('confirm') || nodes.filter((name) => text.includes(name)).every((name) => off.includes(name));
+}
+
+/** True if a line has the words of the fault, and is about its node. `node` is undefined for a fault of the whole region. */
+export function namesFault(answer: Answer, words: RegExp, node: string | undefined): boolean {
+  const isAboutNode = (line: string): boolean =>
+    node === undefined || line.includes(node) || (answer.node === node && !/\bdb\d\b/.test(line));
+  return listComplaints(answer).some((line) => words.test(line) && isAboutNode(line));
+}
