@@ -42,16 +42,26 @@ export function findLastExitReason(nodeState: Element | undefined, resource: str
   return selectFinishedOperations(listOperations(nodeState, resource)).findLast(hasReason)?.['exit-reason'];
 }
 
-/** Returns true if the last finished operation has failed: its exit code is not in `successCodes`. */
+/**
+ * Returns true if the last finished operation has failed: its exit code is not in `successCodes`, or it is a recurring monitor with an
+ * unexpected result. Pacemaker writes such a result only to the entry of the last failure, under the monitor's call-id. The monitor's own
+ * entry keeps its last success, and gets a later time if the monitor succeeds again.
+ */
 export function hasFailed(
   nodeState: Element | undefined,
   resource: string,
   successCodes: readonly string[] = ['0', '7'],
 ): boolean {
-  const last = selectFinishedOperations(listOperations(nodeState, resource)).findLast(
-    (one) => !isLastFailureRecord(one),
-  );
-  return last !== undefined && hasFailureCode(last, successCodes);
+  const operations = selectFinishedOperations(listOperations(nodeState, resource));
+  const last = operations.findLast((one) => !isLastFailureRecord(one));
+  const failure = operations.findLast((one) => isLastFailureRecord(one) && !isNonRecurring(one));
+  if (last === undefined) return failure !== undefined;
+  return hasFailureCode(last, successCodes) || (failure !== undefined && !isLater(last, failure));
+}
+
+function isLater(one: Values, other: Values): boolean {
+  const readTime = (operation: Values): number => Number(operation['last-rc-change'] ?? 0);
+  return (readCallId(one) - readCallId(other) || readTime(one) - readTime(other)) > 0;
 }
 
 /**
