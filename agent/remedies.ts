@@ -144,7 +144,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   LOGICAL_SLOTS_DROPPED:
     'Create new slots on the primary for the subscribers of the dropped slots ([why](decisions/0018-logical-slots.md)). Make room for WAL, or set `max_slot_wal_keep_size`.',
   UNPROVEN:
-    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `pcs stonith confirm NODE`. “The record” is the `data-status` that forbids the promotion of the node in the message. If a node “has not confirmed the record”, its copy of the CIB lacks that value or does not answer: restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
+    'Fence the lost node in the message (`pcs stonith fence NODE`), or make sure yourself that the node is off, then `cfha confirm-off NODE`. “The record” is the `data-status` that forbids the promotion of the node in the message. If a node “has not confirmed the record”, its copy of the CIB lacks that value or does not answer: restart its Pacemaker or fence it. If only Pacemaker was stopped there (`systemctl stop pacemaker`): `pcs cluster stop NODE`, which also stops Corosync. While commits wait, the attribute `RESOURCE-waits-for` shows the same cause.',
   BEHIND_TIMELINE:
     'Start the node in the message, which was promoted last: this node has not replicated from it since. If that node is lost permanently, delete its attribute `RESOURCE-timeline`. The commits that only that node had are then lost.',
   FOREIGN_SYSTEM:

@@ -7,6 +7,7 @@ import { addCleanupCommand } from './commands/cleanup.ts';
 import { addDiagnoseCommand } from './commands/diagnose.ts';
 import { addExplainCommand } from './commands/explain.ts';
 import { addExportCommand } from './commands/export.ts';
+import { addConfirmOffCommand } from './commands/confirm-off.ts';
 import { addFailoverCommand } from './commands/failover.ts';
 import { addFeedCommands } from './commands/feed/index.ts';
 import { addHistoryCommand } from './commands/history.ts';
@@ -56,6 +57,7 @@ export const commands = [
     addExplainCommand,
     addSwitchoverCommand,
     addFailoverCommand,
+    addConfirmOffCommand,
     addRejoinCommand,
     addUnlockCommand,
     addCleanupCommand,

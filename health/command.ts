@@ -7,7 +7,6 @@ import { asServiceUser } from '../lib/host/files/as-owner.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import {
   deliveryFailureFile,
-  fenceProofFile,
   monitoringFile,
   readStatusRecord,
   statusRecordFile,
@@ -265,8 +264,7 @@ export async function serveUninstallCommand(output: Output): Promise<number> {
   const units = unitFiles.map((file) => basename(file));
   const ended = await createSystemctlRunner(['disable', '--now', ...units])(output, '');
   unitFiles.forEach(deleteFile);
-  if (ended === 0)
-    [monitoringFile, statusRecordFile, siteRecordFile, fenceProofFile, deliveryFailureFile].forEach(deleteFile);
+  if (ended === 0) [monitoringFile, statusRecordFile, siteRecordFile, deliveryFailureFile].forEach(deleteFile);
   return ended === 0 ? createSystemctlRunner(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
 }
 

@@ -92,13 +92,17 @@ export const statusProblems = {
     'a fence device does not answer, so a lost node cannot be fenced and nothing is promoted',
     'Find the cause in pacemaker.log and repair it, then run `pcs stonith cleanup DEVICE`.',
   ],
+  FENCE_DEVICE_UNUSABLE: [
+    'no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node',
+    'Run the command that `cfha status` prints, or `cfha bootstrap REGION.yaml`.',
+  ],
   FENCE_PROOF_FAILED: [
-    'the daily test of fencing has failed: a fence device does not report a running node as on',
-    'Correct the device, its password or the name of the machine. `systemctl restart cfha-status` repeats the test.',
+    'a node’s test of fencing has failed: a fence device does not report a running node as on',
+    'Correct the device, its password, the name of the machine or the network. Then repeat the test with the command that `cfha status` prints.',
   ],
   FENCING_FAILED: [
-    'the last fencing has failed',
-    'Read `pcs stonith history`, and test the device: `cfha verify --static`.',
+    'the last fencing of a node has failed; while that node is lost, the cluster promotes nothing',
+    'If the node is lost, make sure that it is off, then run `cfha confirm-off NODE`. Repair the device, then run `pcs stonith history cleanup NODE`. See [The fence device is down](operations.md#the-fence-device-is-down).',
   ],
   CERTIFICATE_EXPIRES: [
     'the TLS certificate of the server expires within 30 days; after expiry, standbys cannot verify the server',
@@ -157,6 +161,10 @@ export const statusWarnings = {
   SCAN_FAILED: [
     'the last daily scan of a standby has failed, so damage there may be unknown',
     'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
+  ],
+  FENCING_DEGRADED: [
+    'a fence device does not work, so a fencing depends on another level, and takes longer',
+    'Repair the device as `cfha status` describes.',
   ],
   SLOT_LOST: [
     'WAL that the client of a replication slot needs has been removed',

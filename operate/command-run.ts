@@ -25,6 +25,8 @@ export type RegionCommandOptions = {
   readonly resource: string | undefined;
   readonly yes: boolean;
   readonly json: boolean;
+  /** If true, the command ends after its plan. */
+  readonly onlyPlan?: boolean;
   /** If false, a switchover does not pause the connection poolers. */
   readonly pause?: boolean | undefined;
 };
@@ -87,6 +89,7 @@ export async function performRegionCommand(
     const plan = command.plan(before);
     printer.plan(plan);
     if (!('plan' in plan)) return 'nothing' in plan ? 0 : 2;
+    if (options.onlyPlan === true) return 0;
     const present = options.yes ? before : await confirmAndRereadRegion(command, plan, { options, world, printer });
     if (present === undefined) return 2;
     await logConfirmedPlan(plan.plan, world);

@@ -24,6 +24,8 @@ import { parseCibConfiguration, type Configuration } from '../lib/pacemaker/cib/
 import type { Output } from '../lib/host/terminal.ts';
 import { isPostgresAgent } from '../meta/agent-names.ts';
 import { formatReason } from '../agent/reasons.ts';
+import { readBlockingFencings } from './fencing/history.ts';
+import type { Problem } from '../meta/status-problems.ts';
 
 type ExplainOptions = {
   readonly resource: string | undefined;
@@ -71,17 +73,27 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
   out(
     options.facts
       ? `${formatDecisionFacts(snapshot, call)}\n`
-      : formatResult(explainState(snapshot, call), options, env),
+      : formatResult(
+          { ...explainState(snapshot, call), failedFencings: await readBlockingFencings(call.resource, exec) },
+          options,
+          env,
+        ),
   );
   return 0;
 }
 
-function formatResult(explanation: Explanation, { json }: ExplainOptions, env: Environment): string {
+function formatResult(
+  explanation: Explanation & { readonly failedFencings: readonly Problem[] },
+  { json }: ExplainOptions,
+  env: Environment,
+): string {
   const failure = readLastLoggedFailure(explanation.resource, env['PCMK_logfile'] ?? defaultLogPath);
   return json
     ? `${JSON.stringify({ ...explanation, lastFailure: failure })}\n`
-    : formatExplanation(explanation, failure);
+    : formatExplanation(explanation, failure) + explanation.failedFencings.map(formatFailedFencing).join('');
 }
+
+const formatFailedFencing = ({ says, todo }: Problem): string => `\nFencing works: ${says}\nTo do: ${todo}\n`;
 
 type AgentEnvironmentResult =
   { readonly environment: Environment } | { readonly problem: string; readonly exitCode: number };

@@ -26,6 +26,7 @@ import {
 } from '../lib/pacemaker/cib/region-view.ts';
 import { findStandbySiteObjection } from './status/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
+import { awaitsFencing, describeConfirmOff } from './status/fencing/failed-fencing.ts';
 
 const promotionLimitSeconds = 120;
 
@@ -111,8 +112,18 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
     objection && buildRefusal(objection.says, objection.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
+    refuseUnfencedNode(view),
     refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),
   ];
+}
+
+function refuseUnfencedNode({ nodes, stonith }: View): CommandPlan | undefined {
+  const name = getNodeName(nodes.find(awaitsFencing));
+  return refuseIf(
+    stonith && name !== '',
+    `${name} is lost and not fenced, so it may still accept writes. Until it is known to be off, no node is promoted`,
+    `if the fencing fails (see cfha status), ${describeConfirmOff(name)}`,
+  );
 }
 
 /**

@@ -2,16 +2,16 @@
 import { readParameters } from '../agent/invocation.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { fenceHistoryArgv, parseFenceHistory } from '../lib/pacemaker/fence-history.ts';
+import { readFenceHistory } from './fencing/history.ts';
 import { inspectDataDirectoryParent } from '../lib/postgres/data/data-directory.ts';
 import { readLocalName } from '../lib/pacemaker/attributes.ts';
 import { addPeerProblemWarnings } from './observation/node-reports.ts';
 import { readOwnServer } from './observation/own-server.ts';
-import { readFenceTestResult } from './recorder/fence-proof.ts';
+import { askForFenceTest, readFenceTestResult } from './fencing/test-files.ts';
 import { formatStatus } from './status/status-text.ts';
 import { judgeRegion, selectExitCode, type FactsOutsideCib, type RegionStatus } from './status/region-status.ts';
 import { formatStatusJson } from './observation/status-json.ts';
-import { answerLimitMs, findUnresponsiveNodes } from './observation/silent-nodes.ts';
+import { findUnresponsiveNodes } from './observation/silent-nodes.ts';
 import { measureStandbyLags } from './observation/standby-lags.ts';
 import { findNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { createMonitorContext } from './local-query.ts';
@@ -34,6 +34,7 @@ export async function statusCommand(
   { out, err }: Pick<Terminal, 'out' | 'err'>,
 ): Promise<number> {
   const exec = createSpawnExec();
+  askForFenceTest();
   try {
     const view = await readRegion(exec, resource);
     const facts = await collectRegionFacts(view, exec);
@@ -63,7 +64,7 @@ type FactCollector = (view: View, exec: Exec) => Promise<Partial<FactsOutsideCib
 /** The collectors run at the same time, and each has its own time limit. */
 const factCollectors: readonly FactCollector[] = [
   collectPostgresFacts,
-  async (_, exec) => ({ fencing: parseFenceHistory(await exec({ argv: fenceHistoryArgv, timeoutMs: answerLimitMs })) }),
+  readFenceHistory,
   () => Promise.resolve({ fenceProof: readFenceTestResult() }),
   async (view, exec) => ({ servers: view.maintenance ? await readServerStates(view, exec) : undefined }),
   async (view, exec) => ({ silent: await findUnresponsiveNodes(view, exec) }),

@@ -168,6 +168,7 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   FENCING_OFF: [15, 'pcs property set stonith-enabled=false'],
   FENCE_DEVICE_MISSING: [15, 'delete each fence device with pcs stonith delete'],
   FENCE_DEVICE_FAILED: [15, 'block the address of the fence device'],
+  FENCE_DEVICE_UNUSABLE: [15, 'pcs stonith disable DEVICE'],
   FENCE_PROOF_FAILED: [15, 'write a wrong machine name into pcmk_host_map'],
   FENCING_FAILED: [15, 'block the address of the fence device, then cut the power of a node'],
   CERTIFICATE_EXPIRES: [15, 'install a certificate that is valid for 29 days'],

@@ -218,7 +218,7 @@ export const metrics = {
   },
   cfha_fence_device_failed: {
     type: 'gauge',
-    help: '1 if the fence device did not answer Pacemaker’s last check',
+    help: '1 if the fence device is disabled, or has failed Pacemaker’s last check or a node’s test',
     label: 'device',
     read: ({ record }) =>
       listSamples(selectRegion(record)?.fencing.devices, 'device', ({ id, failed }) => [id, failed]),
@@ -235,7 +235,7 @@ export const metrics = {
   },
   cfha_fence_proof_timestamp_seconds: {
     type: 'gauge',
-    help: 'When this node last queried the fence devices for the power state of all nodes, in seconds since 1970',
+    help: 'When this node last queried the fence devices for the power state of the other nodes, in seconds since 1970',
     read: createRegionReader(({ fenceProof }) => fenceProof && fenceProof.atMs / 1000),
   },
   cfha_fence_proof_duration_seconds: {

@@ -11,13 +11,20 @@ export const corosyncLinksArgv: Argv = ['corosync-cfgtool', '-s'];
 export const reloadLinkTimeoutsArgv: Argv = ['corosync-cfgtool', '-R'];
 
 /** Returns the Corosync ids of the nodes to which no link is connected; empty if the output cannot be read. */
-export function parseUnreachableNodes({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly string[] {
+export function parseUnreachableNodes(result: Pick<Result, 'code' | 'stdout'>): readonly string[] {
+  const connected = parseConnectedNodes(result);
+  return [...new Set(parseLinks(result).map(({ id }) => id))].filter((id) => !connected.includes(id));
+}
+
+export function parseConnectedNodes(result: Pick<Result, 'code' | 'stdout'>): readonly string[] {
+  return parseLinks(result).flatMap(({ id, up }) => (up ? [id] : []));
+}
+
+function parseLinks({ code, stdout }: Pick<Result, 'code' | 'stdout'>): readonly { id: string; up: boolean }[] {
   if (code !== 0) return [];
-  const links = [...stdout.matchAll(/^\s*nodeid:?\s*(\d+):\s*(.*)$/gm)].map(([, id = '', state = '']) => ({
+  return [...stdout.matchAll(/^\s*nodeid:?\s*(\d+):\s*(.*)$/gm)].map(([, id = '', state = '']) => ({
     id,
     // Corosync 3.0: `link enabled:1 link connected:1`; since 3.1: `connected`, `disconnected`, and `localhost` for this node.
     up: /^(localhost|connected)\b|\bconnected:1\b/.test(state),
   }));
-  const ids = [...new Set(links.map(({ id }) => id))];
-  return ids.filter((id) => !links.some((link) => link.id === id && link.up));
 }

@@ -14,7 +14,6 @@ type Device = Pick<Primitive, 'attributes'>;
 export type FenceProof = {
   readonly atMs: number;
   readonly longestMs: number;
-  readonly failures: readonly { readonly node: string; readonly says: string }[];
 };
 
 /** Returns the names by which a fence device identifies the node, one for each plug; none if the device does not fence the node. */
@@ -51,3 +50,11 @@ export function listFenceSecrets(devices: readonly Device[]): string[] {
  * node is off.
  */
 export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => agent === 'stonith:fence_sbd';
+
+/** True if the device's agent has the action `status`. */
+export const reportsState = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
+  /^stonith:fence_(?!kdump|watchdog|heuristics)\w+$/.test(agent);
+
+/** True if the device fences through a shared disk. Its state says nothing about the power of a node. */
+export const usesDisk = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
+  /^stonith:fence_(sbd|scsi|mpath)$/.test(agent);

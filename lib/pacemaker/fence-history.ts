@@ -21,7 +21,14 @@ export type FenceEvent = {
   readonly origin: string;
   /** The node that has run the fence agent; undefined while the fencing is under way. */
   readonly delegate?: string | undefined;
+  /** Pacemaker's own reason for a failure, such as a timeout; since 2.1.3. */
+  readonly reason?: string | undefined;
 };
+
+/** The delegate of a fencing that no device has performed: `stonith_admin --confirm`. */
+export const humanDelegate = 'a human';
+
+export const isConfirmation = ({ delegate }: FenceEvent): boolean => delegate === humanDelegate;
 
 /** Like `parsePowerHistory`, without the action `on`, which fences no node. */
 export function parseFenceHistory(result: Pick<Result, 'code' | 'stdout'>): readonly FenceEvent[] {
@@ -51,6 +58,7 @@ function readFenceEvent(values: Values): FenceEvent {
   return {
     ...{ action: text('action'), target: text('target'), client: text('client'), origin: text('origin') },
     delegate: values['delegate'],
+    reason: values['exit-reason'],
     status: status === 'success' || status === 'failed' ? status : 'pending',
     endedMs: Number.isNaN(ended) ? undefined : ended,
   };

@@ -123,6 +123,7 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
     meta: (id: string, pairs: Values) => pcs('resource', 'meta', id, ...formatOptions(pairs)),
     addOperation: (id: string, one: ResourceOperation) => pcs('resource', 'op', 'add', id, ...operation(one)),
     removeOperation: (id: string) => pcs('resource', 'op', 'remove', id),
+    removeConstraint: (id: string) => pcs('constraint', 'delete', id),
     addLevel: (index: string, node: string, devices: readonly string[]) =>
       pcs('stonith', 'level', 'add', index, node, ...devices),
     removeLevel: (index: string, node: string) => pcs('stonith', 'level', 'remove', index, ...dialect.target(node)),

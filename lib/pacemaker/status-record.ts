@@ -7,8 +7,6 @@ import type { FenceProof } from './fence-device.ts';
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const statusRecordDirectory = '/run/cfha-status';
 export const statusRecordFile = `${statusRecordDirectory}/region.json`;
-/** The file with the result of the fence proof: a periodic test that queries the fence devices for the power status of each node. */
-export const fenceProofFile = `${statusRecordDirectory}/fence-proof.json`;
 /** This file exists while notifications of events, such as a failover, cannot be delivered to the receiver that `monitoringFile` names. */
 export const deliveryFailureFile = `${statusRecordDirectory}/events-wait`;
 

@@ -7,6 +7,8 @@ import { formatBytes } from '../status/rejoin-progress.ts';
 import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
+import { findBlockingFencings } from '../status/fencing/failed-fencing.ts';
+import { doesDeviceAnswer, findFencingProblems, findFencingWarnings } from '../status/fencing/problems.ts';
 
 /** The input of all checks of `cfha check`. `view`: the state of the region according to the CIB. */
 export type ServiceFacts = {
@@ -217,20 +219,15 @@ function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
     : createMeasurement('ok', `synchronous: ${names.join(', ')}`, count);
 }
 
-/** The problem codes of `cfha status` that the check `fencing` reports. */
-const fencingCodes: readonly string[] = [
-  'FENCING_OFF',
-  'FENCE_DEVICE_MISSING',
-  'FENCE_DEVICE_FAILED',
-  'FENCE_PROOF_FAILED',
-  'FENCING_FAILED',
-];
-
-function measureFencing({ view, status }: ServiceFacts): Measurement {
-  const [worst] = status.problems.filter(({ code }) => fencingCodes.includes(code));
-  const devices = createFigure('devices', view.devices.filter(({ failed }) => !failed).length);
-  if (worst === undefined) return createMeasurement('ok', 'fencing is on, and its devices answer', devices);
-  return createMeasurement(worst.code === 'FENCING_FAILED' ? 'warning' : 'critical', worst.says, devices);
+function measureFencing({ view, facts }: ServiceFacts): Measurement {
+  const [blocking] = findBlockingFencings(view, facts);
+  const all = [...findFencingProblems(view, facts), ...findFencingWarnings(view, facts)];
+  const worst = blocking ?? all.find(({ says }) => says.startsWith('no: '));
+  const devices = createFigure('devices', view.devices.filter(({ id }) => doesDeviceAnswer(view, id, facts)).length);
+  if (worst !== undefined) return createMeasurement('critical', worst.says, devices);
+  const [doubt] = all;
+  if (doubt === undefined) return createMeasurement('ok', 'fencing is on, and its devices answer', devices);
+  return createMeasurement(doubt.code === 'NOT_MEASURED' ? 'unknown' : 'warning', doubt.says, devices);
 }
 
 function measureArchive({ server }: ServiceFacts): Measurement {

@@ -3,6 +3,8 @@ import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../l
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 import { listBackupResults } from './job-findings.ts';
+import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
+import { doesDeviceAnswer } from '../status/fencing/problems.ts';
 
 /** Returns the status as JSON text. The keys are documented in docs/day-two.md, and must stay stable. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
@@ -33,7 +35,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
     paused_until: formatTime(view.pause?.until),
     fencing: {
       enabled: view.stonith,
-      devices: view.devices.map(({ id, failed }) => ({ id, answers: !failed })),
+      devices: view.devices.map(({ id }) => ({ id, answers: doesDeviceAnswer(view, id, facts) })),
       last: buildLastFencingJson(facts),
       tested: formatTime(facts.fenceProof?.atMs),
     },
@@ -49,7 +51,15 @@ function findLeastLag({ lags = [] }: FactsOutsideCib): number | undefined {
 
 function buildLastFencingJson({ fencing }: FactsOutsideCib) {
   const last = fencing?.at(-1);
-  return last && { target: last.target, action: last.action, status: last.status, ended: formatTime(last.endedMs) };
+  return (
+    last && {
+      target: last.target,
+      action: last.action,
+      status: last.status,
+      ended: formatTime(last.endedMs),
+      by_administrator: isConfirmation(last),
+    }
+  );
 }
 
 function formatTime(ms: number | undefined): string | undefined {

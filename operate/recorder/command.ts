@@ -1,5 +1,5 @@
 // The recorder: `cfha status --record`, which runs as cfha-status.service. The recorder writes the region's status into a file for the HTTP
-// endpoint, saves the history, tests the fence devices and notifies a monitoring system. Each task has a loop of its own, so a slow task
+// endpoint, saves the history and notifies a monitoring system. Each task has a loop of its own, so a slow task
 // delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
@@ -13,7 +13,7 @@ import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { buildRegionView, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
-import { parseCibadminOutput, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import {
   formatStatusRecord,
@@ -29,7 +29,6 @@ import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
-import { createFenceDeviceTester, listPowerQueries } from './fence-proof.ts';
 import { openOutbox } from './outbox.ts';
 import { buildRegionRecord } from './region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
@@ -56,7 +55,6 @@ const maxRecordedEvents = 50;
 
 /** The result of one poll of the region by the recorder. */
 type Observation = HistorySource & {
-  readonly cib: Cib;
   readonly region: RegionRecord;
   readonly warnings: readonly Warning[];
   /** The command that publishes this node's problem codes to the other nodes; undefined if the published codes are current. */
@@ -101,9 +99,7 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
     repeat(recordStatus, () =>
       'region' in recorderState.present && !recorderState.present.region.writable ? outageIntervalMs : intervalMs,
     ),
-    ...[createHistoryTask(recorderState, exec), createFenceTestTask(recorderState, exec, err), outbox.deliver].map(
-      (task) => repeat(task),
-    ),
+    ...[createHistoryTask(recorderState, exec), outbox.deliver].map((task) => repeat(task)),
     waitForStopSignal().then(() => stopped.abort()),
   ]);
   if ('node' in recorderState.present)
@@ -123,7 +119,7 @@ async function observeRegion(resource: string | undefined, exec: Exec): Promise<
     const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
     const region = buildRegionRecord(view, facts, { node, corosync: readCorosyncConf() });
     const { warnings } = judgeRegion(view, facts);
-    return { cib, view, node, region, state: facts.state, warnings, report: planProblemCodesUpdate(view, facts, node) };
+    return { view, node, region, state: facts.state, warnings, report: planProblemCodesUpdate(view, facts, node) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { problem: error.message };
@@ -185,31 +181,5 @@ function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Prom
     save();
     last.readMs = readMs;
     recorderState.timelines = (await readTimelineEnds(present, exec)) ?? recorderState.timelines;
-  };
-}
-
-/**
- * Returns the task that tests the fence devices with power state queries. The test waits while a node is absent or clients cannot write.
- * Pacemaker might then need the fence device, and some devices allow only one session.
- */
-function createFenceTestTask(recorderState: RecorderState, exec: Exec, log: Output['err']): () => Promise<void> {
-  const findStableObservation = ({ present }: RecorderState): Observation | undefined =>
-    'region' in present && present.region.writable && present.view.nodes.every(({ online }) => online)
-      ? present
-      : undefined;
-  const testIfDue = createFenceDeviceTester({
-    exec,
-    log,
-    mayQuery: () => findStableObservation(recorderState) !== undefined,
-  });
-  return async () => {
-    const observation = findStableObservation(recorderState);
-    if (observation !== undefined)
-      await testIfDue(
-        listPowerQueries(
-          observation.cib,
-          observation.view.nodes.map(({ name }) => name),
-        ),
-      );
   };
 }

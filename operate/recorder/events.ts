@@ -62,14 +62,20 @@ const debounceMs = 30_000;
 const maxEntryAgeMs = 7 * 86_400_000;
 
 /** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
-const regionWideWarningCodes = ['STANDBY_LAGGING', 'BACKUP_OLD', 'BACKUP_DAMAGED', 'RESTORE_UNPROVEN', 'SCAN_FAILED'];
+const regionWideWarningCodes = [
+  'FENCING_DEGRADED',
+  'STANDBY_LAGGING',
+  'BACKUP_OLD',
+  'BACKUP_DAMAGED',
+  'RESTORE_UNPROVEN',
+  'SCAN_FAILED',
+];
 
 /** The codes of the problems that only the affected node can detect. That node sends their events itself. */
 const nodeLocalProblemCodes = [
   ...Object.keys(statusWarnings).filter((code) => !regionWideWarningCodes.includes(code)),
   'CERTIFICATE_EXPIRES',
   'CLONE_IMPOSSIBLE',
-  'FENCE_PROOF_FAILED',
   'SLOTS_UNLIMITED',
   'SLOTS_UNUSED',
 ];

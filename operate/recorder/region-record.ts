@@ -16,6 +16,8 @@ import { judgeRegion, selectExitCode, type FactsOutsideCib } from '../status/reg
 import { formatStatusJson } from '../observation/status-json.ts';
 import { parseJson } from '../../lib/json.ts';
 import { listBackupResults } from '../observation/job-findings.ts';
+import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
+import { doesDeviceAnswer } from '../status/fencing/problems.ts';
 
 /**
  * The inputs of the status record that come from this host. `node`: the name of this node. `corosync`: undefined if corosync.conf cannot be
@@ -35,7 +37,11 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
     todo: selectExitCode(status) === 0 ? null : todo,
     ...{ rejoins, status: parseJson(formatStatusJson(view, facts, status)), ...buildOwnNodeFields(facts) },
     ...{ quorate: view.quorate, maintenance: view.maintenance },
-    fencing: { enabled: view.stonith, devices: view.devices, last: buildFencingRecord(facts) },
+    fencing: {
+      enabled: view.stonith,
+      devices: view.devices.map(({ id }) => ({ id, failed: !doesDeviceAnswer(view, id, facts) })),
+      last: buildFencingRecord(facts),
+    },
     switchover: buildSwitchoverRecord(view),
     backups: listBackupResults(view, facts.now),
     nodes: view.nodes.map((one) => buildNodeRecord(view, one, findValueForNode(addresses, one.name))),
@@ -60,7 +66,7 @@ function convertToEpochSeconds(date: Date | undefined): number | null {
 }
 
 function buildFencingRecord({ fencing }: FactsOutsideCib): RegionRecord['fencing']['last'] {
-  const last = fencing?.findLast(({ endedMs }) => endedMs !== undefined);
+  const last = fencing?.findLast((event) => event.endedMs !== undefined && !isConfirmation(event));
   return last?.endedMs === undefined ? null : { at: last.endedMs / 1000, failed: last.status === 'failed' };
 }
 

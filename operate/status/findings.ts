@@ -14,12 +14,14 @@ import {
 } from './advice/cluster-problems.ts';
 import { findOwnServerProblems, findOwnServerWarnings } from './advice/server-problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
-import { findFencingProblems } from './fencing/problems.ts';
+import { findBlockingFencings } from './fencing/failed-fencing.ts';
+import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 
 type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];
 
 /** The worst first, and a cause before its effects: the first remedy becomes the advice. */
 const problemFinders: readonly Finder<Problem>[] = [
+  findBlockingFencings,
   findChangeUnderWay,
   findLostQuorum,
   findManualPromotion,
@@ -37,6 +39,7 @@ const warningFinders: readonly Finder<Warning>[] = [
   findOwnServerWarnings,
   (view, { now }) => findBackupWarnings(view, now),
   findFailedScans,
+  findFencingWarnings,
 ];
 
 /** True if the problem is only that something could not be measured. No command refuses to work because of such a problem. */

@@ -4,6 +4,7 @@ import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
+import { findBlockingFencings } from './fencing/failed-fencing.ts';
 
 /**
  * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary. `return`: a fenced node
@@ -32,7 +33,7 @@ const maxReactionMs = 30_000;
  * without quorum, because Pacemaker then cannot act.
  */
 export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange | undefined {
-  if (view.maintenance || !view.quorate) return undefined;
+  if (view.maintenance || !view.quorate || findBlockingFencings(view, facts).length > 0) return undefined;
   return (
     findOngoingFencing(view, facts) ??
     findRoleChange(view) ??

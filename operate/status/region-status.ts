@@ -136,5 +136,5 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
 
 function describeWhyFailoverIsReady(view: View, facts: FactsOutsideCib): string {
   const names = listStreamingStandbys(view).map(({ name }) => name);
-  return `yes: ${names.join(', ')} streams; ${describeReadyFencing(facts)}; the cluster has quorum`;
+  return `yes: ${names.join(', ')} streams; ${describeReadyFencing(view, facts)}; the cluster has quorum`;
 }

@@ -7,8 +7,8 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
-import { watcherName } from '../../meta/watcher.ts';
-import { queryPower } from '../recorder/fence-proof.ts';
+import { watcherDirectory, watcherName } from '../../meta/watcher.ts';
+import { queryPower } from '../fencing/power-query.ts';
 import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
 import { findFenceablePrimary, parseLinkChange } from './rules.ts';
@@ -61,7 +61,9 @@ async function fenceIfPoweredOff(context: WatcherContext, isStillLost: () => boo
   if (queries.length === 0) return true;
   const [history, ...powers] = await Promise.all([
     exec({ argv: fenceHistoryArgv, timeoutMs: 10_000 }),
-    ...queries.map((query) => queryPower(query, exec, readQueryTimeoutSeconds())),
+    ...queries.map((query) =>
+      queryPower(query, exec, { seconds: readQueryTimeoutSeconds(), directory: watcherDirectory }),
+    ),
   ]);
   const isUnfenced = history.code === 0 && !hasRecentFencing(parseFenceHistory(history), target, timeOfDayMs());
   if ([isUnfenced, isStillLost(), ...powers.map(({ power }) => power === 'off')].every(Boolean))

@@ -1,10 +1,10 @@
 // Decides which answers of fence devices prove that a node is powered off. Also decides when the watcher may reboot such a node by fencing.
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { isSbdDevice, listNodePlugs } from '../../lib/pacemaker/fence-device.ts';
+import { listNodePlugs, usesDisk } from '../../lib/pacemaker/fence-device.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
+import { listPowerQueries, type PowerQuery } from '../fencing/power-query.ts';
 
 /**
  * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if the
@@ -13,12 +13,16 @@ import { listPowerQueries, type PowerQuery } from '../recorder/fence-proof.ts';
  */
 export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
-  const plugs = descendants(cib.resources, 'primitive')
+  const devices = descendants(cib.resources, 'primitive')
     .map(readPrimitive)
-    .flatMap((one) => (one.agent.startsWith('stonith:') ? listNodePlugs(one, node) : []));
-  // A plug is an outlet or a machine that a fence device switches. A query covers only the node's first plug of a device, and only a device
-  // that reports the power state. With fewer queries than plugs, an unchecked plug might still power the node.
-  const queries = listPowerQueries(cib, [node]).filter(({ device }) => !isSbdDevice(device));
+    .filter(({ agent }) => agent.startsWith('stonith:'));
+  const plugs = devices.flatMap((device) => listNodePlugs(device, node));
+  // A plug is an outlet or a machine that a fence device switches. With fewer queries than plugs, an unchecked plug might still power the
+  // node. The queries run at the same time, and a device may allow only one session.
+  const queries = listPowerQueries(
+    devices.filter((device) => !usesDisk(device) && listNodePlugs(device, node).length === 1),
+    [node],
+  );
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
 }
 

@@ -65,7 +65,16 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
     },
   );
   const worst = status.problems.find(({ todo }) => todo !== '')?.todo;
-  return { steps, first: worst ?? steps.find(({ command }) => command !== undefined)?.command };
+  const first = worst ?? steps.find(({ command }) => command !== undefined)?.command;
+  const blocking = facts.reported?.find(({ code, says }) => code === 'FENCING_FAILED' && says.startsWith('no: '));
+  return blocking === undefined
+    ? { steps, first }
+    : { steps: steps.map((step) => deferTo(blocking, step)), first: blocking.command };
+}
+
+/** While a fencing fails, Pacemaker recovers nothing, and the lost node runs no command. So no other remedy can work yet. */
+function deferTo({ command }: DiagnosedProblem, step: JudgedStep): JudgedStep {
+  return step.verdict === 'broken' ? { ...step, command, found: step.found.map((one) => ({ ...one, command })) } : step;
 }
 
 /**

@@ -96,7 +96,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.5',
     says: 'the cluster has quorum, and every node can be fenced',
-    codes: ['QUORUM_NOW', 'QUORUM_LOST', 'FENCING_ENABLED', 'FENCING_EVERY_NODE', 'FENCING_DEVICE', 'FENCING_ANSWERS', 'FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_FAILED', 'FENCE_PROOF_FAILED', 'FENCING_FAILED'],
+    codes: ['QUORUM_NOW', 'QUORUM_LOST', 'FENCING_ENABLED', 'FENCING_EVERY_NODE', 'FENCING_DEVICE', 'FENCING_ANSWERS', 'FENCING_OFF', 'FENCE_DEVICE_MISSING', 'FENCE_DEVICE_FAILED', 'FENCE_DEVICE_UNUSABLE', 'FENCING_DEGRADED', 'FENCE_PROOF_FAILED', 'FENCING_FAILED'],
     command: 'pcs stonith status, on NODE',
   },
   {

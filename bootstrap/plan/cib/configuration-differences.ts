@@ -12,6 +12,7 @@ import { parameters, type ParameterDeclaration } from '../../../meta/parameters.
 import type { FencingLevel } from '../../inventory/fence-devices.ts';
 import type { DesiredResource, DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
+import { findFencePlacementDifferences } from './fence-placement-differences.ts';
 
 export type CibDifference = {
   readonly descriptions: readonly string[];
@@ -30,6 +31,7 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
     ),
     ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, found.resources[resource.id])),
     ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
+    ...findFencePlacementDifferences(wanted, found),
     ...findCloneDifferences(wanted.clone, found),
     ...wanted.constraints
       .filter((constraint) => !found.constraints.some((other) => hasWantedValues(constraint, other)))

@@ -6,6 +6,7 @@ import { child, children, getElementId, readNvpairs, type Element, type Values }
 import { parseCib, readPrimitive } from './sections.ts';
 import { streamsFromOtherSite } from './site-role.ts';
 import { parseScore } from './values.ts';
+import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
 
@@ -25,6 +26,7 @@ export type Configuration = {
   readonly constraints: readonly Values[];
   /** The fencing levels of the nodes. `devices`: the ids of the fence devices, separated by commas. */
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
+  readonly fenceSetup?: FenceSetup;
   readonly properties: Values;
   readonly resourceDefaults: Values;
   /**
@@ -45,7 +47,8 @@ export const emptyConfiguration: Configuration = {
 
 /** Returns the configuration of a CIB. Throws `OperationalError` if the text is not a CIB, or has no configuration. */
 export function parseCibConfiguration(xml: string): Configuration {
-  const { configuration, resources, constraints, properties, resourceDefaults } = parseCib(xml);
+  const cib = parseCib(xml);
+  const { configuration, resources, constraints, properties, resourceDefaults } = cib;
   if (configuration === undefined) throw new OperationalError('the CIB has no configuration');
   const clones = children(resources, 'clone');
   const primitives = [...children(resources, 'primitive'), ...clones.flatMap((clone) => children(clone, 'primitive'))];
@@ -70,6 +73,8 @@ export function parseCibConfiguration(xml: string): Configuration {
       const { target = '', index = '', devices = '' } = attributes;
       return { target, index, devices };
     }),
+    // Without the time, a ban with an end counts even after that end.
+    fenceSetup: readFenceSetup(cib, 0),
     properties: normalizePropertyNames(properties),
     resourceDefaults,
     ...(streamsFromOtherSite(resources) ? { followsSite: true } : {}),

@@ -7,7 +7,6 @@ import { children, descendants, getElementId, readNvpairs, type Element, type Va
 import {
   sumFailCounts,
   hasFailed,
-  hasFailedStart,
   listHistoryEntries,
   isMonitored,
   isResourceRunning,
@@ -22,8 +21,11 @@ import { readSiteRole, type SiteRole } from './site-role.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
-import { isTrue, isWatchdogFencingEnabled, parseRole, parseScore } from './values.ts';
+import { isTrue, parseRole, parseScore } from './values.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
+import { hasWatchdogLevels } from '../fencing/levels.ts';
+import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
+import { readDeviceState, type DeviceState } from '../fencing/device-state.ts';
 
 export type NodeView = {
   readonly name: string;
@@ -32,6 +34,8 @@ export type NodeView = {
   readonly corosyncId?: string;
   /** True if the node has left the cluster without a shutdown, and Pacemaker has not fenced it yet. */
   readonly lost?: boolean;
+  /** True if the node has been absent since the cluster started, and Pacemaker has not fenced it yet. */
+  readonly unseen?: boolean;
   /** True in Pacemaker's standby mode, in which a node runs no resources. */
   readonly standby: boolean;
   readonly role: 'Promoted' | 'Unpromoted' | undefined;
@@ -93,7 +97,8 @@ export type View = {
   readonly stonith: boolean;
   /** Set if the nodes fence by their watchdogs (diskless sbd), and so need no device. */
   readonly watchdogFencing?: true;
-  readonly devices: readonly { readonly id: string; readonly failed: boolean }[];
+  readonly devices: readonly DeviceState[];
+  readonly fenceSetup: FenceSetup;
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
   /** The location constraints on the resource's clone, for all roles or only for the promoted role. Preferences are included. */
@@ -124,7 +129,6 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
   const cloneId = clone === undefined ? resource : getElementId(clone);
   const cluster = buildCluster(cib, resource);
   const states = children(status, 'node_state');
-  const devices = primitives.filter(({ agent }) => agent.startsWith('stonith:'));
   const nodes = Object.values(cluster.nodes).map((node) => buildNodeView(node, states, resource));
   const { master_ip: masterIp = '' } = parameters;
   const vip = findClientVip({ resources, constraints, database: [resource, cloneId], masterIp });
@@ -139,17 +143,10 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     siteRole: readSiteRole(cib),
     schedule: readSchedule(options),
     stonith: cluster.fencing,
-    ...readWatchdogFencing(cib, nodes.length),
-    devices: devices.map(({ id }) => ({ id, failed: hasDeviceFailed(states, id) })),
+    ...readFencing(cib, nodes, now),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     bans: listLocationConstraints(constraints, cloneId),
   };
-}
-
-/** Returns true if the last operation of a fence device has failed, or if the device runs nowhere after a failed start. */
-function hasDeviceFailed(states: readonly Element[], id: string): boolean {
-  const runs = states.some((state) => isResourceRunning(state, id));
-  return states.some((state) => hasFailed(state, id) || (!runs && hasFailedStart(state, id)));
 }
 
 /** The most by which another node's clock is assumed to be behind this node's clock: one hour. */
@@ -198,7 +195,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
   return {
     ...{ name, online, role, attributes: all },
     ...(state === undefined ? {} : { corosyncId: getElementId(state) }),
-    ...(!online && node.expected === 'member' ? { lost: true } : {}),
+    ...(online ? {} : { member: { lost: true }, unknown: { unseen: true }, down: {} }[node.expected ?? 'unknown']),
     standby: isTrue(all['standby']),
     failures: sumFailCounts(of.reboot, resource),
     reason: reason === 'Simulated failure' ? asyncmonFailureExplanation : reason,
@@ -287,10 +284,13 @@ export function isLastSynchronousStandby(view: View, name: string): boolean {
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
 }
 
-/**
- * Sets `watchdogFencing` if diskless sbd is enabled and the cluster has more than two nodes. With diskless sbd, a node fences itself when
- * it loses quorum. In a two-node cluster each node keeps quorum alone, so that cluster needs a fence device.
- */
-function readWatchdogFencing({ properties }: Cib, nodeCount: number): Pick<View, 'watchdogFencing'> {
-  return nodeCount > 2 && isWatchdogFencingEnabled(properties) ? { watchdogFencing: true } : {};
+function readFencing(
+  cib: Cib,
+  nodes: readonly NodeView[],
+  now: number,
+): Pick<View, 'devices' | 'fenceSetup' | 'watchdogFencing'> {
+  const fenceSetup = readFenceSetup(cib, now);
+  const online = nodes.filter((node) => node.online).map(getNodeName);
+  const devices = fenceSetup.devices.map(({ id }) => readDeviceState(cib, id, online));
+  return { fenceSetup, devices, ...(hasWatchdogLevels(fenceSetup) ? { watchdogFencing: true } : {}) };
 }

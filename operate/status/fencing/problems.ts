@@ -1,29 +1,76 @@
-// Whether a lost node could be fenced, for `cfha status`.
-import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+// Whether a lost node could be fenced, for `cfha status`. Pure.
+import { findPrimaryNode, getNodeName, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { FenceProof } from '../../../lib/pacemaker/fence-device.ts';
-import type { FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
-import type { Problem } from '../../../meta/status-problems.ts';
+import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
+import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
+import type { Problem, Warning } from '../../../meta/status-problems.ts';
+import { deviceTestsTopic, maxTestAgeSeconds } from '../../fencing/topics.ts';
+import { readTopic, type Measurements } from '../../measurements/topic.ts';
 import { formatLocalTime } from '../pause-text.ts';
+import { judgeFencingOf } from './devices.ts';
+import { findBlockingFencings, findPastFencingFailures, type FenceHistoryFacts } from './failed-fencing.ts';
 
-export type FencingFacts = {
-  /** All recorded fencings, the oldest first. */
-  readonly fencing: readonly FenceEvent[] | undefined;
-  /** The result of this node's last test of the fence devices. */
+export type FencingFacts = FenceHistoryFacts & {
+  /** This node's last test of a fence device. */
   readonly fenceProof?: FenceProof | undefined;
+  readonly measurements?: Measurements | undefined;
+  readonly now: Date;
 };
 
+const isMeasured = ({ code }: Problem): boolean => code !== 'NOT_MEASURED';
+
+/** A standby that cannot be fenced is a problem too: after its loss, Pacemaker recovers nothing, and synchronous commits wait. */
 export function findFencingProblems(view: View, facts: FencingFacts): readonly Problem[] {
-  return [
-    ...findMissingFencing(view),
-    ...findFailedDevices(view),
-    ...findFenceTestProblems(facts),
-    ...findFencingProblem(facts.fencing),
-  ];
+  const missing = findMissingFencing(view);
+  if (missing.length > 0) return missing;
+  const defects = view.nodes.flatMap(({ name: target, role }) => {
+    const { level, defects: all } = judgeFencingOf({ view, target, measurements: facts.measurements });
+    return level === undefined ? all.filter((one) => role === 'Promoted' || isMeasured(one)) : [];
+  });
+  return [...removeRepeated(defects), ...findPastFencingFailures(view, facts)];
 }
 
-export function describeReadyFencing({ fencing }: FencingFacts): string {
-  const last = findLastFencing(fencing);
-  return `fencing is on and its devices answer (${last === undefined ? 'never used' : `last: ${describeFencing(last)}`})`;
+/** Returns the defects of levels for which another level steps in. */
+export function findFencingWarnings(view: View, { measurements }: FencingFacts): readonly Warning[] {
+  const defects = view.nodes
+    .map(({ name: target }) => judgeFencingOf({ view, target, measurements }))
+    .flatMap(({ level, defects: all }) => (view.stonith && level !== undefined ? all.filter(isMeasured) : []));
+  return removeRepeated(defects).map((defect) => ({
+    ...defect,
+    code: 'FENCING_DEGRADED',
+    says: `${defect.says.replace(/^no: /, '')}; another fencing level still works`,
+  }));
+}
+
+function removeRepeated(problems: readonly Problem[]): readonly Problem[] {
+  return [...new Map(problems.map((problem) => [problem.says, problem])).values()];
+}
+
+/** Returns false if Pacemaker's monitor, a node's test or the fencing that is under way contradicts the device. */
+export function doesDeviceAnswer(view: View, id: string, facts: FencingFacts): boolean {
+  const tests = view.nodes.map((node) => readTopic(facts.measurements, node, deviceTestsTopic));
+  const levels = findBlockingFencings(view, facts).flatMap(({ node = '' }) =>
+    listFenceLevels(view.fenceSetup, node, []),
+  );
+  return ![
+    view.devices.some((device) => device.id === id && device.failed),
+    view.fenceSetup.devices.some((device) => device.id === id && device.disabled),
+    tests.some((test) => 'value' in test && test.value.devices[id]?.failure !== undefined),
+    levels.flat().some((step) => step.id === id),
+  ].includes(true);
+}
+
+/** Describes the evidence that the primary could be fenced. */
+export function describeReadyFencing(view: View, { fencing, measurements }: FencingFacts): string {
+  const target = getNodeName(findPrimaryNode(view));
+  const { level = [] } = judgeFencingOf({ view, target, measurements });
+  const evidence = level.map(({ id, executors }) =>
+    id === watchdogDeviceId
+      ? `${target} would be fenced by its watchdog`
+      : `the fence device ${id} has answered ${executors.join(', ')} within the last ${maxTestAgeSeconds} s`,
+  );
+  const last = fencing?.findLast(({ status }) => status !== 'pending');
+  return `${evidence.join(', ')}${last === undefined ? '' : ` (last: ${describeFencing(last)})`}`;
 }
 
 function findMissingFencing({ stonith, devices, watchdogFencing }: View): readonly Problem[] {
@@ -36,49 +83,14 @@ function findMissingFencing({ stonith, devices, watchdogFencing }: View): readon
       },
     ];
   if (devices.length > 0 || watchdogFencing === true) return [];
-  return [
-    {
-      code: 'FENCE_DEVICE_MISSING',
-      says: 'no: the cluster has no fence device',
-      todo: 'create one: pcs stonith create …',
-    },
-  ];
+  const todo = 'cfha bootstrap REGION.yaml; without a region file, create a fence device';
+  return [{ code: 'FENCE_DEVICE_MISSING', says: 'no: the cluster has no fence device', todo }];
 }
 
-function findFailedDevices({ devices }: View): readonly Problem[] {
-  return devices
-    .filter(({ failed }) => failed)
-    .map(({ id }) => ({
-      code: 'FENCE_DEVICE_FAILED',
-      says: `no: the fence device ${id} does not answer`,
-      todo: `find the cause in pacemaker.log and repair it; then pcs stonith cleanup ${id}`,
-    }));
-}
-
-function findFenceTestProblems({ fenceProof }: FencingFacts): readonly Problem[] {
-  const todo = 'correct the fence device (journalctl -t cfha-status), then on each node: systemctl restart cfha-status';
-  return (fenceProof?.failures ?? []).map(({ node, says }) => ({
-    code: 'FENCE_PROOF_FAILED',
-    node,
-    says: `no: ${says}`,
-    todo,
-  }));
-}
-
-function findFencingProblem(fencing: FencingFacts['fencing']): readonly Problem[] {
-  const last = findLastFencing(fencing);
-  if (last?.status !== 'failed') return [];
-  const { target: node } = last;
-  const says = `unsure: the last fencing failed (${describeFencing(last)})`;
-  return [{ code: 'FENCING_FAILED', node, says, todo: 'pcs stonith history' }];
-}
-
-/** Returns the last fencing that has ended. */
-function findLastFencing(fencing: FencingFacts['fencing']): FenceEvent | undefined {
-  return fencing?.findLast(({ status }) => status !== 'pending');
-}
-
-function describeFencing({ action, target, status, endedMs }: FenceEvent): string {
+function describeFencing(event: FenceEvent): string {
+  const { action, target, status, endedMs } = event;
   const at = endedMs === undefined ? '' : ` at ${formatLocalTime(endedMs)}`;
-  return `${action} of ${target}${at}: ${status}`;
+  return isConfirmation(event)
+    ? `an administrator confirmed ${target} off${at}`
+    : `${action} of ${target}${at}: ${status}`;
 }

@@ -34,7 +34,14 @@ export const standby = (name: string, changes: Changes = {}): NodeView =>
 
 /** A healthy region: db1 is the primary, db2 its standby. */
 export function aView(changes: Partial<View> = {}): View {
+  const ids = changes.devices?.map(({ id }) => id) ?? ['fencing'];
+  const device = { agent: 'stonith:fence_vmware_soap', attributes: {}, disabled: false, bans: {}, ownConstraints: [] };
   return {
+    fenceSetup: {
+      nodes: changes.nodes?.map(({ name }) => name) ?? ['db1', 'db2'],
+      devices: ids.map((id) => ({ ...device, id })),
+      ...{ topology: {}, watchdog: changes.watchdogFencing === true },
+    },
     ...{
       resource: 'pg',
       clone: 'pg-clone',

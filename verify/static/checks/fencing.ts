@@ -4,6 +4,7 @@ import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
 import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
+import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
 
 const redHatPolicyCitation = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
 
@@ -43,18 +44,20 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_EVERY_NODE',
     severity: 'critical',
     asks: 'configuration',
-    says: 'every node has a fence device',
+    says: 'every node has an enabled fence device that another node may use',
     source: redHatPolicyCitation,
     judge: ({ cib }) =>
-      cib.view.watchdogFencing === true
-        ? passIf(true, 'every node fences itself by its watchdog (diskless sbd)')
-        : failIfProblems(
-            listNodeNames(cib)
-              .filter((node) => listFenceDevices(cib).every((device) => findFirstPlug(device, node) === undefined))
-              .map((node) => `no device fences ${node}`),
-            ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
+      failIfProblems(
+        [
+          ...new Set(
+            listNodeNames(cib).flatMap((node) => listFenceObstacles(cib.view.fenceSetup, node).map(({ says }) => says)),
           ),
-    remedy: 'pcs stonith create …, or add the node to pcmk_host_map',
+        ],
+        ...listFenceDevices(cib).map(({ id, agent }) => `${id} (${agent})`),
+        ...(cib.view.watchdogFencing === true ? ['every node fences itself by its watchdog (diskless sbd)'] : []),
+      ),
+    remedy:
+      'pcs stonith create …, pcs stonith enable DEVICE, pcs constraint delete ID, or add the node to pcmk_host_map',
   },
   {
     code: 'FENCING_DISTINCT',

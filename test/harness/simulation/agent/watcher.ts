@@ -19,7 +19,7 @@ function buildView(world: World, { copy }: Node): View {
   return {
     ...{ resource: 'pg', clone: 'pg-clone', parameters: {}, meta: { 'migration-threshold': '1' }, nodes },
     ...{ quorate: true, maintenance: false, permanentMaintenance: [], stonith: true },
-    ...{ devices: [], vip: undefined, bans: [] },
+    ...{ devices: [], fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false }, vip: undefined, bans: [] },
   };
 }
 

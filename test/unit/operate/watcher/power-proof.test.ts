@@ -16,7 +16,12 @@ it.each([
   ['one plug', onePlug, {}, ['1']],
   ['two devices', onePlug + formatDevice({ pcmk_host_map: 'db1:7' }), {}, ['1', '7']],
   ['two plugs', formatDevice({ pcmk_host_map: 'db1:1,2' }), {}, []],
-  ['a device with a hidden password', onePlug + formatDevice({ pcmk_host_map: 'db1:7', password: 'lrm://' }), {}, []],
+  [
+    'a device with a hidden password',
+    onePlug + formatDevice({ pcmk_host_map: 'db1:7', password: 'lrm://' }),
+    {},
+    ['1', '7'],
+  ],
   ['sbd, which reports no power state', onePlug.replace('fence_apc', 'fence_sbd'), {}, []],
   ['stonith-action=off', onePlug, { 'stonith-action': 'off' }, []],
 ])('with %s, the proof queries the right plugs', (...[, devices, properties, plugs]) => {

@@ -14,6 +14,7 @@ describe('a configuration', () => {
     expect(parseCibConfiguration(xml)).toEqual({
       properties: { 'stonith-enabled': 'true' },
       levels: [],
+      fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false },
       resourceDefaults: {},
       resources: {
         vip: {

@@ -1,0 +1,94 @@
+// Tests the fence devices from this node, by asking them for the power state of the other nodes. The test switches nothing. Pacemaker's own
+// monitor of a device is not enough: it runs on one node only, and does not test the names of the machines.
+import { stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { canConnect } from '../../lib/host/network/port-probe.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import { findNode, getNodeName } from '../../lib/pacemaker/cib/region-view.ts';
+import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
+import { locateAgent, revealSecrets, type Device } from './device-files.ts';
+import { listPowerQueries, queryPower, type PowerQuery } from './power-query.ts';
+import { findTestDirectory, readAskedMs, saveFenceTestResult } from './test-files.ts';
+import { isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
+import { deviceTestsTopic, type DeviceTest, type DeviceTests } from './topics.ts';
+import { reportsState } from '../../lib/pacemaker/fence-device.ts';
+
+/** Pacemaker's default limit for a fencing. */
+const querySeconds = 60;
+
+export function createDeviceTester(): Measurer<DeviceTests> {
+  const tests = new Map<string, LastTest>();
+  const measure = async (context: MeasureContext): Promise<DeviceTests> => {
+    const { view, node } = context;
+    const devices = view.fenceSetup.devices.filter(
+      (device) => reportsState(device) && !device.disabled && !(getNodeName(findNode(view, node)) in device.bans),
+    );
+    // Some devices allow only one session, which Pacemaker needs for a lost node.
+    if (!view.nodes.some(({ lost }) => lost))
+      await Promise.all(
+        devices.map(async (device) => tests.set(device.id, await testIfDue(device, tests.get(device.id), context))),
+      );
+    const current = [...tests].filter(
+      ([id, last]) => devices.some((one) => one.id === id) && isCurrent(last, monotonicMs()),
+    );
+    return {
+      unit: basename(findTestDirectory()),
+      devices: Object.fromEntries(current.map(([id, { result }]) => [id, result])),
+    };
+  };
+  return { topic: deviceTestsTopic, intervalMs: 5000, limitMs: 25_000, measure };
+}
+
+async function testIfDue(
+  device: Device,
+  last: LastTest | undefined,
+  { view, node, exec }: MeasureContext,
+): Promise<LastTest> {
+  const others = view.nodes.filter((one) => one.online && one !== findNode(view, node)).map(({ name }) => name);
+  const closedPort = await findClosedPort(device);
+  const hasFailed = view.devices.some(({ id, failed }) => id === device.id && failed);
+  const circumstances = JSON.stringify([others, closedPort, hasFailed, ...(await inspectFiles(device))]);
+  if (last !== undefined && !isTestDue(last, { nowMs: monotonicMs(), askedMs: readAskedMs(), circumstances }))
+    return last;
+  const { longestMs, ...result } = await testDevice(listPowerQueries([device], others), exec, closedPort);
+  saveFenceTestResult({ atMs: timeOfDayMs(), longestMs });
+  const failures = result.failure === undefined ? 0 : (last?.failures ?? 0) + 1;
+  return { result, circumstances, failures, endedMs: monotonicMs() };
+}
+
+/** Runs the queries one after the other until one fails, so a wrong password costs one login. */
+export async function testDevice(
+  queries: readonly PowerQuery[],
+  exec: Exec,
+  closedPort?: string,
+): Promise<DeviceTest & { readonly longestMs: number }> {
+  const options = { seconds: querySeconds, directory: findTestDirectory() };
+  let longestMs = 0;
+  for (const query of queries) {
+    const beganMs = monotonicMs();
+    const { power, problem = 'the machine is off' } = await queryPower(query, exec, options);
+    longestMs = Math.max(longestMs, Math.round(monotonicMs() - beganMs));
+    if (power === 'on') continue;
+    const { node, plug } = query;
+    const cause = closedPort === undefined ? problem : `${closedPort} is not reachable (${problem})`;
+    return { on: [], failure: { node, says: `does not report ${node} (${plug}) as on: ${cause}` }, longestMs };
+  }
+  return { on: [...new Set(queries.map(({ node }) => node))], longestMs };
+}
+
+/** Returns what changes when the options, the password or the agent's program change. */
+async function inspectFiles(device: Device): Promise<readonly unknown[]> {
+  return [await revealSecrets(device), await stat(locateAgent(device)).then(({ ctimeMs }) => ctimeMs, String)];
+}
+
+/**
+ * Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process nor a login. It only
+ * starts a test, because the agent might use a proxy.
+ */
+async function findClosedPort({ agent, attributes }: Device): Promise<string | undefined> {
+  const { ipaddr, ip = ipaddr, ipport = agent.endsWith('_pve') ? '8006' : '443' } = attributes;
+  if (ip === undefined || !/_(vmware_\w+|redfish|rhevm|cisco_ucs|pve)$/.test(agent)) return undefined;
+  const isOpen = await canConnect({ host: ip.replaceAll(/[[\]]/g, ''), port: Number(ipport) }, 3000);
+  return isOpen ? undefined : `${ip}:${ipport}`;
+}

@@ -1,0 +1,61 @@
+// Reads Pacemaker's history of fencing, and the error of a fence agent that has failed on this node.
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fence-history.ts';
+import { parseLoggedAgentError } from '../../lib/pacemaker/fencing/agent-error.ts';
+import type { Measurer } from '../measurements/measurer.ts';
+import { findBlockingFencings, listFailedFencings, type FenceHistoryFacts } from '../status/fencing/failed-fencing.ts';
+import { revealSecrets } from './device-files.ts';
+import { agentErrorTopic } from './topics.ts';
+import type { Problem } from '../../meta/status-problems.ts';
+import { readRegion } from '../command-run.ts';
+
+const limitMs = 1500;
+/** An agent's output belongs to a failed fencing if it was logged at most this long before the fencing's end. */
+const attemptSeconds = 60;
+
+export async function readFenceHistory(view: View, exec: Exec): Promise<FenceHistoryFacts> {
+  const history = await exec({ argv: fenceHistoryArgv, timeoutMs: limitMs });
+  if (history.code !== 0) return { fencing: undefined };
+  const fencing = parseFenceHistory(history);
+  const failure = listFailedFencings(fencing).at(-1);
+  return { fencing, fenceAgentError: failure && (await readAgentError(failure, view, exec)) };
+}
+
+export async function readBlockingFencings(resource: string, exec: Exec): Promise<readonly Problem[]> {
+  const view = await readRegion(exec, resource);
+  return findBlockingFencings(view, { ...(await readFenceHistory(view, exec)), now: new Date() });
+}
+
+async function readAgentError({ endedMs = 0 }: FenceEvent, view: View, exec: Exec): Promise<string | undefined> {
+  const ended = Math.ceil(endedMs / 1000);
+  const period = [`--since=@${ended - attemptSeconds}`, `--until=@${ended + 2}`];
+  const { stdout } = await exec({
+    argv: [
+      'journalctl',
+      '--merge',
+      '--output=cat',
+      '--priority=warning',
+      ...period,
+      '_SYSTEMD_UNIT=pacemaker.service',
+      '_UID=0',
+    ],
+    timeoutMs: limitMs,
+  });
+  const devices = await Promise.all(view.fenceSetup.devices.map(revealSecrets));
+  return parseLoggedAgentError(
+    stdout,
+    devices.flatMap(({ secrets }) => secrets),
+  );
+}
+
+/** Tells the other remaining nodes why a lost node is not fenced. */
+export const agentErrorMeasurer: Measurer<string> = {
+  topic: agentErrorTopic,
+  intervalMs: 3000,
+  limitMs: 10_000,
+  measure: async ({ view, exec }) =>
+    view.nodes.length > 2 && view.nodes.some(({ lost }) => lost)
+      ? (await readFenceHistory(view, exec)).fenceAgentError
+      : undefined,
+};

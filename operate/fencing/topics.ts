@@ -1,0 +1,32 @@
+// What a node publishes about fencing.
+import * as z from 'zod';
+import type { Topic } from '../measurements/topic.ts';
+
+/** A successful test of a device is published for this time. */
+export const maxTestAgeSeconds = 90;
+
+const testSchema = z.object({
+  /** The nodes that the device has reported as on. */
+  on: z.array(z.string()),
+  /** The query at which the test has ended. */
+  failure: z.object({ node: z.string(), says: z.string() }).optional(),
+});
+
+/** `unit`: the service whose restart repeats the tests. */
+const testsSchema = z.object({ unit: z.string().regex(/^[\w-]+$/), devices: z.record(z.string(), testSchema) });
+
+export type DeviceTest = z.infer<typeof testSchema>;
+export type DeviceTests = z.infer<typeof testsSchema>;
+
+export const deviceTestsTopic: Topic<DeviceTests> = {
+  name: 'fence',
+  subject: 'the fence devices',
+  schema: testsSchema,
+};
+
+/** Only the node that has run a fence agent has its error in the journal. */
+export const agentErrorTopic: Topic<string> = {
+  name: 'fence_error',
+  subject: 'the failed fencing',
+  schema: z.string(),
+};

@@ -1,0 +1,104 @@
+// Finds the fencings that have failed, with the fence agent's error and the next step. Pure.
+import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
+import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import type { Problem } from '../../../meta/status-problems.ts';
+import { agentErrorTopic } from '../../fencing/topics.ts';
+import { readTopic, type Measurements } from '../../measurements/topic.ts';
+import { formatLocalTime } from '../pause-text.ts';
+
+export type FenceHistoryFacts = {
+  /** All recorded fencings, the oldest first. */
+  readonly fencing: readonly FenceEvent[] | undefined;
+  /** What the fence agent has printed at the last failed fencing, if it ran on this node. */
+  readonly fenceAgentError?: string | undefined;
+};
+
+type Facts = FenceHistoryFacts & { readonly measurements?: Measurements | undefined; readonly now: Date };
+
+/** A pending fencing repeats a failed one that is younger than this. An older failure belongs to another incident. */
+const maxRetryMs = 300_000;
+
+export function describeConfirmOff(node: string): string {
+  return `make sure by other means that ${node} is off and stays off, then: cfha confirm-off ${node}`;
+}
+
+/** True if the node is absent, and Pacemaker has no proof that it is off. */
+export const awaitsFencing = ({ lost, unseen }: NodeView): boolean => lost === true || unseen === true;
+
+/** Returns each node's last attempt by a device, if that has failed. An administrator's confirmation repairs no device. */
+export function listFailedFencings(fencing: readonly FenceEvent[] = []): readonly FenceEvent[] {
+  const attempts = fencing.filter((event) => event.status !== 'pending' && !isConfirmation(event));
+  return attempts.filter(
+    (event) =>
+      event.status === 'failed' && event === attempts.findLast(({ target }) => isSameNode(target, event.target)),
+  );
+}
+
+/** True if Pacemaker still needs the fencing that has failed. */
+function isBlocking(view: View, { target, endedMs = 0 }: FenceEvent, { fencing = [], now }: Facts): boolean {
+  const node = findNode(view, target);
+  if (node === undefined || !view.stonith) return false;
+  const isRecent = now.getTime() - endedMs < maxRetryMs;
+  const isPending = fencing.some((one) => one.status === 'pending' && isSameNode(one.target, target));
+  return isFencingNeeded(node, { isRecent, isPending });
+}
+
+/** A node that is online needs a fencing after a failed stop, or if its storage hangs. */
+function isFencingNeeded(
+  node: NodeView,
+  { isRecent, isPending }: Readonly<Record<'isRecent' | 'isPending', boolean>>,
+): boolean {
+  return node.online ? isRecent && (isPending || node.failing) : awaitsFencing(node) && (isRecent || !isPending);
+}
+
+/** Returns a problem for each node without whose fencing the cluster cannot continue. Without quorum, the quorum comes first. */
+export function findBlockingFencings(view: View, facts: Facts): readonly Problem[] {
+  return listFailedFencings(facts.fencing)
+    .filter((event) => view.quorate && isBlocking(view, event, facts))
+    .map((event) => ({
+      code: 'FENCING_FAILED',
+      node: event.target,
+      says: `no: ${describeFailure(view, event, facts)}. The cluster cannot continue until ${event.target} is known to be off`,
+      todo: `${describeConfirmOff(event.target)}. Or repair the fence device${listFenceObstacles(
+        view.fenceSetup,
+        event.target,
+      )
+        .slice(0, 1)
+        .map(({ todo }) => `: ${todo}`)
+        .join('')}`,
+    }));
+}
+
+/** Returns the failures that block nothing now. A device that answers again may still lack the right to switch a machine off. */
+export function findPastFencingFailures(view: View, facts: Facts): readonly Problem[] {
+  return listFailedFencings(facts.fencing)
+    .filter((event) => !isBlocking(view, event, facts))
+    .map((event) => ({
+      code: 'FENCING_FAILED',
+      node: event.target,
+      says: `unsure: ${describeFailure(view, event, facts)}`,
+      todo: `when the fence device is repaired: pcs stonith history cleanup ${event.target}`,
+    }));
+}
+
+function describeFailure(view: View, event: FenceEvent, facts: Facts): string {
+  const { target, endedMs, reason } = event;
+  const obstacles = listFenceObstacles(view.fenceSetup, target).map(({ says }) => says);
+  const causes = obstacles.length > 0 ? obstacles : [findAgentError(view, event, facts), reason].filter(Boolean);
+  const cause =
+    causes.join('; ') || `the fence agent's error is in Pacemaker's journal on ${event.delegate ?? event.origin}`;
+  return `no fence device could fence ${target}${endedMs === undefined ? '' : ` at ${formatLocalTime(endedMs)}`} (${cause})`;
+}
+
+/** The agent's error is read only for the latest failure. */
+function findAgentError(
+  { nodes }: View,
+  event: FenceEvent,
+  { fencing, fenceAgentError, measurements }: Facts,
+): string | undefined {
+  if (event !== listFailedFencings(fencing).at(-1)) return undefined;
+  const published = nodes.map((node) => readTopic(measurements, node, agentErrorTopic));
+  return fenceAgentError ?? published.find((reading) => 'value' in reading)?.value;
+}
