@@ -43,11 +43,17 @@ type Extra = {
   readonly env?: Readonly<Record<string, string>>;
   readonly about?: Readonly<Record<string, readonly string[]>>;
   readonly limitMs?: number;
+  /** Ends an endless loop of upstream's agent early, and is no limit for ours. */
+  readonly upstreamLimitMs?: number;
   readonly ours?: number;
   readonly upstream?: number;
   readonly exit?: number;
   readonly says?: string;
 };
+
+function selectLimitMs({ agent }: Side, { limitMs = 60_000, upstreamLimitMs = limitMs }: Extra = {}): number {
+  return agent === 'upstream' ? upstreamLimitMs : limitMs;
+}
 
 function asserted({ ours, upstream, exit }: Extra): { ours?: number; upstream?: number } {
   if (exit !== undefined) return { ours: exit, upstream: exit };
@@ -72,7 +78,7 @@ async function perform(side: Side, node: string, doing: { op: string; probe: boo
     action: op,
     node,
     env: expand(side, node, env),
-    limitMs: extra.limitMs ?? 60_000,
+    limitMs: selectLimitMs(side, extra),
   });
   record(side, node, { op, interval, rc });
   return rc;
@@ -120,7 +126,7 @@ async function sendNotice(side: Side, node: string, note: Note & { extra?: Extra
     OCF_RESKEY_CRM_meta_notify_operation: note.op,
     ...note.extra?.env,
   };
-  return callAgent(side, { action: 'notify', node, env, limitMs: note.extra?.limitMs ?? 60_000 });
+  return callAgent(side, { action: 'notify', node, env, limitMs: selectLimitMs(side, note.extra) });
 }
 
 /** One notification to one node, by itself. */

@@ -167,7 +167,7 @@ const single: readonly Row[] = [
     name: 'a server that dies while it starts',
     steps: [
       configure('n1', "shared_preload_libraries = 'no_such_library'"),
-      act('start', 'n1', { upstream: 124, ours: 1, limitMs: 6000, says: 'start of a server that dies' }),
+      act('start', 'n1', { upstream: 124, ours: 1, upstreamLimitMs: 6000, says: 'start of a server that dies' }),
     ],
     deviates: [{ id: 'D07', where: /^start of a server that dies · / }],
   },
@@ -202,7 +202,7 @@ const replicated: readonly Row[] = [
     parameters: pair('async'),
     steps: [
       ...running,
-      act('stop', 'n1', { upstream: 124, ours: 0, env: noPgctl, limitMs: 5000, says: 'stop without pg_ctl' }),
+      act('stop', 'n1', { upstream: 124, ours: 0, env: noPgctl, upstreamLimitMs: 5000, says: 'stop without pg_ctl' }),
     ],
     deviates: [{ id: 'D06', where: /^stop without pg_ctl · /, parts: true }],
   },

@@ -335,7 +335,7 @@ const matters: readonly Scenario[] = [
   {
     name: 'async: values with quotes and backslashes',
     parameters: pair('async', { restore_command: "cp 'a b' %p", archive_cleanup_command: 'x\\y' }),
-    steps: [act('start', 'n1', { upstream: 124, ours: 0, limitMs: 6000, says: 'start with quotes' })],
+    steps: [act('start', 'n1', { upstream: 124, ours: 0, upstreamLimitMs: 6000, says: 'start with quotes' })],
     deviates: [{ id: 'D13', where: /^start with quotes · / }],
   },
   {

@@ -81,7 +81,7 @@ export const safety: readonly Scenario[] = [
     steps: [
       act('start', 'n1', { exit: 0 }),
       fill('n1'),
-      act('start', 'n1', { upstream: 124, ours: 0, limitMs: 8000, says: 'start of a full server' }),
+      act('start', 'n1', { upstream: 124, ours: 0, upstreamLimitMs: 8000, says: 'start of a full server' }),
     ],
     deviates: [{ id: 'D17', where: /^start of a full server · (exit|file n1\/data\/postmaster\.pid)$/ }],
   },
@@ -120,7 +120,7 @@ export const safety: readonly Scenario[] = [
       notify(
         'n2',
         { type: 'post', op: 'demote', about: { demote: ['n1'] } },
-        { upstream: 124, ours: 0, limitMs: 5000, says: 'post-demote without a server' },
+        { upstream: 124, ours: 0, upstreamLimitMs: 5000, says: 'post-demote without a server' },
       ),
     ],
     deviates: [{ id: 'D19', where: /^post-demote without a server · / }],
@@ -146,7 +146,7 @@ export const safety: readonly Scenario[] = [
     steps: [
       ...quick('n2'),
       attribute('n2', 'cfpgsql-data-status', undefined),
-      monitor('n2', { upstream: 124, ours: 0, limitMs: 5000, says: 'monitor without a data-status' }),
+      monitor('n2', { upstream: 124, ours: 0, upstreamLimitMs: 5000, says: 'monitor without a data-status' }),
     ],
     deviates: [{ id: 'D23', where: /^monitor without a data-status · exit$/ }],
   },

@@ -90,7 +90,7 @@ export const slots: readonly Scenario[] = [
   {
     name: 'async: slot names that cannot be',
     parameters: pair('async', { replication_slot_name: 'a'.repeat(61) }),
-    steps: [act('start', 'n1', { ours: 6, upstream: 124, limitMs: 8000 })],
+    steps: [act('start', 'n1', { ours: 6, upstream: 124, upstreamLimitMs: 8000 })],
     deviates: [{ id: 'D52', where: /^start on n1 · / }],
   },
 ];
