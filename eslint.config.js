@@ -196,6 +196,7 @@ export default tseslint.config(
         'lib/host/files/directories.ts',
         'lib/host/files/named-pipe.ts',
         'lib/host/files/bounded-read.ts',
+        'lib/host/storage/*.ts',
         'lib/pacemaker/failure-log.ts',
         'wal/disk.ts',
       ],

@@ -49,6 +49,14 @@ export function asServiceUser<T>(user: User, work: () => T): T {
   }
 }
 
+/**
+ * Like `asServiceUser`, but for the rest of the process's life, and so for asynchronous calls too. The process can still start a program
+ * as root, with the option `as`.
+ */
+export function stayServiceUser(user: User): void {
+  setEffectiveIdentity(user, listCachedGroups(user));
+}
+
 /** Sets the groups, the effective gid and the effective uid. The uid comes last, because only root may set the other two. */
 function setEffectiveIdentity({ uid, gid }: Pick<User, 'uid' | 'gid'>, groups: readonly number[]): void {
   process.setgroups?.([...groups]);

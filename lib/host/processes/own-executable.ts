@@ -1,9 +1,12 @@
 // Finds the executable that cfha installs on nodes: the running program if it is a Node.js single executable application (SEA), otherwise
 // dist/cfha.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
+import { OperationalError } from './exec.ts';
 
 /**
  * Returns the path by which this program was called, or the executable's own path if the call used no absolute path. The file name in this
@@ -18,4 +21,24 @@ export function findOwnExecutable(): string | undefined {
   if (isSea()) return process.execPath;
   const built = fileURLToPath(new URL('../../../dist/cfha', import.meta.url));
   return existsSync(built) ? built : undefined;
+}
+
+/**
+ * Runs another command of this program with the same output, and ends it when the signal is aborted. Throws if the command fails. The
+ * child has this very version, even if an upgrade has replaced the file.
+ */
+export async function runOwnCommand(args: readonly string[], signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  const script = isSea() ? [] : process.argv.slice(1, 2);
+  const child = spawn('/proc/self/exe', [...script, ...args], { argv0: process.argv0, stdio: 'inherit' });
+  // systemd and a terminal signal the child too, and a second signal would cut its clean-up short.
+  const end = (): void => void setTimeout(() => child.kill(), 3000).unref();
+  signal.addEventListener('abort', end);
+  // A child with another effective user also gets a SIGSTOP that is meant for that user's processes.
+  const waking = setInterval(() => child.kill('SIGCONT'), 2000);
+  const [code, killedBy] = (await once(child, 'exit').finally(() => {
+    clearInterval(waking);
+    signal.removeEventListener('abort', end);
+  })) as unknown[];
+  if (code !== 0) throw new OperationalError(`cfha ${args.join(' ')} has ended with ${String(code ?? killedBy)}`);
 }

@@ -1,0 +1,44 @@
+// Tells a command whether it can touch some directories without hanging. A child process tries it, because a process cannot exit while one
+// of its own threads waits for a disk.
+import { spawn } from 'node:child_process';
+import type { User } from '../identity.ts';
+import { programPath } from '../processes/exec.ts';
+import { findProcess, readProcessState } from '../processes/processes.ts';
+
+export const hangLimitMs = 2000;
+
+/** The checks whose child still exists, by their directories. A service so leaves one waiting child, however often it asks. */
+const unfinished = new Map<string, Promise<boolean>>();
+
+/** Returns true if a change of the directories' access times hangs. A change that fails has not hung. */
+export function isAnyDirectoryHanging(paths: readonly string[], { uid, gid }: User): Promise<boolean> {
+  const key = paths.join('\0');
+  const check =
+    unfinished.get(key) ??
+    new Promise<boolean>((resolve) => {
+      const child = spawn('touch', ['-a', '--no-create', '--', ...paths], {
+        ...{ stdio: 'ignore', cwd: '/', env: { PATH: programPath } },
+        ...(process.geteuid?.() === 0 && { uid, gid }),
+      });
+      const timer = setInterval(() => {
+        if (!isBlocked(child.pid)) return;
+        clearInterval(timer);
+        child.unref();
+        resolve(true);
+      }, hangLimitMs);
+      const end = (): void => {
+        clearInterval(timer);
+        unfinished.delete(key);
+        resolve(false);
+      };
+      child.on('exit', end).on('error', end);
+    });
+  unfinished.set(key, check);
+  return check;
+}
+
+/** A process that only waits for a processor has the state R. */
+function isBlocked(pid = 0): boolean {
+  const found = findProcess(pid);
+  return found !== undefined && ['D', 'S'].includes(readProcessState(found) ?? '');
+}
