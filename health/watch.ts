@@ -4,6 +4,7 @@ import { createPersistentSession, type PersistentSession } from '../lib/postgres
 import { probeWithSslRequest } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
+import { quoteLiteral } from '../lib/postgres/sql/quoting.ts';
 import type { StatusRecord } from '../lib/pacemaker/status-record.ts';
 import type { SiteRecord } from '../lib/pair/site-record.ts';
 import { cacheResult, shareConcurrentCalls, type TimedResult } from './shared-answer.ts';
@@ -126,13 +127,17 @@ function createStateAndWriteCheck(
   { testWriteValidMs, testWriteSql }: TestWriteOptions,
 ): () => Promise<ServerCheckResult> {
   let lastTestWriteMs = -Infinity;
+  let hasHung = false;
   const addStall = createStallCheck(session);
   const failed = (failure: HealthFailure): ServerCheckResult => {
     lastTestWriteMs = -Infinity;
     return { state: undefined, written: false, failure };
   };
   const makeTestWrite = async (state: HealthState): Promise<ServerCheckResult> => {
+    if (hasHung && (await isStillRunning(session, testWriteSql)))
+      return { ...failed({ code: 'HUNG', says: 'an earlier test write has not completed' }), state };
     const answer = await session.ask(testWriteSql);
+    hasHung = 'failure' in answer && answer.failure.kind === 'hung';
     if ('failure' in answer) return { ...failed(toHealthFailure(answer.failure)), state };
     lastTestWriteMs = getMonotonicMs();
     return { state, written: true, failure: undefined };
@@ -149,6 +154,13 @@ function createStateAndWriteCheck(
       ? { state, written: true, failure: undefined }
       : makeTestWrite(state);
   };
+}
+
+/** A commit that waits for a disk keeps its server process after the client has left. Further ones would use up the connections. */
+async function isStillRunning(session: PersistentSession, sql: string): Promise<boolean> {
+  const answer = await session.ask(`select from pg_stat_activity where usename = current_user and state = 'active'
+    and wait_event is distinct from 'SyncRep' and query = ${quoteLiteral(sql)}`);
+  return 'failure' in answer || answer.rows.length > 0;
 }
 
 /** How long the result of `archiveStallQuery` is reused, in ms. The query reads a directory that grows while the archiver is stalled. */

@@ -55,7 +55,7 @@ OCF_RESOURCE_PROVIDER=${agentAlias.provider} OCF_RESOURCE_TYPE=${agentAlias.type
  * takes about twice as long. A symbolic link named cfpgsql to the executable also works as the agent, but is slower than this script.
  */
 export function buildLauncherScript(executable: string, directory = watcherDirectory): string {
-  const { requests, replies, program } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
+  const { requests, replies, program, hold } = locateMonitorChannel(directory, '${OCF_RESOURCE_INSTANCE%%:*}');
   // shellcheck disable=SC2154 -- Pacemaker sets the variables OCF_RESKEY_*
   return `#!/bin/bash
 # The resource agent ocf:custom:cfpgsql is ${executable}, called by this name.
@@ -72,17 +72,53 @@ ask_watcher() {
     return
   done
 }
+become_agent() {
+  # A few large pages of memory are faster than thousands of small ones.
+  export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=8388608
+  exec -a "\${0%/*}/cfpgsql" ${executable} "$@"
+}
+become_monitor() {
+  # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.
+  exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query --local 2>/dev/null)
+  export ${prefetchVariableName}="$asked $!"
+  become_agent "$@"
+}
+${buildStorageHold(hold)}
 if [[ $1 == monitor && \${OCF_RESKEY_CRM_meta_interval:-0} != 0 && $OCF_RESKEY_rep_mode == *sync ]]; then
+  storage_hangs && report_unchanged_role
   # Only a watcher of this executable has the rules of this agent.
   if [[ "${program}" -ef ${executable} ]] && [ "\${OCF_RESKEY_CRM_meta_timeout:-0}" -ge ${minTimeoutForWatcherMs} ] 2>/dev/null; then
     ask_watcher 2>/dev/null 3<>"${requests}" 4<>"${replies}"
   fi
-  # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.
-  exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query --local 2>/dev/null)
-  export ${prefetchVariableName}="$asked $!"
+  [[ -e "${hold}" ]] && supervise_monitor "$@"
+  become_monitor "$@"
 fi
-# A few large pages of memory are faster than thousands of small ones.
-export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=8388608
-exec -a "\${0%/*}/cfpgsql" ${executable} "$@"
+become_agent "$@"
 `;
+}
+
+/**
+ * Returns the functions that keep a hang of the storage from failing a monitor, while the storage guard handles that hang
+ * (`shouldHoldMonitor`). The agent cannot do this, because it may hang at its first look at the data directory.
+ */
+function buildStorageHold(hold: string): string {
+  return `storage_hangs() {
+  local until now
+  read -r until 2>/dev/null <"${hold}" && IFS=. read -r now _ </proc/uptime && [ "$now" -lt "$until" ]
+}
+report_unchanged_role() {
+  case $OCF_RESKEY_CRM_meta_role in Promoted | Master) exit ${exitCodes.promoted.code} ;; *) exit ${exitCodes.success.code} ;; esac
+}
+# Exits with the agent's code, unless the storage starts to hang meanwhile. The agent may be killed between any two of its steps.
+supervise_monitor() {
+  local agent code part
+  exec 3< <(become_monitor "$@" >&2 & echo "$!"; wait "$!" 2>/dev/null; echo "$?")
+  read -r -u 3 agent
+  until read -r -t 1 -u 3 part; do
+    (($? > 128)) || exit "\${code:-${exitCodes.generic.code}}"
+    code+=$part
+    storage_hangs && { kill -KILL "$agent"; report_unchanged_role; }
+  done
+  exit "$code$part"
+}`;
 }

@@ -45,6 +45,22 @@ export const statusProblems = {
     'commits wait for a synchronous standby that does not acknowledge them',
     'Bring that standby back, or wait until the primary continues without it. The primary continues only when that standby can no longer be promoted, for example after fencing.',
   ],
+  COMMIT_FAILS: [
+    'a test commit on the primary has failed, or has waited for more than five seconds',
+    'Read the error or the wait event in the message. A wait event that begins with `WAL` means the disk of `pg_wal`.',
+  ],
+  CONNECTIONS_FULL: [
+    'the primary refuses new clients, because all connections are in use',
+    'Close connections of the application, or raise `max_connections`. `pg_stat_activity` lists the connections.',
+  ],
+  WRITE_UNTESTED: [
+    'it is unknown whether clients can write, because this node could not make a test commit',
+    'Run `cfha status` on the primary. A standby needs the login of the replication user in the database `postgres`. See [The test commit](storage.md#the-test-commit).',
+  ],
+  STORAGE_STALLED: [
+    'a write to the data directory, `pg_wal` or a tablespace of the node does not complete',
+    'Repair the disk or the file server. A standby with working storage replaces such a primary. See [Storage that hangs](storage.md).',
+  ],
   VIP_ELSEWHERE: [
     'the virtual IP of the clients is not on the node of the primary',
     'Read the last failure of the IP resource: `crm_mon -1f`. Then `cfha cleanup`.',
@@ -129,6 +145,9 @@ export const statusProblems = {
     'Run `pcs constraint delete ID`.',
   ],
 } as const satisfies Readonly<Record<string, ProblemText>>;
+
+/** The code in `not_writable` that means "unknown" instead of "no". */
+export const unknownWriteCode = 'WRITE_UNTESTED' satisfies ProblemCode;
 
 export type ProblemCode = keyof typeof statusProblems;
 

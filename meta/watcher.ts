@@ -30,12 +30,19 @@ export type MonitorChannel = {
   readonly replies: string;
   /** A link to /proc/PID/exe of the watcher. The link shows that the watcher runs, and from which executable. */
   readonly program: string;
+  /** A file with the uptime until which the monitor reports an unchanged role, because this node's storage hangs (docs/storage.md). */
+  readonly hold: string;
 };
 
 export function locateMonitorChannel(directory: string, resource: string): MonitorChannel {
   const path = `${directory}/${resource}`;
-  return { requests: `${path}.requests`, replies: `${path}.replies`, program: `${path}.program` };
+  return { requests: `${path}.requests`, replies: `${path}.replies`, program: `${path}.program`, hold: `${path}.hold` };
 }
 
 /** The launcher waits this long for the watcher's reply, and then starts the agent. */
 export const watcherReplyTimeoutSeconds = 1;
+
+/** A standby fences a primary whose storage has made no progress for this time, unless `cluster.storage_timeout` has another value. */
+export const defaultStorageLimitSeconds = 30;
+/** The guards need this time to notice a stall and to tell each other. */
+export const minStorageLimitSeconds = 15;

@@ -12,7 +12,9 @@ import {
   findValidationFailure,
   type ActionContext,
 } from '../agent/context.ts';
-import type { Environment } from '../agent/invocation.ts';
+import { readParameters, type Environment } from '../agent/invocation.ts';
+import { lookAtStorage } from './storage/facts.ts';
+import { describeHang } from './storage/problems.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
@@ -106,11 +108,18 @@ async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Pro
       exitCode: 1,
     };
   try {
-    return buildAgentEnvironment(parseCibConfiguration(cib.stdout), wanted);
+    const found = buildAgentEnvironment(parseCibConfiguration(cib.stdout), wanted);
+    return 'problem' in found ? found : ((await findHangingDisk(found.environment, exec)) ?? found);
   } catch (error) {
     if (error instanceof OperationalError) return { problem: error.message, exitCode: 1 };
     throw error;
   }
+}
+
+/** The agent's look at the data directory would hang with the disk. */
+async function findHangingDisk(environment: Environment, exec: Exec): Promise<AgentEnvironmentResult | undefined> {
+  const { ownHang } = await lookAtStorage(readParameters(environment).parameters, exec);
+  return ownHang && { problem: `${describeHang('this node', ownHang)}. See cfha explain STORAGE_STALLED`, exitCode: 1 };
 }
 
 /** Returns the environment variables that Pacemaker would pass to the agent of this resource. */

@@ -21,6 +21,9 @@ import { readRegion } from './command-run.ts';
 import { exists } from '../lib/host/files/disk.ts';
 import { deliveryFailureFile } from '../lib/pacemaker/status-record.ts';
 import type { Warning } from '../meta/status-problems.ts';
+import { commitOnPrimary } from './commit/facts.ts';
+import { readAgentParameters } from './status/agent-parameters.ts';
+import { lookAtStorage } from './storage/facts.ts';
 import { readMeasurements } from './measurements/exchange.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
@@ -63,18 +66,33 @@ type FactCollector = (view: View, exec: Exec) => Promise<Partial<FactsOutsideCib
 
 /** The collectors run at the same time, and each has its own time limit. */
 const factCollectors: readonly FactCollector[] = [
-  collectPostgresFacts,
   readFenceHistory,
   () => Promise.resolve({ fenceProof: readFenceTestResult() }),
-  async (view, exec) => ({ servers: view.maintenance ? await readServerStates(view, exec) : undefined }),
   async (view, exec) => ({ silent: await findUnresponsiveNodes(view, exec) }),
   async (_, exec) => ({ measurements: await readMeasurements(exec) }),
+];
+
+/** The collectors that touch the data disk, the agent's tmpdir or the local server. */
+const diskCollectors: readonly FactCollector[] = [
+  collectPostgresFacts,
+  async (view, exec) => ({ servers: view.maintenance ? await readServerStates(view, exec) : undefined }),
   (view) => Promise.resolve({ copyObstacle: findCloneObstacle(view) }),
 ];
 
+/** Makes the test commit and runs `diskCollectors`, unless they would hang with this node's disk. */
+async function collectDiskFacts(view: View, exec: Exec): Promise<readonly Partial<FactsOutsideCib>[]> {
+  const { reports: storage, ownHang } = await lookAtStorage(readAgentParameters(view), exec);
+  if (ownHang !== undefined)
+    return [{ storage, commit: { outcome: 'untested', because: 'the disk of this node does not answer' } }];
+  return Promise.all([
+    commitOnPrimary(view, exec, storage).then((commit) => ({ storage, commit })),
+    ...diskCollectors.map((collect) => collect(view, exec)),
+  ]);
+}
+
 /** Reads the facts of the status that are not in the CIB. Several collectors may add to `silent` and to `warnings`. */
 export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
-  const parts = await Promise.all(factCollectors.map((collect) => collect(view, exec)));
+  const parts = (await Promise.all([collectDiskFacts, ...factCollectors].map((collect) => collect(view, exec)))).flat();
   return {
     ...parts.reduce<FactsOutsideCib>((all, part) => ({ ...all, ...part }), {
       local: undefined,

@@ -123,11 +123,14 @@ export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHas
 
 /** Returns the systemd unit of `cfha watcher`, the service that shortens failovers; none with `cluster.watcher: false`. */
 export function listWatcherFiles(
-  { cluster: { watcher, failover, resources }, fencing }: RegionSpec,
+  { cluster: { watcher, failover, resources, storage_timeout: storageLimit }, fencing }: RegionSpec,
   executableHash: string,
 ) {
   const powerOn = fencing.power_on === 'watcher';
-  const text = formatWatcherService({ failover, resource: resources.postgresql, powerOn }, executableHash);
+  const text = formatWatcherService(
+    { failover, resource: resources.postgresql, powerOn, storageLimit },
+    executableHash,
+  );
   return watcher
     ? [buildRootOwnedFile(unitFilePath(`${watcherName}.service`), text, 'the service of the watcher')]
     : [];

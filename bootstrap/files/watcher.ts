@@ -1,13 +1,14 @@
 // The systemd unit of the watcher, which the region-file key `cluster.watcher` enables. The watcher is the service that starts a failover
 // without waiting for Pacemaker's next monitor.
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
-import { watcherName } from '../../meta/watcher.ts';
+import { defaultStorageLimitSeconds, watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
   readonly resource: string;
   readonly powerOn?: boolean;
+  readonly storageLimit?: number | undefined;
 };
 
 /**
@@ -15,11 +16,15 @@ type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
  * which makes bootstrap restart the watcher.
  */
 export function formatWatcherService(
-  { failover, resource, powerOn = false }: WatcherSettings,
+  { failover, resource, powerOn = false, storageLimit = defaultStorageLimitSeconds }: WatcherSettings,
   executableHash: string,
 ): string {
   const options = [
     `--resource=${resource}`,
+    // An earlier version of cfha refuses this option, so it is left out where the watcher's default is the same.
+    ...(storageLimit === (failover === 'safe' ? 0 : defaultStorageLimitSeconds)
+      ? []
+      : [`--storage-limit=${storageLimit}`]),
     ...(failover === 'safe' ? ['--report-only'] : []),
     ...(powerOn ? ['--power-on'] : []),
   ];

@@ -1,6 +1,7 @@
 // Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
 // declarations.
 import type * as z from 'zod';
+import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
@@ -139,6 +140,15 @@ export const regionFileSchema = mapping({
         trueOrFalse.default(true),
         'the service [`cfha watcher`](tuning.md#the-watcher) reports a dead postmaster to Pacemaker at once; unless `failover` is safe, it also kills a frozen primary, and skips the fencing delay for a machine that is off',
         'true',
+      ),
+      storage_timeout: key(
+        integer(0, 86_400)
+          .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {
+            error: `0, or at least ${minStorageLimitSeconds}`,
+          })
+          .optional(),
+        `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](storage.md); at least ${minStorageLimitSeconds}; 0: never`,
+        String(defaultStorageLimitSeconds),
       ),
       stickiness: key(
         integer(0, 1_000_000).default(100),

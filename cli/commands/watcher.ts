@@ -1,5 +1,6 @@
 // cfha watcher
 import type { Argv } from 'yargs';
+import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
 
@@ -25,11 +26,30 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
           default: false,
           describe: 'Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off',
         })
+        .option('storage-limit', {
+          type: 'number',
+          requiresArg: true,
+          describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
+          defaultDescription: `${defaultStorageLimitSeconds}; 0 with --report-only`,
+        })
+        .option('storage-guard', { type: 'boolean', default: false, hidden: true })
+        .check(
+          ({ 'storage-limit': limit = 0 }) =>
+            limit === 0 ||
+            (Number.isInteger(limit) && limit >= minStorageLimitSeconds) ||
+            `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
+        )
         .example('$0 watcher', 'as root on each node; cfha bootstrap installs the unit')
         .epilogue(formatExitCodes({ 0: 'ended by a signal', 1: 'not run as root' })),
-    async ({ resource, reportOnly, powerOn }) => {
+    async ({
+      resource,
+      reportOnly,
+      powerOn,
+      storageGuard,
+      storageLimit = reportOnly ? 0 : defaultStorageLimitSeconds,
+    }) => {
       const { runWatcher } = await import('../../operate/watcher/command.ts');
-      exitWith(await runWatcher({ resource, reportOnly, powerOn }, output));
+      exitWith(await runWatcher({ resource, reportOnly, powerOn, storageLimit, storageGuard }, output));
     },
   );
 }

@@ -154,6 +154,10 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   PRIMARY_NOT_READY: [60, 'stop the postmaster with SIGSTOP during its promotion'],
   PRIMARY_READ_ONLY: [15, 'alter system set default_transaction_read_only = on, then reload'],
   COMMITS_WAIT: [30, 'with rep_mode=sync, stop the WAL receiver of the standby with SIGSTOP'],
+  COMMIT_FAILS: [30, 'stop cfha-watcher on all nodes, then freeze the data disk of the primary with fsfreeze'],
+  CONNECTIONS_FULL: [60, 'open as many sessions as max_connections allows'],
+  WRITE_UNTESTED: [300, 'reject the replication user for the database postgres in pg_hba.conf'],
+  STORAGE_STALLED: [15, 'freeze the data disk of the standby with fsfreeze'],
   VIP_ELSEWHERE: [30, 'add the virtual IP on the standby by hand'],
   SERVER_SILENT: [30, 'stop the postmaster with SIGSTOP'],
   NODE_OFFLINE: [60, 'cut the power of a node, and leave it off'],
@@ -184,6 +188,8 @@ const criticalCodes: readonly ProblemCode[] = [
   'PRIMARY_MISSING',
   'PRIMARIES_SEVERAL',
   'COMMITS_WAIT',
+  'COMMIT_FAILS',
+  'STORAGE_STALLED',
 ];
 
 /** Returns the name of the alert for a problem: NODE_OFFLINE becomes CfhaProblemNodeOffline. */

@@ -170,7 +170,7 @@ export const metrics = {
   },
   cfha_region_writable: {
     type: 'gauge',
-    help: '1 if clients can write; no series on a site of a pair while the other site is the primary',
+    help: '1 if clients can write, as a test commit has shown; no series if that is unknown, as on a site of a pair while the other site is the primary',
     read: createSummaryReader(({ writable }) => writable),
   },
   cfha_failover_ready: {

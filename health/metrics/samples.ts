@@ -2,6 +2,7 @@
 import { selectRegion, type RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { selectSite, type SiteSummary } from '../../lib/pair/site-record.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import { unknownWriteCode } from '../../meta/status-problems.ts';
 import type { HealthCheckResult } from '../answer.ts';
 
 export type Sample = { readonly value: number; readonly labels?: Readonly<Record<string, string>> };
@@ -38,12 +39,18 @@ export const createRegionReader =
 /** The four fields that the status of a region and the status of a pair of sites have in common. */
 type Summary = Pick<SiteSummary, 'writable' | 'isFailoverReady' | 'lossBytes' | 'todo'>;
 
+function summarizeRegion(region: RegionRecord): Summary {
+  const problems = region.problems.filter(({ code }) => code !== unknownWriteCode);
+  const isTested = problems.length === region.problems.length;
+  return { ...region, writable: isTested ? region.writable : null, isFailoverReady: problems.length === 0 };
+}
+
 /** Returns a `read` function for a field of `Summary`. The metric has no sample if the saved status is missing or outdated. */
 export const createSummaryReader =
   (read: (summary: Summary) => number | boolean | null): SampleReader =>
   ({ record, siteRecord }) => {
     const region = selectRegion(record);
-    const summary = region ? { ...region, isFailoverReady: region.problems.length === 0 } : selectSite(siteRecord);
+    const summary = region ? summarizeRegion(region) : selectSite(siteRecord);
     return createSample(summary && read(summary));
   };
 

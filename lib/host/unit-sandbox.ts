@@ -102,8 +102,10 @@ export function buildSiteReaderSandbox(runtimeDirectory: string): string {
 export function buildWatcherSandbox(runtimeDirectory: string): string {
   return joinLines([
     'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_OVERRIDE CAP_KILL CAP_SYS_PTRACE',
-    'ProtectSystem=strict',
-    'ProtectHome=read-only',
+    // ProtectSystem is not `strict`, because the storage guard flushes the data directory and each tablespace, wherever they are.
+    'ProtectSystem=full',
+    'ReadWritePaths=-/usr/local/pgsql',
+    'ReadOnlyPaths=-/root',
     `RuntimeDirectory=${runtimeDirectory}`,
     'RuntimeDirectoryMode=0700',
     ...commonDirectives,

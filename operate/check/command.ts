@@ -88,7 +88,9 @@ function selectThresholds(service: Service, { warning, critical }: CheckOptions)
 
 async function collectServiceFacts(resource: string | undefined, exec: Exec): Promise<ServiceFacts> {
   const view = await readRegion(exec, resource);
-  const [facts, server] = await Promise.all([collectStatusFacts(view, exec), queryServerFigures(view, exec)]);
+  const facts = await collectStatusFacts(view, exec);
+  // A server that has not answered may be on a disk that hangs.
+  const server = facts.local && (await queryServerFigures(view, exec));
   return { view, facts, server, status: judgeRegion(view, facts) };
 }
 

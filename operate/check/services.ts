@@ -1,6 +1,7 @@
 // Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds and the privileges
 // that it needs. Pure.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
+import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
@@ -45,11 +46,13 @@ export const services = {
     says: 'clients can write at the virtual IP',
     rights: 'root',
     measure: ({ status }) =>
-      createMeasurement(
-        status.notWritable === undefined ? 'ok' : 'critical',
-        status.write,
-        createFigure('writable', status.notWritable === undefined ? 1 : 0),
-      ),
+      status.notWritable === unknownWriteCode
+        ? createMeasurement('unknown', status.write)
+        : createMeasurement(
+            status.notWritable === undefined ? 'ok' : 'critical',
+            status.write,
+            createFigure('writable', status.notWritable === undefined ? 1 : 0),
+          ),
   },
   failover: {
     says: 'a failover would succeed and lose at most the writes in progress',

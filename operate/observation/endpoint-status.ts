@@ -3,6 +3,7 @@
 // Pacemaker has not detected yet. A problem that Pacemaker reports stays in the status even if PostgreSQL looks healthy. Pure.
 import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
 
 /** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
@@ -34,7 +35,7 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   const primaries = answers.filter(({ server }) => server.role === 'primary');
   const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
   const base = records[0] ?? buildStatusWithoutCluster(answers, writers[0]);
-  const outage = base.writable && writers.length === 0 ? detectOutage(base, answers, silent) : {};
+  const outage = base.code !== 4 && writers.length === 0 ? detectOutage(base, answers, silent) : {};
   const problems = removeRepeatedProblems([
     ...findSeveralPrimaries(writers),
     ...(outage.problems ?? []),
@@ -58,12 +59,15 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
 
 function selectExitCodeAndAdvice({
   writable,
+  not_writable: reason,
   problems,
   warnings,
   todo,
 }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
   const all = [...problems, ...warnings];
-  return { code: writable ? (all.length === 0 ? 0 : 3) : 4, todo: all.find((one) => one.todo !== '')?.todo ?? todo };
+  const advice = all.find((one) => one.todo !== '')?.todo ?? todo;
+  if (writable) return { code: all.length === 0 ? 0 : 3, todo: advice };
+  return { code: reason === unknownWriteCode ? 3 : 4, todo: reason === 'STORAGE_STALLED' ? todo : advice };
 }
 
 const createProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({

@@ -1,6 +1,8 @@
 // What `cfha status` reads besides the CIB.
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 import type { Warning } from '../../meta/status-problems.ts';
+import type { CommitResult } from '../commit/test-commit.ts';
+import type { StorageReports } from '../storage/rules.ts';
 import type { Measurements } from '../measurements/topic.ts';
 import type { FencingFacts } from './fencing/problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
@@ -24,5 +26,8 @@ export type FactsOutsideCib = FencingFacts & {
   readonly drift?: readonly string[] | undefined;
   /** What each node has measured about itself; undefined if the caller has not asked. */
   readonly measurements?: Measurements | undefined;
+  /** The result of the test commit; undefined if the caller judges the CIB alone. */
+  readonly commit?: CommitResult | undefined;
+  readonly storage?: StorageReports | undefined;
   readonly now: Date;
 };

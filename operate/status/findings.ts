@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { findStorageProblems } from '../storage/problems.ts';
 import {
   findChangeUnderWay,
   findLeftConstraints,
@@ -26,6 +27,7 @@ const problemFinders: readonly Finder<Problem>[] = [
   findLostQuorum,
   findManualPromotion,
   findMaintenance,
+  findStorageProblems,
   findWrongPrimaryCount,
   findProblemsOfNodes,
   findUnresponsiveServers,

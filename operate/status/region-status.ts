@@ -1,21 +1,19 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import type { Problem, ProblemCode, Warning } from '../../meta/status-problems.ts';
+import { unknownWriteCode, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
 import { describePause, describeScheduledSwitchover } from './pause-text.ts';
 import { findFailoverProblems, findWarnings } from './findings.ts';
 import {
-  getNodeName,
   findPrimaryNode,
   isStreaming,
   getAttribute,
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { describeLostPrimary } from './pause-end.ts';
-import { findReadOnlyPrimary, judgeWritability, type Writability } from './writability.ts';
+import { judgeRegionWritability } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
 import { describeBackups } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
@@ -63,7 +61,9 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
   const change = findOngoingChange(view, facts);
   const problems = findFailoverProblems(view, facts);
   const warnings = findWarnings(view, facts);
-  const code = write.yes ? (problems.length === 0 ? 0 : 3) : 4;
+  const untested = write.code === unknownWriteCode ? [{ todo: '', ...write }] : [];
+  const doubts = [...problems, ...untested];
+  const code = write.yes || untested.length > 0 ? (doubts.length === 0 ? 0 : 3) : 4;
   return {
     ...{ code, change, problems, warnings, notWritable: write.code },
     feeds: describeLogicalSlots(facts),
@@ -75,7 +75,7 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     failover: problems.length === 0 ? [describeWhyFailoverIsReady(view, facts)] : problems.map(({ says }) => says),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: write.todo ?? selectAdvice(code === 4 ? problems : [...problems, ...warnings], code),
+    todo: code === 4 ? (write.todo ?? selectAdvice(problems, code)) : selectAdvice([...doubts, ...warnings], code),
   };
 }
 
@@ -95,16 +95,6 @@ export function selectExitCode({ code, warnings }: RegionStatus): StatusExitCode
 function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExitCode): string {
   const worst = problems.find(({ todo }) => todo !== '');
   return worst?.todo ?? (code === 0 ? 'nothing' : 'cfha explain, on the node of the primary');
-}
-
-function judgeRegionWritability(view: View, { servers, local, state, now, silent = {} }: FactsOutsideCib): Writability {
-  const lost = servers && describeLostPrimary(view, servers);
-  if (lost !== undefined) return { yes: false, code: 'PRIMARY_FAILED', says: lost };
-  const primary = getNodeName(findPrimaryNode(view));
-  const because = silent[primary];
-  return because === undefined
-    ? (findReadOnlyPrimary(state) ?? judgeWritability(view, local, now))
-    : { yes: false, code: 'SERVER_SILENT', says: `no: the server on ${primary} does not answer (${because})` };
 }
 
 function listStreamingStandbys(view: View): readonly NodeView[] {

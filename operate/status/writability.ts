@@ -1,24 +1,60 @@
-// Decides whether clients can write. The inputs are the primary's node attributes, its last monitor, and a query of PostgreSQL if the
-// primary is this node.
+// Decides whether clients can write. Only a test commit makes the answer yes. The CIB and the storage guards add the cause of a no.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
-import type { ProblemCode } from '../../meta/status-problems.ts';
-import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
+import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
+import { findPrimaryStall } from '../storage/problems.ts';
+import type { FactsOutsideCib } from './facts.ts';
+import { describeLostPrimary } from './pause-end.ts';
 import { parseExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
-import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  findPrimaryNode,
+  getAttribute,
+  getNodeName,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
 
 /**
  * `code`: what prevents clients from writing; undefined if they can write. `todo`: the remedy, if the list of the region's problems does
  * not contain it.
  */
-export type Writability = { readonly says: string; readonly todo?: string } & (
+type Writability = { readonly says: string; readonly todo?: string } & (
   { readonly yes: true; readonly code?: undefined } | { readonly yes: false; readonly code: ProblemCode }
 );
 
-/** If a commit has waited this long for a synchronous standby, the status reports the region as not writable. */
-const maxCommitWaitSeconds = 5;
+export function judgeRegionWritability(view: View, facts: FactsOutsideCib): Writability {
+  const { commit, storage: reports = {} } = facts;
+  const stall = findPrimaryStall({ view, reports });
+  if (stall !== undefined) return toWritability(stall);
+  const known = findServerFault(view, facts) ?? judgeClusterState(view, facts);
+  return known.yes && commit !== undefined ? addCommit(known, commit, getNodeName(findPrimaryNode(view))) : known;
+}
 
-export function judgeWritability(view: View, local: LocalReplication | undefined, now: Date): Writability {
+function addCommit(known: Writability, commit: NonNullable<FactsOutsideCib['commit']>, primary: string): Writability {
+  const problem = findCommitProblem(commit, primary);
+  if (problem !== undefined) return toWritability(problem);
+  const readOnly = commit.outcome === 'committed' ? commit.readOnly.join(', ') : '';
+  return readOnly === ''
+    ? known
+    : { ...known, says: `${known.says}, except in ${readOnly} (default_transaction_read_only)` };
+}
+
+function toWritability({ code, says, todo }: Problem): Writability {
+  return { ...notWritable(code, says), ...(todo !== '' && { todo }) };
+}
+
+function findServerFault(view: View, { servers, state, silent = {} }: FactsOutsideCib): Writability | undefined {
+  const lost = servers && describeLostPrimary(view, servers);
+  if (lost !== undefined) return notWritable('PRIMARY_FAILED', lost);
+  const primary = getNodeName(findPrimaryNode(view));
+  const because = silent[primary];
+  if (because !== undefined)
+    return notWritable('SERVER_SILENT', `no: the server on ${primary} does not answer (${because})`);
+  return state?.inRecovery === false && !state.mayWrite ? toWritability(describeReadOnly([], primary)) : undefined;
+}
+
+function judgeClusterState(view: View, { local, now }: FactsOutsideCib): Writability {
   const primary = findPrimaryNode(view);
   if (primary === undefined) return notWritable('PRIMARY_MISSING', 'no: there is no primary');
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
@@ -28,16 +64,6 @@ export function judgeWritability(view: View, local: LocalReplication | undefined
   return waits === undefined
     ? judgeVirtualIpLocation(view, primary)
     : notWritable('COMMITS_WAIT', `reads only, at ${formatClientAddress(view, primary)}: ${waits}`);
-}
-
-/**
- * Returns PRIMARY_READ_ONLY if this node's server is a primary with default_transaction_read_only=on; otherwise undefined. The agent's
- * monitor does not detect this state, because the monitor only reads.
- */
-export function findReadOnlyPrimary(state: HealthState | undefined): Writability | undefined {
-  if (state?.inRecovery !== false || state.mayWrite) return undefined;
-  const says = 'reads only: default_transaction_read_only is on';
-  return { ...notWritable('PRIMARY_READ_ONLY', says), todo: 'remove that setting on the primary, and reload' };
 }
 
 function formatClientAddress({ vip }: View, { name }: NodeView): string {

@@ -1,4 +1,5 @@
 // Finds what has changed between two reports of `cfha status --json`. Pure.
+import { unknownWriteCode } from '../../meta/status-problems.ts';
 import type { StatusObject } from '../observation/status-object.ts';
 
 /** Returns one message for each change; empty for the first report. */
@@ -16,9 +17,10 @@ export function describeChanges(before: StatusObject | undefined, after: StatusO
 
 function describeWritability(before: StatusObject, after: StatusObject): readonly string[] {
   const { writable, not_writable: reason, primary } = after;
-  const message = writable ? 'clients can write again' : `clients cannot write (${reason ?? 'unknown'})`;
+  const doubt = reason === unknownWriteCode ? 'it is unknown whether clients can write' : 'clients cannot write';
+  const message = writable ? 'clients can write again' : `${doubt} (${reason ?? 'unknown'})`;
   return [
-    ...(before.writable === writable ? [] : [message]),
+    ...(before.writable === writable && (before.code === 4) === (after.code === 4) ? [] : [message]),
     ...(primary === null || before.primary === primary ? [] : [`the primary is ${primary}`]),
   ];
 }

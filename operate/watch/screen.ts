@@ -1,4 +1,5 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
+import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
@@ -121,7 +122,7 @@ function describeLoss({ loss_bytes: loss, nodes }: Pick<StatusObject, 'loss_byte
 type Writability = Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'address'>;
 
 function describeWritability({ writable, not_writable: reason, primary, address }: Writability): string {
-  if (!writable) return `no (${reason ?? 'unknown'})`;
+  if (!writable) return `${reason === unknownWriteCode ? 'unknown' : 'no'} (${reason ?? 'unknown'})`;
   return `yes, at ${address ?? 'its own address'} (${primary ?? ''})`;
 }
 

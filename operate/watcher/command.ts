@@ -10,6 +10,8 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { createMeasurers } from '../measurements/measurers.ts';
 import { publishMeasurements } from '../measurements/publisher.ts';
+import { superviseStorageGuard } from '../storage/guard-process.ts';
+import { runStorageGuard } from '../storage/guard.ts';
 import { answerMonitors, createMonitorCheck, leaveSomeMonitorsToAgent } from './monitors.ts';
 import { watchPeer } from './peer.ts';
 import { watchPostmaster } from './postmaster.ts';
@@ -21,6 +23,10 @@ export type WatcherOptions = {
   readonly resource: string | undefined;
   readonly reportOnly: boolean;
   readonly powerOn: boolean;
+  /** The seconds without progress after which this standby fences the primary; 0: never. */
+  readonly storageLimit: number;
+  /** True in the watcher's child process. */
+  readonly storageGuard: boolean;
 };
 
 const retryMs = 3000;
@@ -32,7 +38,7 @@ const powerOnRetryMs = 30_000;
 
 /** Runs until a signal ends the process. Exit code 0: ended by a signal; 1: not root. */
 export async function runWatcher(
-  { resource, reportOnly, powerOn }: WatcherOptions,
+  { resource, reportOnly, powerOn, storageLimit, storageGuard }: WatcherOptions,
   { out, err }: Output,
 ): Promise<0 | 1> {
   if (getOwnIdentity().uid !== 0) {
@@ -45,7 +51,10 @@ export async function runWatcher(
   const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
   const context = { exec, log, signal, readRegion: createRegionReader(resource, exec) };
   const repeat = (task: () => Promise<void>, pauseMs = retryMs) => repeatTask(task, () => pauseMs, { log, signal });
+  void waitForStopSignal().then(() => stopped.abort());
+  if (storageGuard) return runStorageGuard(context, { resource, limitSeconds: storageLimit });
   await Promise.all([
+    repeat(() => superviseStorageGuard(context, storageLimit)),
     repeat(() => watchPostmaster(context, !reportOnly)),
     resource === undefined
       ? undefined
@@ -59,7 +68,6 @@ export async function runWatcher(
     reportOnly ? undefined : repeat(() => watchPeer(context)),
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
     publishMeasurements(context, createMeasurers(), watcherDirectory),
-    waitForStopSignal().then(() => stopped.abort()),
   ]);
   return 0;
 }

@@ -42,7 +42,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.1',
     says: 'exactly one server accepts writes, at the virtual IP',
-    codes: ['PRIMARY', 'READ_ONLY', 'VIP_PLACE', 'VIP_ONCE', 'PRIMARY_MISSING', 'PRIMARIES_SEVERAL', 'PRIMARY_FAILED', 'PRIMARY_NOT_READY', 'PRIMARY_READ_ONLY', 'COMMITS_WAIT', 'VIP_ELSEWHERE', 'CHANGE_UNDER_WAY'],
+    codes: ['PRIMARY', 'READ_ONLY', 'VIP_PLACE', 'VIP_ONCE', 'PRIMARY_MISSING', 'PRIMARIES_SEVERAL', 'PRIMARY_FAILED', 'PRIMARY_NOT_READY', 'PRIMARY_READ_ONLY', 'COMMITS_WAIT', 'COMMIT_FAILS', 'CONNECTIONS_FULL', 'WRITE_UNTESTED', 'STORAGE_STALLED', 'VIP_ELSEWHERE', 'CHANGE_UNDER_WAY'],
     command: 'cfha status',
   },
   {

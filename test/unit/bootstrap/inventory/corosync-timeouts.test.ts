@@ -47,7 +47,7 @@ describe('Corosync’s timeouts', () => {
     ]);
     expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql\n');
     expect(safe.jobFiles.map(({ content }) => content).join()).toContain(
-      'watcher --resource=postgresql --report-only\n',
+      'watcher --resource=postgresql --storage-limit=30 --report-only\n',
     );
     expect(hosts.facts.hosts['db2']?.corosync).toMatchObject({ token: 1000, consensus: 600 });
     await reachGoals(listGoals(safe), hosts.facts, hosts);

@@ -8,6 +8,7 @@ import { selectHealthyMonitorExit, type HealthyMonitorExit } from '../../../../a
 import { replaceWithSymlink } from '../../../../lib/host/files/disk.ts';
 import { isProgramRunning, readEnvironment } from '../../../../lib/host/processes/processes.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { openExpiryFile } from '../../../../lib/host/storage/expiry-file.ts';
 import { buildLauncherScript } from '../../../../meta/launcher.ts';
 import { locateMonitorChannel, type MonitorChannel } from '../../../../meta/watcher.ts';
 import { answerMonitors, leaveSomeMonitorsToAgent, type MonitorCheck } from '../../../../operate/watcher/monitors.ts';
@@ -74,6 +75,29 @@ describe('a monitor with a watcher', () => {
   it('starts the agent if the watcher has no result', async () => {
     await startWatcher(() => Promise.resolve(undefined));
     expect(await callLauncher()).toBe(agentCode);
+  });
+
+  it('reports the unchanged role only while the storage guard says so', async () => {
+    const holdFor = openExpiryFile(channel.hold);
+    expect(await callLauncher()).toBe(agentCode);
+    holdFor(1000);
+    for (const [role, code] of Object.entries({ Promoted: 8, Master: 8, Unpromoted: 0 }))
+      expect(await callLauncher({ OCF_RESKEY_CRM_meta_role: role })).toBe(code);
+    expect(await callLauncher({ OCF_RESKEY_CRM_meta_interval: '0' })).toBe(agentCode);
+    holdFor(-2);
+    expect(await callLauncher()).toBe(agentCode);
+  });
+
+  it('gives up an agent that hangs with the storage', async () => {
+    const holdFor = openExpiryFile(channel.hold);
+    writeFileSync(
+      join(folder, 'monitor'),
+      `require('fs').writeFileSync('started', ''); setTimeout(() => process.exit(1), 200_000)`,
+    );
+    const code = callLauncher({ OCF_RESKEY_CRM_meta_role: 'Promoted' });
+    await waitUntil('the agent runs', () => existsSync(join(folder, 'started')), 100);
+    holdFor(1000);
+    expect(await code).toBe(8);
   });
 
   it('never takes the late reply to an earlier monitor for its own', async () => {

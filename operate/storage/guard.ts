@@ -1,0 +1,176 @@
+// The storage guard, a child process of the watcher. The guard tests this node's storage and publishes the result. On a standby it fences a
+// primary whose storage hangs. No call of the guard's event loop touches the data disk, and each task has its own loop. docs/storage.md.
+import { readFile, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
+import { findUser, type User } from '../../lib/host/identity.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { openExpiryFile } from '../../lib/host/storage/expiry-file.ts';
+import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
+import { findNode, findPrimaryNode, isStreaming } from '../../lib/pacemaker/cib/region-view.ts';
+import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
+import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
+import { buildPrimaryTarget, maxCredentialBytes } from '../commit/primary-target.ts';
+import { readAgentParameters } from '../status/agent-parameters.ts';
+import { createRegionReader, type WatcherContext } from '../watcher/region.ts';
+import { createFencer, createReportFollower } from './fencing.ts';
+import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
+import { followPrimaryWal } from './primary-wal.ts';
+import { formatReport, publishReportArgv, readStorageReports } from './report.ts';
+import { findStalledPrimary, shouldHoldMonitor, type StorageReport, type StorageReports } from './rules.ts';
+
+type GuardOptions = { readonly resource: string | undefined; readonly limitSeconds: number };
+
+type Region = Awaited<ReturnType<WatcherContext['readRegion']>>;
+
+/** What the tasks share. `region` and `reports`: as last read. `primaryWal`: the primary's last answer. */
+type Guard = WatcherContext & {
+  readonly limitSeconds: number;
+  readonly user: User;
+  readonly storage: OwnStorage;
+  region: Region;
+  reports: StorageReports;
+  primaryWal: { readonly seconds: number; readonly atMs: number };
+};
+
+const testPauseMs = 2000;
+const tickMs = 500;
+/** The pause between two readings of the reports while no storage waits. A report has the length of its stall, so this delays no fencing. */
+const quietPollMs = 8000;
+/** While nothing changes, the CIB is read and the report is sent this often. A restart of Pacemaker loses the report. */
+const refreshMs = 15_000;
+const maxWalAnswerAgeMs = 3000;
+const holdValidSeconds = 10;
+/** The pause after a refused login, because the primary logs each one. */
+const refusedPauseMs = 3_600_000;
+
+/** Runs until the signal is aborted. Returns the exit code: 1 if the guard could not start. */
+export async function runStorageGuard(context: WatcherContext, options: GuardOptions): Promise<0 | 1> {
+  try {
+    await guardStorage(context, options);
+    return 0;
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    context.log(error.message);
+    return 1;
+  }
+}
+
+/** The process keeps the effective identity of the service user, whose directories it tests. */
+async function guardStorage(given: WatcherContext, { resource, limitSeconds }: GuardOptions): Promise<void> {
+  const exec: Exec = (command) => given.exec({ ...command, as: { uid: 0, gid: 0 } });
+  const context = { ...given, exec, readRegion: createRegionReader(resource, exec) };
+  const region = await context.readRegion();
+  const { pgdba } = readAgentParameters(region.view);
+  const user = await findUser(pgdba, exec);
+  if (user === undefined) throw new OperationalError(`the user ${pgdba} does not exist`);
+  const { hold } = locateMonitorChannel(watcherDirectory, region.view.resource);
+  const holdFor = limitSeconds > 0 ? openExpiryFile(hold) : undefined;
+  const storage = watchOwnStorage(openWriteCounter());
+  stayServiceUser(user);
+  const guard: Guard = {
+    ...context,
+    limitSeconds,
+    user,
+    storage,
+    region,
+    reports: {},
+    primaryWal: { seconds: 0, atMs: 0 },
+  };
+  const repeat = (task: () => Promise<void>, pauseMs: number): Promise<void> => repeatTask(task, () => pauseMs, guard);
+  // These tasks may hang with the disk, so the end of the guard does not wait for them.
+  void repeat(() => storage.test(readAgentParameters(guard.region.view).pgdata), testPauseMs);
+  void repeatTask(createJudge(guard), () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietPollMs), guard);
+  if (holdFor !== undefined) {
+    void repeat(createWalWatch(guard), testPauseMs);
+    void repeat(() => Promise.try(() => holdFor(isMonitorHeld(guard) ? holdValidSeconds : 0)), 2 * tickMs);
+  }
+  await repeat(createPublisher(guard), tickMs);
+  await exec({ argv: publishReportArgv(), timeoutMs: 2000 });
+}
+
+function buildOwnReport({ storage, limitSeconds, primaryWal }: Guard): StorageReport {
+  const primaryWalSeconds = monotonicMs() - primaryWal.atMs < maxWalAnswerAgeMs ? primaryWal.seconds : 0;
+  return { ...storage.readCondition(), limitSeconds, primaryWalSeconds };
+}
+
+const listReports = (guard: Guard): StorageReports => ({
+  ...guard.reports,
+  [guard.region.node]: buildOwnReport(guard),
+});
+
+function isAnyStorageWaiting(guard: Guard): boolean {
+  return Object.values(listReports(guard)).some(({ seconds, primaryWalSeconds }) => seconds + primaryWalSeconds > 0);
+}
+
+function isMonitorHeld(guard: Guard): boolean {
+  return shouldHoldMonitor({ view: guard.region.view, reports: listReports(guard) }, guard.region.node);
+}
+
+/** Pacemaker logs each change of the report, so a wait that has outlasted the limit is counted on less often. */
+function createPublisher(guard: Guard): () => Promise<void> {
+  let sent = { value: '', state: '', atMs: 0 };
+  return async () => {
+    const report = buildOwnReport(guard);
+    const [value, ageMs] = [formatReport(report), monotonicMs() - sent.atMs];
+    const changePauseMs = report.seconds > guard.limitSeconds + 10 ? 5000 : 0;
+    if (ageMs < (value === sent.value ? refreshMs : changePauseMs)) return;
+    const { code } = await guard.exec({ argv: publishReportArgv(value), timeoutMs: 3000 });
+    if (report.state !== sent.state) guard.log(`the storage of this node: ${report.state} ${report.detail}`.trim());
+    sent = { value, state: report.state, atMs: monotonicMs() };
+    if (code !== 0 && report.state !== 'idle')
+      throw new OperationalError('Pacemaker has not accepted the report on the storage');
+  };
+}
+
+function createJudge(guard: Guard): () => Promise<void> {
+  const [followReport, fence] = [createReportFollower(), createFencer(guard)];
+  let dueMs = 0;
+  return async () => {
+    // The CIB comes first, so that the decision follows the reports at once.
+    const isCibFresh = isAnyStorageWaiting(guard) || monotonicMs() >= dueMs;
+    if (isCibFresh) [guard.region, dueMs] = [await guard.readRegion(), monotonicMs() + refreshMs];
+    const reports = await readStorageReports(guard.exec);
+    if (Object.keys(reports).length === 0) return;
+    guard.reports = reports;
+    const facts = { ...guard.region, reports: listReports(guard) };
+    const workingSeconds = guard.storage.readWorkingSeconds();
+    const target = findStalledPrimary({ ...facts, primaryReport: followReport(facts), workingSeconds });
+    if (target !== undefined && isCibFresh) await fence(target, facts.cib);
+  };
+}
+
+/** Returns the primary from which this node streams. */
+function findUpstream({ view, node }: Region): string | undefined {
+  return isStreaming(view, findNode(view, node)) ? findPrimaryNode(view)?.name : undefined;
+}
+
+/** Each login that hangs leaves a process on the primary, so the pause after a failure grows. */
+function createWalWatch(guard: Guard): () => Promise<void> {
+  let pauseMs = testPauseMs;
+  return async () => {
+    if (findUpstream(guard.region) === undefined) return;
+    const upstream = findUpstream((guard.region = await guard.readRegion()));
+    if (upstream === undefined) return;
+    try {
+      const target = await buildPrimaryTarget(readAgentParameters(guard.region.view), guard.user, readOwnFile);
+      for await (const seconds of followPrimaryWal(target, guard.signal)) {
+        if (findUpstream(guard.region) !== upstream) return;
+        [guard.primaryWal, pauseMs] = [{ seconds, atMs: monotonicMs() }, testPauseMs];
+      }
+    } catch (error) {
+      guard.signal.throwIfAborted();
+      const { kind, message } = describeSessionFailure(error);
+      pauseMs = kind === 'refused' ? refusedPauseMs : Math.min(2 * pauseMs, 300_000);
+      guard.log(`the WAL of ${upstream} is not watched for ${pauseMs / 1000} s: ${message}`);
+      await sleep(pauseMs, undefined, { signal: guard.signal });
+    }
+  };
+}
+
+async function readOwnFile(file: string): Promise<string | undefined> {
+  const found = await stat(file).catch(() => undefined);
+  return found?.isFile() === true && found.size <= maxCredentialBytes ? readFile(file, 'utf8') : undefined;
+}

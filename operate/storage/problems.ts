@@ -1,0 +1,88 @@
+// What `cfha status` says about storage that hangs. Pure.
+import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { Problem } from '../../meta/status-problems.ts';
+import { adviseWait } from '../status/advice/wait.ts';
+import {
+  findReasonNotToReplace,
+  findReport,
+  listSuccessors,
+  type StorageCondition,
+  type StorageFacts,
+  type StorageReports,
+} from './rules.ts';
+
+/** What a fencing may take beyond the limit. */
+const fencingSeconds = 30;
+
+export function describeHang(node: string, { state, seconds, detail }: StorageCondition): string {
+  return state === 'slow'
+    ? `the storage of ${node} is slow: a write to ${detail} has waited for ${seconds} s`
+    : `the storage of ${node} hangs: no write to ${detail} has completed for at least ${seconds} s`;
+}
+
+export function adviseRepair(node: string): string {
+  return `repair the disk or the file server of ${node} (dmesg there may name the cause)`;
+}
+
+/** Returns the stall of the primary's storage, as its own guard or that of a standby has seen it. */
+export function findPrimaryStall(facts: StorageFacts): Problem | undefined {
+  const primary = findPrimaryNode(facts.view);
+  const stall = primary && selectPrimaryCondition(facts, primary);
+  if (primary === undefined || stall?.state !== 'stalled') return undefined;
+  const says = `no: ${describeHang(primary.name, stall)}`;
+  return { code: 'STORAGE_STALLED', node: primary.name, says, todo: advisePrimary(facts, primary, stall.seconds) };
+}
+
+function selectPrimaryCondition({ view, reports }: StorageFacts, primary: NodeView): StorageCondition | undefined {
+  const own = findReport(reports, primary);
+  const standbys = view.nodes.filter((node) => node !== primary);
+  const seconds = Math.max(0, ...standbys.map((node) => findReport(reports, node)?.primaryWalSeconds ?? 0));
+  return (own?.seconds ?? 0) === 0 && seconds > 0 ? { state: 'stalled', seconds, detail: 'pg_wal' } : own;
+}
+
+function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number): string {
+  const { name } = primary;
+  const reason = findReasonNotToReplace(facts, primary);
+  if (reason !== undefined) return `${adviseRepair(name)}. cfha does not replace this primary, because ${reason}`;
+  const successors = listSuccessors(facts);
+  const byHand = `${adviseRepair(name)}; or fail over: pcs stonith fence ${name}, on ${successors[0]?.name ?? ''}`;
+  const limit = Math.max(...successors.map((node) => findReport(facts.reports, node)?.limitSeconds ?? 0));
+  // Without a guard on the primary, nothing may count the seconds on.
+  if (limit === 0 || findReport(facts.reports, primary)?.limitSeconds === 0) return byHand;
+  const step = `the replacement of ${name}, which is fenced after ${limit} s without progress,`;
+  return adviseWait({ step, seconds, limitSeconds: limit + fencingSeconds }, byHand);
+}
+
+function judgeReport({ name: node }: NodeView, report: StorageCondition): readonly Problem[] {
+  const todo = adviseRepair(node);
+  switch (report.state) {
+    case 'stalled':
+      return [{ code: 'STORAGE_STALLED', node, says: `no: ${describeHang(node, report)}`, todo }];
+    case 'slow':
+      return [{ code: 'STORAGE_STALLED', node, says: `unsure: ${describeHang(node, report)}`, todo }];
+    case 'failed':
+      return [
+        {
+          code: 'NOT_MEASURED',
+          node,
+          says: `unknown: the test of the storage of ${node} fails: ${report.detail}`,
+          todo,
+        },
+      ];
+    default:
+      return [];
+  }
+}
+
+/** A stall of the primary is left out, because `Writable` reports it, and a failover is its cure. */
+export function findStorageProblems(
+  view: View,
+  { storage = {} }: { readonly storage?: StorageReports | undefined },
+): readonly Problem[] {
+  return view.nodes.flatMap((node) => {
+    const report = findReport(storage, node);
+    return report === undefined || (node === findPrimaryNode(view) && report.state !== 'failed')
+      ? []
+      : judgeReport(node, report);
+  });
+}

@@ -1,0 +1,37 @@
+// What a node's storage guard tells all nodes, in a private attribute. The attribute is not that of the watcher's measurements, because the
+// watcher itself reads the data disk, and may hang with it.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
+import { storageStates, type StorageReport, type StorageReports } from './rules.ts';
+
+const nameOption = '--name=cfha-storage';
+
+/** Returns the value of the attribute. The value has no character that attrd_updater would escape. Later versions may append fields. */
+export function formatReport({ state, seconds, limitSeconds, primaryWalSeconds, detail }: StorageReport): string {
+  const escaped = new URLSearchParams([['', detail]]).toString().slice(1).replaceAll('%2F', '/');
+  return [state, seconds, limitSeconds, primaryWalSeconds, escaped].join();
+}
+
+function parseReport(value: string): StorageReport | undefined {
+  const [, word, seconds, limit, wal, escaped = ''] = /^(\w+),(\d+),(\d+),(\d+),([^,]*)/.exec(value) ?? [];
+  const state = storageStates.find((one) => one === word);
+  const detail = cleanLine(new URLSearchParams(`=${escaped}`).get('') ?? '', 300);
+  return (
+    state && { state, seconds: Number(seconds), limitSeconds: Number(limit), primaryWalSeconds: Number(wal), detail }
+  );
+}
+
+export function publishReportArgv(value = 'withdrawn'): Argv {
+  return ['attrd_updater', nameOption, '--private', `--update=${value}`];
+}
+
+/** Returns the reports of all nodes; none if Pacemaker does not answer. */
+export async function readStorageReports(exec: Exec): Promise<StorageReports> {
+  const { stdout } = await exec({ argv: ['attrd_updater', nameOption, '--query', '--all'], timeoutMs: 2000 });
+  return Object.fromEntries(
+    [...stdout.matchAll(/ host="([^"]+)" value="([^"]*)"/g)].flatMap(([, node = '', value = '']) => {
+      const report = parseReport(value);
+      return report === undefined ? [] : [[node, report] as const];
+    }),
+  );
+}

@@ -1,0 +1,142 @@
+// Decides when a standby fences a primary whose storage hangs, and when a hang must not fail a monitor. docs/storage.md. Pure.
+import {
+  findNode,
+  findPrimaryNode,
+  getAttribute,
+  isStreaming,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
+import { isTrue } from '../../lib/pacemaker/cib/values.ts';
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { isSynchronousStatus } from '../../meta/attributes.ts';
+
+/**
+ * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has returned an error.
+ * `idle`: no server runs, so nothing is tested.
+ */
+export const storageStates = ['works', 'slow', 'stalled', 'failed', 'idle'] as const;
+
+export type StorageCondition = {
+  readonly state: (typeof storageStates)[number];
+  /** How long the storage has been slow or stalled; otherwise 0. */
+  readonly seconds: number;
+  /** The directory that waits, with the error if there is one. */
+  readonly detail: string;
+};
+
+export type StorageReport = StorageCondition & {
+  /** After which time this node fences a stalled primary; 0 if it never does. */
+  readonly limitSeconds: number;
+  /** How long the primary has flushed none of its waiting WAL, as this standby sees it; otherwise 0. */
+  readonly primaryWalSeconds: number;
+};
+
+export type StorageReports = Readonly<Record<string, StorageReport>>;
+
+export type StorageFacts = { readonly view: View; readonly reports: StorageReports };
+
+/** A write that waits for this time is reported. */
+export const noticeSeconds = 4;
+
+/** After a stall of this length, the monitor no longer waits for the agent. */
+const holdSeconds = 10;
+
+/** Returns the report of a node. Pacemaker may keep the report of a node that has left for a while. */
+export function findReport(reports: StorageReports, node: NodeView | undefined): StorageReport | undefined {
+  return node?.online === true ? findValueForNode(reports, node.name) : undefined;
+}
+
+function isUnmanaged({ maintenance, meta }: View, { attributes }: NodeView): boolean {
+  return (
+    maintenance || isTrue(meta['maintenance']) || !isTrue(meta['is-managed'], true) || isTrue(attributes['maintenance'])
+  );
+}
+
+const isSynchronous = (view: View, node: NodeView): boolean =>
+  isSynchronousStatus(getAttribute(view, node, 'dataStatus'));
+
+/** Returns true if Pacemaker and the agent would promote this standby without an administrator. */
+function isCurrentStandby(view: View, node: NodeView): boolean {
+  const objections = [
+    !isStreaming(view, node),
+    view.parameters['rep_mode'] === 'sync' && !isSynchronous(view, node),
+    node.standby,
+    node.failing,
+    node.pendingOperation !== undefined,
+    (node.attributes['shutdown'] ?? '0') !== '0',
+    isUnmanaged(view, node),
+    getAttribute(view, node, 'obstacle') !== undefined,
+    view.bans.some((ban) => ban.avoids && findNode(view, ban.node ?? '') === node),
+  ];
+  return !objections.includes(true);
+}
+
+/** Returns the current standbys whose storage works; none if they are too few for an election with `synchronous_standbys`. */
+export function listSuccessors({ view, reports }: StorageFacts): readonly NodeView[] {
+  const able = view.nodes.filter(
+    (node) => isCurrentStandby(view, node) && findReport(reports, node)?.state === 'works',
+  );
+  const confirmations = Number(view.parameters['synchronous_standbys'] ?? 0);
+  const voters = view.nodes.filter((node) => isSynchronous(view, node)).length;
+  return confirmations > 0 && able.length <= voters - confirmations ? [] : able;
+}
+
+/** Returns why a fencing of the primary would not lead to a failover; undefined if it would. */
+export function findReasonNotToReplace(facts: StorageFacts, primary: NodeView): string | undefined {
+  const { view } = facts;
+  const reasons: readonly (readonly [holds: boolean, says: string])[] = [
+    [isUnmanaged(view, primary), 'the region is paused or in maintenance mode'],
+    [/^(stopped|slave|unpromoted)$/i.test(view.meta['target-role'] ?? ''), 'the resource is disabled'],
+    [!view.quorate, 'the cluster has no quorum'],
+    [!view.stonith, 'fencing is off'],
+    [listSuccessors(facts).length === 0, 'no current standby is known to have working storage'],
+  ];
+  return reasons.find(([holds]) => holds)?.[1];
+}
+
+export type StandbyEvidence = StorageFacts & {
+  readonly node: string;
+  /** Whether the primary's report has been seen to count on, just now or recently. A report that stands still proves nothing. */
+  readonly primaryReport: 'advances' | 'has advanced' | 'stands';
+  /** How long this node's own storage has worked without a stall. */
+  readonly workingSeconds: number;
+};
+
+/** Returns for how long the primary's storage is proven to have made no progress. */
+function measureStall({ reports, primaryReport }: StandbyEvidence, primary: NodeView, own: StorageReport): number {
+  const report = findReport(reports, primary);
+  // A guard that reports knows better than the WAL, because it also counts the other writes of a slow disk.
+  if (report === undefined || primaryReport === 'stands') return own.primaryWalSeconds;
+  return report.state === 'stalled' && primaryReport === 'advances' ? report.seconds : 0;
+}
+
+/**
+ * Returns the primary if this node must fence it now. Only the time counts in which this node's storage has worked. So after a common stall
+ * the primary has the whole limit to recover too.
+ */
+export function findStalledPrimary(evidence: StandbyEvidence): string | undefined {
+  const { view, reports, node, workingSeconds } = evidence;
+  const primary = findPrimaryNode(view);
+  const own = findReport(
+    reports,
+    listSuccessors(evidence).find((one) => one === findNode(view, node)),
+  );
+  if (primary === undefined || own === undefined || own.limitSeconds === 0) return undefined;
+  const isDue = Math.min(measureStall(evidence, primary, own), workingSeconds) >= own.limitSeconds;
+  return isDue && findReasonNotToReplace(evidence, primary) === undefined ? primary.name : undefined;
+}
+
+/**
+ * Returns true if this node's monitor must report an unchanged role. A failed monitor would start a stop on the disk that hangs, and a
+ * failover even if all disks hang. The monitor keeps its timeout where only that can end an outage: on a standby that an election waits
+ * for, and on a primary whose current standbys have no guard to fence it.
+ */
+export function shouldHoldMonitor({ view, reports }: StorageFacts, node: string): boolean {
+  const [primary, own] = [findPrimaryNode(view), findNode(view, node)];
+  const report = findReport(reports, own);
+  if (report?.state !== 'stalled' || report.seconds < holdSeconds || primary === undefined) return false;
+  const standbys = view.nodes.filter((one) => isCurrentStandby(view, one));
+  const isGuarded = (one: NodeView): boolean => (findReport(reports, one)?.limitSeconds ?? 0) > 0;
+  return own !== primary || standbys.length === 0 || standbys.some(isGuarded);
+}

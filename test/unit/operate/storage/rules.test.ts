@@ -1,0 +1,108 @@
+import { describe, expect, it } from '@jest/globals';
+import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
+import type { CommitResult } from '../../../../operate/commit/test-commit.ts';
+import { judgeRegion } from '../../../../operate/status/region-status.ts';
+import { createReportFollower } from '../../../../operate/storage/fencing.ts';
+import { findPrimaryStall } from '../../../../operate/storage/problems.ts';
+import { formatReport, readStorageReports } from '../../../../operate/storage/report.ts';
+import {
+  findStalledPrimary,
+  shouldHoldMonitor,
+  type StandbyEvidence,
+  type StorageReport,
+} from '../../../../operate/storage/rules.ts';
+import { aView, primary, standby } from '../pretend-view.ts';
+
+const works: StorageReport = { state: 'works', seconds: 0, detail: '', limitSeconds: 30, primaryWalSeconds: 0 };
+const stalled = (seconds: number): StorageReport => ({ ...works, state: 'stalled', seconds, detail: '/data' });
+const seesWal = { ...works, primaryWalSeconds: 30 };
+
+const evidence: StandbyEvidence = {
+  ...{ view: aView(), node: 'db2', reports: { db1: stalled(30), db2: works } },
+  ...{ primaryReport: 'advances', workingSeconds: 1000 },
+};
+const inRegion = (changes: Partial<View>) => ({ view: aView(changes) });
+const withStandby = (changes: Partial<NodeView>) => inRegion({ nodes: [primary('db1'), standby('db2', changes)] });
+const voter = (name: string) => standby(name, { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
+const quorum = inRegion({
+  parameters: { rep_mode: 'sync', synchronous_standbys: '1' },
+  nodes: [primary('db1'), voter('db2'), voter('db3')],
+});
+
+describe('a primary whose storage hangs', () => {
+  it.each<[string, Partial<StandbyEvidence>]>([
+    ['at the limit', {}],
+    [
+      'during a demotion',
+      inRegion({ nodes: [primary('db1', { pendingOperation: 'demote', monitored: false }), standby('db2')] }),
+    ],
+    ['by its WAL, if its guard hangs too', { reports: { db1: works, db2: seesWal }, primaryReport: 'stands' }],
+    ['if enough voters work', { ...quorum, reports: { ...evidence.reports, db3: works } }],
+  ])('is fenced %s', (_, changes) => expect(findStalledPrimary({ ...evidence, ...changes })).toBe('db1'));
+
+  it.each<[string, Partial<StandbyEvidence>]>([
+    ['before the limit', { reports: { db1: stalled(29), db2: works } }],
+    ['without a limit', { reports: { db1: stalled(99), db2: { ...works, limitSeconds: 0 } } }],
+    ['while other writes complete', { reports: { db1: { ...stalled(99), state: 'slow' }, db2: seesWal } }],
+    ['on an old report', { primaryReport: 'stands' }],
+    ['between two reports', { primaryReport: 'has advanced' }],
+    ['if both hang', { reports: { db1: stalled(99), db2: stalled(4) } }],
+    ['soon after the standby has recovered', { workingSeconds: 29 }],
+    ['by itself', { node: 'db1' }],
+    ['in maintenance mode', inRegion({ maintenance: true })],
+    ['if unmanaged', inRegion({ meta: { 'is-managed': 'false' } })],
+    ['without quorum', inRegion({ quorate: false })],
+    ['without fencing', inRegion({ stonith: false })],
+    ['for a banned standby', inRegion({ bans: [{ id: 'ban', node: 'db2', avoids: true, bans: false }] })],
+    ['for an asynchronous standby in mode sync', inRegion({ parameters: { rep_mode: 'sync' } })],
+    ['for a disconnected standby', withStandby({ attributes: { 'pg-data-status': 'DISCONNECT' } })],
+    ['for a standby that stops', withStandby({ pendingOperation: 'stop' })],
+    ['if the election would wait for a voter', { ...quorum, reports: { ...evidence.reports, db3: stalled(9) } }],
+  ])('is not fenced %s', (_, changes) => expect(findStalledPrimary({ ...evidence, ...changes })).toBeUndefined());
+
+  it('proves its hang only by a report that counts on', () => {
+    let nowMs = 0;
+    const follow = createReportFollower(() => nowMs);
+    const seen = [40, 41, 41, 41].map((seconds) => {
+      nowMs += 10_000;
+      return follow({ view: aView(), reports: { db1: stalled(seconds) } });
+    });
+    expect(seen).toEqual(['stands', 'advances', 'has advanced', 'stands']);
+  });
+
+  it.each([
+    [10, /^wait: the replacement of db1/],
+    [61, /pcs stonith fence db1, on db2$/],
+  ])('has its advice after %d s', (seconds, todo) =>
+    expect(findPrimaryStall({ view: aView(), reports: { db1: stalled(seconds), db2: works } })?.todo).toMatch(todo),
+  );
+});
+
+it.each([
+  ['both hang', { db1: stalled(10), db2: stalled(10) }, [true, true]],
+  ['the hang is short', { db1: stalled(9), db2: works }, [false, false]],
+  ['no guard would fence the primary', { db1: stalled(99) }, [false, false]],
+])('holds the monitors as needed if %s', (_, reports, held) =>
+  expect(['db1', 'db2'].map((node) => shouldHoldMonitor({ view: aView(), reports }, node))).toEqual(held),
+);
+
+it('reads a report with any path, and no withdrawn one', async () => {
+  const report = { ...stalled(7), detail: '/srv/"a, b" & ü%' };
+  const stdout = `name="x" host="db1" value="${formatReport(report)}"\nname="x" host="db2" value="withdrawn"\n`;
+  expect(await readStorageReports(() => Promise.resolve({ code: 0, stdout, stderr: '' }))).toEqual({ db1: report });
+});
+
+it.each<[CommitResult, number, RegExp]>([
+  [{ outcome: 'committed', readOnly: [] }, 0, /^yes/],
+  [{ outcome: 'committed', readOnly: ['old'] }, 0, /^yes.*except in old/],
+  [{ outcome: 'refused', because: 'no entry' }, 3, /^unknown.*no entry/],
+  [{ outcome: 'waits', seconds: 2, event: null }, 3, /^unknown/],
+  [{ outcome: 'waits', seconds: 5, event: 'WALWrite' }, 4, /^no.*WALWrite/],
+  [{ outcome: 'waits', seconds: 5, event: 'SyncRep' }, 4, /^reads only/],
+  [{ outcome: 'full' }, 4, /^no.*max_connections/],
+  [{ outcome: 'failed', because: 'wraparound' }, 4, /^no.*wraparound/],
+])('answers Writable for the test commit %j', (commit, code, says) => {
+  const status = judgeRegion(aView(), { local: undefined, fencing: [], now: new Date(0), commit });
+  expect(status.write).toMatch(says);
+  expect(status.code).toBe(code);
+});
