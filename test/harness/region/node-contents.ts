@@ -11,12 +11,14 @@ const listingScripts = {
   bootstrapped: `${listFiles('')}
 for scope in resources constraints crm_config; do cibadmin --query --scope=$scope | grep -Hn --label=$scope ''; done
 grep -Hn '' /var/lib/postgresql/*/main/*.conf`,
-} as const satisfies Record<State, string>;
+} as const;
 
 async function listContents(stage: Stage, state: State): Promise<ReadonlySet<string>> {
   const listNode = async (node: string): Promise<string[]> => {
     // The exit code of find is ignored, because a bare node lacks some of the folders.
-    const lines = (await stage.must(node, ['sh', '-c', `${listingScripts[state]}\necho end`])).split('\n');
+    const lines = (
+      await stage.must(node, ['sh', '-c', `${listingScripts[state === 'bare' ? state : 'bootstrapped']}\necho end`])
+    ).split('\n');
     return lines.map((line) => `${node}: ${line}`);
   };
   return new Set((await Promise.all(stage.nodes.filter((node) => stage.testbed.isOn(node)).map(listNode))).flat());

@@ -3,8 +3,9 @@ import { sum } from '../../harness/suite/counts.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from './campaign/campaign.ts';
+import { hungStorageCases } from './cases/hung-storage.ts';
 
-const knownCases: readonly RegionCase[] = [];
+const knownCases: readonly RegionCase[] = [...hungStorageCases];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 

@@ -40,6 +40,12 @@ systemctl enable --quiet --now data-disk.service
 rmdir ${mountPoint}/lost+found; cp -a ${mountPoint}.old/. ${mountPoint}/; rm -r ${mountPoint}.old
 [ -z "$active" ] || systemctl start $active`;
 
+/** Mounts a FUSE file system whose server never answers. */
+const blocking = `[ -c /dev/fuse ] || mknod -m 600 /dev/fuse c 10 229
+systemd-run --quiet --collect --unit=silent-mount sh -ec "exec 9<>/dev/fuse
+  mount -i --no-canonicalize -t fuse -o fd=9,rootmode=40000,user_id=0,group_id=0,allow_other silent $1; exec sleep infinity"
+until grep -q '^silent ' /proc/mounts; do systemctl is-active --quiet silent-mount; sleep 0.2; done`;
+
 /** Without this guard, a fault on a node without a data disk would hit the host's file system. */
 const guard = `findmnt --noheadings --output SOURCE --mountpoint ${mountPoint} | grep -q '^/dev/loop[0-9]*$' ||
   { echo 'the node has no data disk' >&2; exit 1; }`;
@@ -61,6 +67,11 @@ export function dataDiskOf(testbed: Testbed, node: string) {
       if (!testbed.isOn(node)) return;
       await change(`said=$(fsfreeze --unfreeze ${mountPoint} 2>&1) || echo "$said" | grep -q 'Invalid argument'`);
     },
+    /** Every call with a path below `directory` waits, even stat, as on a hard NFS mount without its server. */
+    blockPaths: (directory: string) => shell(`${guard}\n${blocking}`, directory),
+    /** The calls that still wait then fail. */
+    unblockPaths: (directory: string) =>
+      shell('umount --lazy --no-canonicalize -i "$1"; systemctl stop silent-mount', directory),
     /** Aborts the journal, as ext4 does after an I/O error. */
     makeReadOnly: () => change(`mount -o remount,abort ${mountPoint}`),
     /** Takes all free space but `leftMegabytes`. The ballast uses no space on the host. */
