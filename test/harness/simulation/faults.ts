@@ -1,5 +1,6 @@
 // The faults of a schedule, when they come and when they end.
 import { pick } from '../random.ts';
+import { hangStorage } from './agent/storage-guard.ts';
 import { fenceIfPoweredOff, reportDeadPostmaster } from './agent/watcher.ts';
 import { evaluateSoon } from './cluster/controller.ts';
 import { reformSoon } from './cluster/membership.ts';
@@ -54,6 +55,8 @@ function strike(world: World, fault: Fault): void {
       return promoteByHand(world, node);
     case 'restart requested':
       return write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-restart', value: `${world.now}` });
+    case 'storage hangs':
+      return hangStorage(world, node, fault.ms);
     case 'frozen':
       freeze(world, node);
       return later(world, fault.ms, () => thaw(world, node));

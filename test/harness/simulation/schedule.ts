@@ -12,7 +12,7 @@ export type Target = number | 'the primary' | 'a standby';
 export type Fault = { readonly at: number } & (
   | { readonly kind: 'postmaster killed' | 'backend killed'; readonly node: Target }
   | {
-      readonly kind: 'power lost' | 'frozen';
+      readonly kind: 'power lost' | 'frozen' | 'storage hangs';
       readonly node: Target;
       readonly ms: number;
     }
@@ -148,6 +148,14 @@ function drawRestart(random: Random, nodes: number, until: number): readonly Fau
   return [{ at: between(random, calmMs, until), kind: 'restart requested', node: aTarget(random, nodes) }];
 }
 
+/** Every eleventh schedule has storage that hangs: the primary's, a standby's, or both. */
+function drawHangs(random: Random, seed: number, until: number): readonly Fault[] {
+  if (seed % 11 !== 6) return [];
+  const at = between(random, calmMs, until);
+  const targets = pick<readonly Target[]>(random, [['the primary'], ['a standby'], ['the primary', 'a standby']]);
+  return targets.map((node) => ({ at, kind: 'storage hangs', node, ms: between(random, 5000, 60_000) }));
+}
+
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */
 function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
@@ -174,6 +182,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   }
   // Drawn last, so that the other faults of a seed stay as they were.
   faults.push(...drawRestart(random, nodes, at));
+  faults.push(...drawHangs(random, seed, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
 }

@@ -139,6 +139,8 @@ export type Node = {
   frozen: boolean;
   held: (() => void)[];
   slowDisk: boolean;
+  /** The last hang of the node's storage since its boot. */
+  hang?: { readonly since: number; readonly until: number } | undefined;
   slowCheckpointer: boolean;
   /** Corosync and Pacemaker run. */
   stack: boolean;

@@ -1,31 +1,9 @@
 // The watcher, with its real rules. Each of its commands takes effect some time after the decision, when the facts may have changed.
-import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { findFenceablePrimary, findReasonNotToReport } from '../../../../operate/watcher/rules.ts';
-import { chance } from '../../random.ts';
 import { fail } from '../cluster/executor.ts';
 import { orderFencing } from '../cluster/fencing.ts';
 import { onNode, span, tell, type Node, type World } from '../world.ts';
-
-/** Returns the region as the node's copy of the CIB shows it. */
-function buildView(world: World, { copy }: Node): View {
-  const nodes = world.nodes.map(({ name, lrm }): NodeView => {
-    const { online = false, role, attributes } = copy.nodes[name] ?? {};
-    return {
-      ...{ name, online, role, standby: false, attributes: { ...attributes?.forever, ...attributes?.reboot } },
-      ...{ failures: Number(lrm.failed), failing: lrm.failed, reason: undefined, failedAt: undefined },
-      ...{ pendingOperation: undefined, monitored: role !== undefined },
-    };
-  });
-  return {
-    ...{ resource: 'pg', clone: 'pg-clone', parameters: {}, meta: { 'migration-threshold': '1' }, nodes },
-    ...{ quorate: true, maintenance: false, permanentMaintenance: [], stonith: true },
-    ...{ devices: [], fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false }, vip: undefined, bans: [] },
-  };
-}
-
-/** A command usually arrives at once. On a saturated machine it takes seconds. */
-const drawCommandMs = (world: World): number =>
-  chance(world.random, 0.2) ? span(world, 1000, 15_000) : span(world, 20, 300);
+import { buildView, drawCommandMs } from './view.ts';
 
 /** Reports a dead postmaster, as soon as no action of the agent runs. */
 export function reportDeadPostmaster(world: World, node: Node): void {

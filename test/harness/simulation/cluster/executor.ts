@@ -1,5 +1,6 @@
 // Pacemaker's local executor: one action of the instance at a time, and the recurring monitor.
 import { perform, type Order, type Outcome } from '../agent/agent.ts';
+import { isMonitorHeld } from '../agent/storage-guard.ts';
 import { controllerOf } from './membership.ts';
 import { write } from './store.ts';
 import { onNode, span, tell, type Node, type Role, type World } from '../world.ts';
@@ -40,6 +41,7 @@ export function watch(world: World, node: Node): void {
   const again = (ms: number): void => onNode(world, node, { ms, run: monitor });
   const monitor = (): void => {
     if (node.lrm.watch !== which || node.lrm.role === 'stopped') return;
+    if (isMonitorHeld(world, node)) return again(intervalMs);
     const done = (outcome: Outcome): void => {
       if (node.lrm.watch !== which) return;
       if (outcome.exit === (node.lrm.role === 'promoted' ? 'promoted' : 'success')) return again(intervalMs);

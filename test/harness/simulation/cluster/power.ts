@@ -12,6 +12,7 @@ export function powerOff(world: World, node: Node): void {
   node.boot++;
   node.frozen = false;
   node.held = [];
+  node.hang = undefined;
   losePower(world, node);
   leaveStack(node);
   interrupted(world);

@@ -17,7 +17,8 @@ import { release } from './commits.ts';
 
 /** Writing to disk. */
 export function flushMs(world: World, node: Node): number {
-  return node.slowDisk ? span(world, 500, 4000) : span(world, 1, 12);
+  const hangMs = Math.max(0, (node.hang?.until ?? 0) - world.now);
+  return hangMs + (node.slowDisk ? span(world, 500, 4000) : span(world, 1, 12));
 }
 
 function passes(world: World, from: Node, to: Node): boolean {

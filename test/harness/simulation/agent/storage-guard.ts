@@ -1,0 +1,64 @@
+// The storage guards, with their real rules. A disk that hangs flushes no WAL until the hang ends, or until its node boots again.
+import {
+  findStalledPrimary,
+  noticeSeconds,
+  shouldHoldMonitor,
+  type StorageFacts,
+  type StorageReport,
+} from '../../../../operate/storage/rules.ts';
+import { orderFencing } from '../cluster/fencing.ts';
+import { synchronousStandbys } from '../schedule.ts';
+import { later, onNode, tell, type Node, type World } from '../world.ts';
+import { buildView, drawCommandMs } from './view.ts';
+
+/** The least limit, so that the fencing meets the other faults of a schedule. */
+const limitSeconds = 15;
+
+function buildReport({ now }: World, { hang }: Node): StorageReport {
+  const seconds = hang !== undefined && now < hang.until ? Math.floor((now - hang.since) / 1000) : 0;
+  return {
+    state: seconds < noticeSeconds ? 'works' : 'stalled',
+    seconds,
+    detail: '',
+    limitSeconds,
+    primaryWalSeconds: 0,
+  };
+}
+
+function buildFacts(world: World, node: Node): StorageFacts {
+  const { mode } = world.schedule;
+  const parameters = {
+    rep_mode: mode === 'async' ? mode : 'sync',
+    synchronous_standbys: `${synchronousStandbys[mode]}`,
+  };
+  const members = world.nodes.filter(({ bit }) => (node.members & bit) !== 0);
+  const quorate = world.nodes.length === 2 || 2 * members.length > world.nodes.length;
+  return {
+    view: { ...buildView(world, node), parameters, quorate },
+    reports: Object.fromEntries(members.map((one) => [one.name, buildReport(world, one)])),
+  };
+}
+
+export function isMonitorHeld(world: World, node: Node): boolean {
+  return (
+    world.schedule.watcher === true && node.hang !== undefined && shouldHoldMonitor(buildFacts(world, node), node.name)
+  );
+}
+
+export function hangStorage(world: World, hung: Node, ms: number): void {
+  hung.hang = { since: world.now, until: world.now + ms };
+  if (world.schedule.watcher !== true) return;
+  for (const node of world.nodes) guard(world, node, hung);
+}
+
+function guard(world: World, node: Node, hung: Node): void {
+  if (world.now >= (hung.hang?.until ?? 0)) return;
+  if (!node.stack || findTarget(world, node) !== hung.name) return later(world, 1000, () => guard(world, node, hung));
+  tell(world, node.name, `its guard finds that the storage of ${hung.name} hangs`);
+  onNode(world, node, { ms: drawCommandMs(world), run: () => node.stack && orderFencing(world, node, hung) });
+}
+
+function findTarget(world: World, node: Node): string | undefined {
+  const workingSeconds = (world.now - (node.hang?.until ?? 0)) / 1000;
+  return findStalledPrimary({ ...buildFacts(world, node), node: node.name, primaryReport: 'advances', workingSeconds });
+}
