@@ -4,6 +4,7 @@ import type { Decision } from './decision.ts';
 import { classifyServer, type Snapshot } from './snapshot.ts';
 import { replicatedTable, singleServerTable, type TableAction } from './table.ts';
 import { handleNotification } from './rules/notify.ts';
+import { followRecovery } from './rules/recovery/follow.ts';
 
 /** The OCF actions that a rule decides. The agent answers other actions, such as `meta-data`, without a rule. */
 export type Action = TableAction | 'notify';
@@ -12,5 +13,5 @@ export function decide(action: Action, snapshot: Snapshot, call: AgentCall): Dec
   if (action === 'notify') return handleNotification(snapshot, call);
   const table = isReplicated(call) ? replicatedTable : singleServerTable;
   const cell: Decision | ((s: Snapshot, c: AgentCall) => Decision) = table[classifyServer(snapshot)][action];
-  return typeof cell === 'function' ? cell(snapshot, call) : cell;
+  return followRecovery(action, { snapshot, call }, () => (typeof cell === 'function' ? cell(snapshot, call) : cell));
 }

@@ -74,9 +74,11 @@ async function answerRequest(turn: LoopRequest, nodeInterface: NodeInterface): P
   }
 }
 
+const waitingSteps: readonly Step['do'][] = ['wait', 'continue promotion', 'await primary'];
+
 /** Returns the steps whose effect the next snapshot must show: all steps except waits, and none if the decision ends the action. */
 function selectChangingSteps({ steps, then }: Decision): readonly Step[] {
-  return then === 'look again' ? steps.filter((step) => step.do !== 'wait') : [];
+  return then === 'look again' ? steps.filter((step) => !waitingSteps.includes(step.do)) : [];
 }
 
 function areSameSteps(now: readonly Step[], before: readonly Step[]): boolean {

@@ -118,6 +118,8 @@ export const reasons = {
     `no primary: the end of WAL of each node is unchanged in round ${r.round} of ${r.of}`,
   PRIMARY_STARTING: (r: { node: string }) =>
     `no primary: the election waits for the last primary, ${r.node}, whose server is starting`,
+  PEER_RECOVERING: (r: { node: string }) =>
+    `no primary: the election waits for the recovery of ${r.node}, which may have newer commits`,
   REPLAYING: () => 'no primary: this standby still replays its own WAL, and joins the election afterwards',
   POSITIONS_CHANGED: () => 'no primary: the end of WAL of a node has changed, so the rounds are counted again',
   ELECTED: (r: { position: string }) =>
@@ -153,6 +155,14 @@ export const reasons = {
   STEP_FAILED: (r: { step: string; message: string }) => `${r.step} failed: ${r.message}`,
   SERVER_DIED: (r: { message: string; log: string }) =>
     `the server did not start: ${r.log === '' ? r.message : `${r.log} (${r.message})`}`,
+  SERVER_ENDED: (r: { cause: string }) =>
+    `the server has ended: ${r.cause === '' ? 'its log has no error, as after SIGKILL or the OOM killer' : r.cause}`,
+  RECOVERING: (r: { purpose: string }) =>
+    `the recovery advances, so the next monitor continues the ${r.purpose}. To see its progress: cfha status`,
+  RECOVERY_STALLED: (r: { cause: string; phase: string }) =>
+    `no progress: ${r.cause === '' ? 'the log has no error' : r.cause}. The server was ${r.phase}`,
+  RECOVERY_REPEATS: (r: { cause: string }) =>
+    `recovery keeps crashing: ${r.cause === '' ? 'the log has no error' : r.cause}`,
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>
     `install -d -o ${r.user} -m 700 ${r.directory}; then cfha cleanup. This tablespace is not on this node, so WAL of the primary cannot be replayed, and the server did not start`,
   FOREIGN_HISTORY: (r: { what: string }) =>

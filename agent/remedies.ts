@@ -86,6 +86,15 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Run `cfha wal status`: the archive might have a gap, at which recovery from an earlier base backup would stop. To close the gap, switch back to this node (`cfha switchover --to NODE`) before a rewind or clone removes its `pg_wal`; or take a new base backup. The shutdown was clean, but the agent ended a WAL receiver outside the cluster after 5 s, or the archiver after 10 s. This node archives its remaining WAL only as the primary, and the new primary archives from its promotion on.',
   UNANSWERED: serverFailureRemedy,
   SERVER_DIED: serverFailureRemedy,
+  SERVER_ENDED:
+    'Repair the cause in the message, then `cfha cleanup NODE`. If the log has no error, look for the OOM killer: `journalctl -k`.',
+  RECOVERING:
+    'Nothing: the server is not stopped while its recovery advances. `cfha status` shows the WAL that is left.',
+  RECOVERY_STALLED:
+    'Repair the cause in the message, then `cfha cleanup NODE`. If the server waits for WAL that no longer exists: `cfha rejoin NODE --clone`.',
+  RECOVERY_REPEATS: 'Repair the cause in the message, then `cfha cleanup NODE`.',
+  PEER_RECOVERING:
+    'Nothing: `cfha status` shows the progress. To give up the commits that only that node has: `cfha standby NODE`.',
   NOT_RUNNING: serverFailureRemedy,
   TABLESPACE_MISSING:
     '`install -d -o postgres -m 700 DIRECTORY` on that node (on the intended volume), then `cfha cleanup`. Create the directory on every node before `CREATE TABLESPACE`: a standby without the directory stops (`cfha verify`: `TABLESPACES`).',
@@ -118,7 +127,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   ATTRIBUTE_NOT_WRITTEN: pacemakerFailureRemedy,
   COUNTING: runningElectionRemedy,
   PRIMARY_STARTING:
-    'Wait: the node in the message has every commit. If the message stays, read the log of its server. Pacemaker ends the start after its timeout.',
+    'Wait: the node in the message has every commit. If the message stays, read the log of its server. The start fails if its recovery does not advance.',
   REPLAYING:
     'Wait for the replay. If the message stays, read the server’s log: `restore_command` may hang, or the replay may be paused or delayed.',
   POSITIONS_CHANGED: runningElectionRemedy,

@@ -6,6 +6,7 @@ import type { ServerStatus } from '../lib/postgres/server/queries.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { Settings } from '../lib/postgres/settings/config-files.ts';
 import type { StandbyLimits } from '../lib/postgres/settings/standby-limits.ts';
+import type { RecoveryPhase } from '../meta/recovery-record.ts';
 import type { Reason } from './reasons.ts';
 import type { TimelineHistory } from '../lib/postgres/wal/timeline-history.ts';
 import type { DivergenceEvidence } from './rules/rejoin/divergence.ts';
@@ -88,6 +89,20 @@ export type PublishedHistory = { readonly lineage: TimelineHistory; readonly sum
  */
 export type HistoryComparison = PublishedHistory & { readonly sums: Readonly<Record<string, string | undefined>> };
 
+/** The recovery that an action waits for. */
+export type RecoveryProgress = {
+  /** The startup process. */
+  readonly pid: number;
+  readonly phase: RecoveryPhase;
+  /** The WAL on this node that is not replayed yet; undefined if unknown. */
+  readonly bytesLeft: number | undefined;
+  /** The time since the last advance; undefined if this action has seen none. */
+  readonly idleMs: number | undefined;
+};
+
+/** What this action has last told pg_ctl to do, and whether pg_ctl has seen the result. */
+export type ServerOrder = { readonly to: 'start' | 'promote'; readonly isDone: boolean };
+
 /** All facts that a rule gets about the server, its files and the cluster. */
 export type Snapshot = {
   /** The running postmaster of the data directory; undefined if there is none. */
@@ -102,6 +117,10 @@ export type Snapshot = {
   readonly shutdownAt?: Lsn | undefined;
   /** How long recovery has waited for the current restore_command. Undefined: not queried, or recovery does not wait. */
   readonly restoringMs?: number | undefined;
+  readonly recovery?: RecoveryProgress | undefined;
+  readonly order?: ServerOrder | undefined;
+  /** Why the server has ended or its recovery has failed; empty if no cause was found. Undefined: not queried. */
+  readonly cause?: string | undefined;
   /** True if PGSQL.lock exists. The agent writes that file before a promotion, so the file marks a current or former primary. */
   readonly lock: boolean;
   /** True if the data directory is a base backup that was never started. Undefined: not queried. */

@@ -9,7 +9,8 @@ import type { ActionResult } from './loop.ts';
  */
 export function formatActionResult({ exit, because }: Required<ActionResult>): string {
   const isHealthy = exit === 'success' || exit === 'promoted' || exit === 'notRunning';
-  if (isHealthy && because.code !== 'MONITOR_BLIND') return formatStderrLine('INFO: ', formatReason(because));
+  if (isHealthy && !['MONITOR_BLIND', 'SERVER_ENDED'].includes(because.code))
+    return formatStderrLine('INFO: ', formatReason(because));
   const [whole, short] = [formatReason(because), formatExitReason(because)];
   return `${whole === short ? '' : formatStderrLine('ERROR: ', whole)}${formatStderrLine('ocf-exit-reason:', short)}`;
 }

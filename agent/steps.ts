@@ -52,7 +52,14 @@ export type Step =
     }
   /** Fails the action, and reports from the server's log why the server exited soon after its start. */
   | { readonly do: 'report ended server' }
+  /** Like `start server`, this step waits only a few seconds. The next snapshots show the rest of a long recovery. */
   | { readonly do: 'promote server' }
+  /** Repeats the request to promote, which a restart would lose, and waits briefly. A failure does not fail the action. */
+  | { readonly do: 'continue promotion' }
+  /** Ends the first segment of a new timeline, so that it is archived. A failure does not fail the action. */
+  | { readonly do: 'archive first segment' }
+  /** Waits briefly for the recovery of the promoted node. Unlike `wait`, this step prolongs the time limit of the background job. */
+  | { readonly do: 'await primary' }
   /**
    * Starts a fast shutdown, changes to an immediate shutdown after `fastSeconds`, and sends SIGKILL before the deadline. The step ends when
    * no postmaster runs.

@@ -90,6 +90,12 @@ export const attributes = {
     lifetime: 'reboot',
     means: 'progress of a rejoin: rewind or clone, bytes done / total bytes, start time (seconds since 1970)',
   },
+  recovery: {
+    name: (r) => `${r}-recovery`,
+    lifetime: 'reboot',
+    means:
+      'progress of a long recovery: start, restart or promotion; phase; bytes of WAL left / total bytes; start time and time of the last advance (seconds since 1970); startup process; attempt',
+  },
   rejoinConsent: {
     name: (r) => `${r}-rejoin-word`,
     lifetime: 'reboot',

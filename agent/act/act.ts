@@ -3,18 +3,10 @@ import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
+import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
 import { executeRejoinStep } from './rejoin.ts';
-import {
-  findStartFailure,
-  executeSlotStep,
-  runCheckpoint,
-  promoteServer,
-  reloadServer,
-  resumeReplay,
-  startServer,
-  stopServer,
-} from './server.ts';
+import { executeSlotStep, runCheckpoint, reloadServer, resumeReplay, stopServer } from './server.ts';
 import type { ActionCache } from '../look/look.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { describeProgramExit, convertExitToOutcome, type StepOutcome, type NamedStep } from './outcome.ts';
@@ -34,10 +26,16 @@ export async function executeStep(step: Step, context: ActionContext, cache: Act
     case 'make directories':
       return prepareDirectories(step, context);
     case 'start server':
+      return startServer(step, context, cache);
     case 'promote server':
-      return step.do === 'start server' ? startServer(step, context) : promoteServer(context);
+    case 'continue promotion':
+      return promoteServer(step, context, cache);
+    case 'archive first segment':
+      return archiveFirstSegment(context);
+    case 'await primary':
+      return wait({ do: 'wait', ms: 2000, rereadsCib: true }, context, cache);
     case 'report ended server':
-      return { failed: await findStartFailure(context, 'the server exited soon after its start') };
+      return { failed: await findStartFailure(context, cache, { message: 'the server exited after its start' }) };
     case 'stop server':
       return stopServer(step, context);
     case 'reload server':

@@ -46,8 +46,9 @@ export function createProgressWriter(method: RejoinMethod, context: ActionContex
 export async function writeRejoinProgress(
   { call, exec, environment }: ActionContext,
   value: string | undefined,
+  key: 'rejoin' | 'recovery' = 'rejoin',
 ): Promise<void> {
-  const name = attributes.rejoin.name(call.resource);
+  const name = attributes[key].name(call.resource);
   const node = environment?.()['OCF_RESKEY_CRM_meta_on_node'] ?? call.node; // in the CIB's spelling, not in lower case
   const argv = writeAttributeArgv({ node, name, lifetime: 'reboot', value });
   await exec({ argv, timeoutMs: 5000 });

@@ -31,6 +31,7 @@ import {
   runPgRewind,
   type RewindStart,
 } from './rewind/dry-run.ts';
+import { withRecoveryRecord } from './rewind/recovery-progress.ts';
 import { keepUnarchivedWal, markPrimarysWalArchived } from './rewind/unarchived-wal.ts';
 import { createProgressWriter } from './rejoin-progress.ts';
 import {
@@ -111,10 +112,11 @@ async function runCrashRecovery(context: ActionContext): Promise<string> {
     deleteFile(`${pgdata}/standby.signal`);
   });
   const { user, exec, call } = context;
-  return recoverInSingleUserMode(
+  const recovery = recoverInSingleUserMode(
     { pgctl: call.parameters.pgctl, user, exec },
     { data: pgdata, config, options, timeoutMs: timeLeftMs(context) },
   );
+  return withRecoveryRecord(context, recovery);
 }
 
 /** The most bytes that the agent copies of pg_control. A valid file has 8 kB. */

@@ -24,6 +24,7 @@ import { findOwnPostmaster, readServerFiles, type ServerFiles } from './files.ts
 import { calculateControlDataTimeoutMs } from './control-file.ts';
 import { addRejoinFacts, readRejoinFacts } from './rejoin-facts.ts';
 import { addConfiguredSettings } from './settings.ts';
+import { addRecoveryFacts, type RecoveryMemory } from './recovery/facts.ts';
 import { readWalDiskSpace } from './wal-disk-space.ts';
 import { addLocalWalFacts } from './local-wal.ts';
 import { queryPeerDataStatus, mergeWithCachedCib } from './peer-records.ts';
@@ -37,7 +38,7 @@ import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
  * cache. An action that waits for other nodes or for quorum resets `isClusterRead`, and then reads the CIB again.
  */
-export type ActionCache = {
+export type ActionCache = RecoveryMemory & {
   cluster: Cluster | undefined;
   clusterFailure: string | undefined;
   isClusterRead: boolean;
@@ -64,7 +65,10 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     remainingMs: Math.max(0, calculateWaitDeadline(context, cache) - monotonicMs()),
     ...(await readRejoinFacts(context, postmaster !== undefined)),
   };
-  const snapshot: Snapshot = { ...seen, ...readWalDiskSpace(context, seen) };
+  const snapshot = addRecoveryFacts({ ...seen, ...readWalDiskSpace(context, seen) }, postmaster, {
+    context,
+    memory: cache,
+  });
   const found = await addConfiguredSettings(context, await addOnDemandFacts(context, snapshot));
   if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
   return found;
@@ -122,6 +126,9 @@ async function queryServer(
   files: ServerFiles,
   queryStarted: () => void,
 ): Promise<StatusQueryResult> {
+  // The server would refuse the login, and log that.
+  if (files.pidFile?.status === 'starting')
+    return { failure: { kind: 'starting', message: 'the database system is starting up' } };
   const at = buildAgentConnectionTarget(context, files.pidFile, files.passfile);
   const [first] = await query(at, (rows) => {
     if (rows.length > 0) return undefined;

@@ -258,7 +258,9 @@ export function monitorSingleServer(snapshot: Snapshot, call: AgentCall): Decisi
 
 /** The rule for a monitor of a stopped server. */
 export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decision {
-  return exitAfter('notRunning', recordReceiverStatus('ERROR', snapshot, call));
+  const { cause } = snapshot;
+  const because: Reason | undefined = cause === undefined ? undefined : { code: 'SERVER_ENDED', cause };
+  return exitAfter('notRunning', recordReceiverStatus('ERROR', snapshot, call), because);
 }
 
 /** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for lack of connections. */

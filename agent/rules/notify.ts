@@ -8,6 +8,7 @@ import { holdElection } from './election/election.ts';
 import { awaitPositions, isInstanceStopping } from './election/election-wait.ts';
 import { formatWalEnd, deletePublishedPosition } from './election/published-wal-end.ts';
 import { hasCandidateNode } from './promotion-score.ts';
+import { isNodeRecovering } from './recovery/progress.ts';
 import { recordStandbys, awaitStandbys } from './sync/standbys.ts';
 
 type NotificationName = `${Notification['type']}-${Notification['operation']}`;
@@ -36,6 +37,8 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
   const answer = getServerStatus(snapshot);
   const mine = call.notification?.promoted[0] === call.node;
   if (!mine || answer?.inRecovery !== false) return exit('success');
+  // A monitor must first complete a long promotion.
+  if (isNodeRecovering(call.node, { snapshot, call })) return exit('success');
   const { steps, again } = recordStandbys(answer, snapshot, call);
   return again === undefined
     ? exitAfter('success', steps)

@@ -14,7 +14,7 @@ import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
 import { formatWalEnd } from './election/published-wal-end.ts';
 import { awaitDemotionWal } from './election/handover.ts';
-import { deleteLaterPromotions, formatTimelineId } from './election/timeline-record.ts';
+import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
@@ -33,18 +33,14 @@ export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
   const answer = getServerStatus(snapshot);
   const position = answer === undefined ? undefined : formatWalEnd(answer);
   if (answer === undefined || position === undefined) return exit('generic', { code: 'NO_LSN' });
-  return (
-    refuseOrDelayPromotion(answer, snapshot, call) ??
-    restartBeforePromotion(snapshot, call) ??
-    promoteCandidate({ answer, position }, snapshot, call)
-  );
+  return refuseOrDelayPromotion(answer, snapshot, call) ?? promoteCandidate({ answer, position }, snapshot, call);
 }
 
 /**
  * Restarts the standby if the promotion would otherwise fail or be slow. A standby with lower limits than the primary's, such as
  * max_connections, would exit at the promotion. A WAL archive that does not answer would delay the promotion.
  */
-function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
+export function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (call.parameters.restart_on_promote) return undefined;
   const because = findStandbyObstacle({ snapshot, call });
   return because?.code === 'LIMITS_BELOW'
@@ -56,9 +52,9 @@ function restartBeforePromotion(snapshot: Snapshot, call: AgentCall): Decision |
     : restartWithoutArchive('promote', snapshot, call);
 }
 
-/** Returns the steps that promote the server. A paused replay is resumed first, because the promotion would wait for the replay. */
-function buildPromotionSteps({ pausedWith }: ServerStatus): readonly Step[] {
-  return [...(pausedWith === undefined ? [] : [{ do: 'resume replay' } as const]), { do: 'promote server' }];
+/** Returns the step that resumes a paused replay, because a promotion would wait for the replay. */
+export function resumePausedReplay(answer: ServerStatus | undefined): readonly Step[] {
+  return answer?.pausedWith === undefined ? [] : [{ do: 'resume replay' }];
 }
 
 /** Returns the decision to refuse or delay the promotion; undefined if the promotion may start. */
@@ -93,14 +89,20 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
     { do: 'start server', ...buildSettingOverrides({ snapshot, call }) },
   ];
   const because: Reason = { code: 'PROMOTING', position, loss: describePossibleLoss(answer, snapshot, call) };
-  const steps = lookAgainAfter(
+  const promote: readonly Step[] = [...resumePausedReplay(answer), { do: 'promote server' }];
+  const records: readonly Step[] = [
     ...first,
     ...deleteLaterPromotionsIfLossAccepted({ answer, position }, { snapshot, call }),
     { do: 'write file', file: 'PGSQL.lock', content: '' },
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
-    ...(call.parameters.restart_on_promote ? restart : buildPromotionSteps(answer)),
-  );
-  return { ...steps, because };
+  ];
+  // This restart comes after all checks and records, because its recovery may outlast the action.
+  const repair = restartBeforePromotion(snapshot, call);
+  if (repair === undefined)
+    return { ...lookAgainAfter(...records, ...(call.parameters.restart_on_promote ? restart : promote)), because };
+  return isPromotionOrdered(snapshot)
+    ? { ...repair, steps: [...records, ...repair.steps] }
+    : { ...lookAgainAfter(...records), because };
 }
 
 /**
@@ -154,13 +156,14 @@ function waitUntilNoOtherPromotion(first: readonly Step[], { snapshot, call }: R
  * attribute, so a stopped server has both only after such an attempt.
  */
 export function resumePromotion(snapshot: Snapshot, call: AgentCall): Decision {
+  const { cause = '' } = snapshot;
   const isStarted = snapshot.lock && readAttribute(snapshot, call, { node: call.node, key: 'baseline' }) !== undefined;
   return isStarted && call.parameters.restart_on_promote
     ? lookAgainAfter(
         { do: 'remove file', file: 'standby.signal' },
         { do: 'start server', ...buildSettingOverrides({ snapshot, call }) },
       )
-    : exit('generic', { code: 'NOT_RUNNING', action: 'promote' });
+    : exit('generic', cause === '' ? { code: 'NOT_RUNNING', action: 'promote' } : { code: 'SERVER_ENDED', cause });
 }
 
 /** The rule for a promotion of a server that runs as a primary: the server has just been promoted, or was a primary before. */

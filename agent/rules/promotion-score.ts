@@ -9,6 +9,7 @@ import type { RuleArguments } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { applyAttributeChange, findNode, setAttribute, setOwnAttribute, readAttribute } from './attributes.ts';
+import { isNodeRecovering } from './recovery/progress.ts';
 import { countNeededConfirmations } from './sync/sync-names.ts';
 
 const bannedScore = '-INFINITY' satisfies PromotionScore;
@@ -76,7 +77,9 @@ export type StandbyRecord = { readonly dataStatus: string; readonly voters: numb
 
 /** Returns the step that sets the promotion score of a standby according to its recorded state. */
 export function setStandbyScore(peer: string, record: StandbyRecord, context: RuleArguments): readonly Step[] {
-  return setPeerScore(peer, calculateStandbyScore(record, context.call), context);
+  // A standby can stream before it accepts connections, but it cannot be promoted until then.
+  const score = isNodeRecovering(peer, context) ? bannedScore : calculateStandbyScore(record, context.call);
+  return setPeerScore(peer, score, context);
 }
 
 /** Returns the promotion score of a standby by its `data-status`: `STATE|SYNC_STATE` of pg_stat_replication, or DISCONNECT. */

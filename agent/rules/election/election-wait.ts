@@ -5,6 +5,7 @@ import { calculateElapsedMs, lookAgainAfter, type Decision, type RuleArguments }
 import type { Reason } from '../../reasons.ts';
 import { findNode, readAttribute } from '../attributes.ts';
 import { hasPromotableNode } from '../promotion-score.ts';
+import { findRecoveringRival } from '../recovery/recovering-peer.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
 
@@ -45,10 +46,12 @@ export function isInstanceStopping(node: string, { notification }: AgentCall): b
 /**
  * Returns why an election must not start; undefined if it may start. The election waits until a lost node is fenced, because that node may
  * be a primary that still sends WAL. The election also waits while the last primary's server is starting, because that server has every
- * commit. That wait ends at the latest when Pacemaker's timeout ends the start.
+ * commit. After the action `start`, `findRecoveringRival` decides whether that wait continues.
  */
 export function findElectionObstacle(context: RuleArguments): Reason | undefined {
   const { snapshot, call } = context;
+  const rival = findRecoveringRival(context);
+  if (rival !== undefined) return { code: 'PEER_RECOVERING', node: rival };
   if (call.parameters.election !== 'published') return undefined;
   const lost = listPeers(call).find((peer) => isAwaitingFencing(peer, context));
   if (lost !== undefined) return { code: 'UNPROVEN', peer: lost, why: `${lost} is lost and not fenced yet` };

@@ -8,6 +8,7 @@ import { findPromotedNode, hasPromotedNode, type Snapshot } from '../../snapshot
 import type { Step } from '../../steps.ts';
 import { setOwnAttribute, readAttribute } from '../attributes.ts';
 import { hasRogueData } from '../election/timeline-record.ts';
+import { mustAwaitPrimary } from '../recovery/recovering-peer.ts';
 import {
   describeEvidence,
   buildPreservedWalName,
@@ -47,6 +48,7 @@ export function readAllowedRejoinMethods({ snapshot, call }: RuleArguments): All
  */
 export function needsDivergenceEvidence(action: string, snapshot: Snapshot, call: AgentCall): boolean {
   if (action !== 'start' || snapshot.postmaster !== undefined || isDataIncomplete(snapshot)) return false;
+  if (mustAwaitPrimary({ snapshot, call })) return false;
   return snapshot.lock || hasRogueData({ snapshot, call }) || isRejoinPossible({ snapshot, call });
 }
 
@@ -85,6 +87,7 @@ export function findMissingWalError({ evidence }: Snapshot, call: AgentCall): st
 /** Returns the decision that rewinds or clones this node, or refuses the start; undefined if the data are ready for a start. */
 export function prepareDataForStart(snapshot: Snapshot, call: AgentCall): Decision | undefined {
   if (snapshot.copy?.whole === true) return lookAgainAfter(...replaceDataSteps);
+  if (mustAwaitPrimary({ snapshot, call })) return lookAgainAfter({ do: 'await primary' });
   if (snapshot.missing !== undefined) return cloneOrRefuseMissingData(snapshot.missing, { snapshot, call });
   return snapshot.rewinding === undefined
     ? prepareComparedData(snapshot.evidence, { snapshot, call })

@@ -23,7 +23,10 @@ const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = 
       isReplayPaused(snapshot) ||
       isArchiveUnresponsive('promote', snapshot, call)),
   monitor: (snapshot, call) =>
-    isReplicated(call) && !call.probe && (hasReplicationProblem(snapshot, call) || isStandbyRestartDue(snapshot, call)),
+    !call.probe &&
+    (isArchiveUnresponsive('promote', snapshot, call)
+      ? call.parameters.rep_mode !== 'none'
+      : isReplicated(call) && (hasReplicationProblem(snapshot, call) || isStandbyRestartDue(snapshot, call))),
 };
 
 export function needsConfiguredSettings(action: string, snapshot: Snapshot, call: AgentCall): boolean {

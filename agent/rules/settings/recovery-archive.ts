@@ -5,7 +5,7 @@ import { lookAgainAfter, waitOrFail, type Decision, type Rule } from '../../deci
 import { describeServerFailure, type Snapshot } from '../../snapshot.ts';
 import { buildSettingOverrides } from './overrides.ts';
 
-type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs'>;
+type RestoreWait = Pick<Snapshot, 'restoringMs' | 'remainingMs' | 'recovery'>;
 
 /**
  * How long restore_command may take for one file; usually it takes a second or two. A promotion has the lower limit, because clients cannot
@@ -19,10 +19,12 @@ const maxRestoreMs = { promote: 5000, start: 10_000 } as const;
  */
 export function isArchiveUnresponsive(
   action: 'promote' | 'start',
-  { restoringMs, remainingMs }: RestoreWait,
+  { restoringMs, remainingMs, recovery }: RestoreWait,
   call: AgentCall,
 ): boolean {
   const limit = Math.min(maxRestoreMs[action], call.timeoutMs / 4);
+  // A slow archive that still delivers is not given up.
+  if ((recovery?.idleMs ?? Infinity) < { promote: limit, start: call.timeoutMs / 2 }[action]) return false;
   return (
     restoringMs !== undefined && restoringMs >= limit && (action === 'promote' || remainingMs <= call.timeoutMs / 2)
   );

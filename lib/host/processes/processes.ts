@@ -214,8 +214,8 @@ export function sendSignal(target: Process, name: NodeJS.Signals): void {
   if (isAlive(target)) readOrUndefined(() => process.kill(target.pid, name));
 }
 
-// Returns undefined if a system call fails, because a process may end between two calls.
-function readOrUndefined<T>(look: () => T): T | undefined {
+/** Returns undefined if a system call fails, because a process may end between two calls. */
+export function readOrUndefined<T>(look: () => T): T | undefined {
   try {
     return look();
   } catch {

@@ -19,7 +19,8 @@ type Postmaster = Pick<Process, 'pid'>;
  * name, and a role could be called `startup`.
  */
 const titlePatterns = {
-  startup: /^startup(?: (?:recovering|waiting for) [0-9A-F]{24}(?: waiting)?)?$/,
+  startup: /^startup(?: (?:recovering|waiting for) [0-9A-F]{24})?(?: +waiting)?$/,
+  checkpointer: /^checkpointer(?: performing [a-z -]*(?:checkpoint|restartpoint))?$/,
   archiver: /^archiver(?: (?:archiving|last was|failed on) [0-9A-F]{8,24}[0-9A-Za-z.]*)?$/,
 } as const;
 
@@ -29,7 +30,7 @@ export function hasProcessTitle(what: keyof typeof titlePatterns, title: string)
   return [rest, rest.slice(rest.lastIndexOf(': ') + 2)].some((words) => titlePatterns[what].test(words.trimEnd()));
 }
 
-function findChildByTitle(what: keyof typeof titlePatterns, postmaster: Postmaster): Process | undefined {
+export function findChildByTitle(what: keyof typeof titlePatterns, postmaster: Postmaster): Process | undefined {
   return listChildren(postmaster).find((child) => hasProcessTitle(what, readCommandLine(child)));
 }
 

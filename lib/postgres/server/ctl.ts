@@ -5,7 +5,8 @@ import type { Argv } from '../../host/processes/exec.ts';
 export type StartOptions = {
   readonly pgctl: string;
   readonly data: string;
-  readonly logfile: string;
+  /** Without a file, the server writes to the standard output of pg_ctl. */
+  readonly logfile: string | undefined;
   /** The options of pg_ctl, separated by blanks. */
   readonly ctlOptions: string;
   /** The options of the server, as one text that pg_ctl passes to a shell. */
@@ -26,7 +27,17 @@ export function startServerArgv({
 }: StartOptions): Argv {
   const options = ctlOptions.split(/\s+/).filter(Boolean);
   const waiting = wait ? ['-w', '-t', `${seconds}`] : ['-W'];
-  return [pgctl, ...options, '-D', data, '-l', logfile, '-o', serverOptions, ...waiting, 'start'];
+  return [
+    pgctl,
+    ...options,
+    '-D',
+    data,
+    ...(logfile === undefined ? [] : ['-l', logfile]),
+    '-o',
+    serverOptions,
+    ...waiting,
+    'start',
+  ];
 }
 
 export function promoteServerArgv({ pgctl, data, seconds }: Pick<StartOptions, 'pgctl' | 'data' | 'seconds'>): Argv {

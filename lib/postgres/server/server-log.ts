@@ -1,71 +1,70 @@
-// Finds the reason of a failed start in the server's log. Call these functions as the service user, not as root, because that user can put
-// symbolic links into the log's directory.
-import { readdirSync, statSync } from 'node:fs';
-import { readFirstLine, readTail } from '../../host/files/bounded-read.ts';
-import { cleanLine } from '../../host/foreign-text.ts';
+// Reads the part of the server's log that belongs to one attempt. Call these functions as the service user, not as root, because that user
+// can put symbolic links into the log's directory.
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { readFileSize, readFirstLine, readTail } from '../../host/files/bounded-read.ts';
+import { listDirectory } from '../../host/files/disk.ts';
 
-/** Returns the newest log file: the file in the agent's parameter `logfile`, or a file of the logging collector. */
-function findNewestLog(logfile: string, data: string): string | undefined {
-  const age = (file: string) => {
-    try {
-      const entry = statSync(file);
-      return entry.isFile() ? entry.mtimeMs : undefined;
-    } catch {
-      return undefined;
-    }
-  };
-  const dated = [logfile, ...listLogs(`${data}/log`), ...listAbsoluteCollectorLog(data)].flatMap((file) => {
-    const time = age(file);
-    return time === undefined ? [] : [{ file, time }];
+/** `logfile`: the server's standard error. `data`: the data directory. */
+export type LogPlace = { readonly logfile: string; readonly data: string };
+
+/** The size of each log file before an attempt. */
+export type LogMark = ReadonlyMap<string, number>;
+
+/** The log can be large, and refused clients can write many lines after the cause of a failure. */
+const maxReadBytes = 1024 * 1024;
+
+export function markLog(place: LogPlace): LogMark {
+  return new Map(listLogFiles(place).map((file) => [file, readFileSize(file) ?? 0]));
+}
+
+/** Returns the lines that were written after the mark. */
+export function readLogSince(mark: LogMark, place: LogPlace): readonly string[] {
+  return listLogFiles(place).flatMap((file) => {
+    const [before, now] = [mark.get(file) ?? 0, readFileSize(file) ?? 0];
+    // A rotation has truncated a file that is smaller than before.
+    return readLastLines(file, now < before ? now : now - before);
   });
-  return dated.sort((a, b) => b.time - a.time)[0]?.file;
 }
 
-/** Returns the logging collector's latest file if log_directory is an absolute path. The server records that file in current_logfiles. */
-function listAbsoluteCollectorLog(data: string): readonly string[] {
-  return /^stderr (\/.+)$/.exec(readFirstLine(`${data}/current_logfiles`, 4096) ?? '')?.slice(1) ?? [];
+/** Every start logs the server's version, which is not translated. */
+const startPattern = /PostgreSQL \d+\S* .*compiled by /;
+
+/** Returns the lines since the server's last start, for a caller that has no mark. */
+export function readLogOfLastRun(place: LogPlace): readonly string[] {
+  const file = listLogFiles(place).at(-1);
+  // The agent writes standby.signal before a start. If the log is older, that start has ended before it could log.
+  const isOld = file === undefined || readChangeTime(file) < readChangeTime(`${place.data}/standby.signal`);
+  const lines = isOld ? [] : readLastLines(file, maxReadBytes);
+  return lines.slice(lines.findLastIndex((line) => startPattern.test(line)) + 1);
 }
 
-function listLogs(directory: string): readonly string[] {
+function readLastLines(file: string, bytes: number): readonly string[] {
+  return (readTail(file, Math.min(bytes, maxReadBytes)) ?? '').split('\n').filter(Boolean);
+}
+
+/** Returns `logfile` and the text files of the logging collector, the oldest first. */
+function listLogFiles({ logfile, data }: LogPlace): readonly string[] {
+  const current = /^stderr (.+)$/.exec(readFirstLine(`${data}/current_logfiles`, 4096) ?? '')?.[1];
+  // A directory outside the data may have the logs of other servers too.
+  const directory = current === undefined || current.startsWith('/') ? 'log' : dirname(current);
+  const collected = [current ?? [], listDirectory(resolve(data, directory)).map((name) => `${directory}/${name}`)]
+    .flat()
+    .filter((file) => !/\.(?:csv|json|gz)$/.test(file))
+    .map((file) => resolve(data, file));
+  return [...new Set([logfile, ...collected])]
+    .map((file) => ({ file, time: readChangeTime(file) }))
+    .filter(({ time }) => time > 0)
+    .toSorted((a, b) => a.time - b.time)
+    .map(({ file }) => file);
+}
+
+/** Returns 0 unless the path is a regular file. */
+function readChangeTime(file: string): number {
   try {
-    return readdirSync(directory).map((name) => `${directory}/${name}`);
+    const entry = statSync(file);
+    return entry.isFile() ? entry.mtimeMs : 0;
   } catch {
-    return [];
+    return 0;
   }
-}
-
-/** Returns the last errors of the log in one line. Without a log, returns advice on how to enable the log. */
-export function readLastErrors(logfile: string, data: string): string {
-  const file = findNewestLog(logfile, data);
-  if (file === undefined)
-    return `(no log: ${logfile} is not a regular file; set the parameter logfile to see the reason)`;
-  const lines = readLogEnd(file).trimEnd().split('\n');
-  const errors = lines.filter((line) => /FATAL|PANIC|ERROR|HINT|DETAIL|could not|invalid/.test(line));
-  return (errors.length > 0 ? errors : lines)
-    .slice(-3)
-    .map((line) => cleanLine(removeLogPrefix(line), 200))
-    .join(' | ');
-}
-
-/**
- * Removes the timestamp and pid from a log line, because the line becomes part of the agent's exit reason, which Pacemaker truncates to 127
- * bytes. A line that is not in English is returned unchanged.
- */
-function removeLogPrefix(line: string): string {
-  return line.replace(/^.*?(?=\b(?:FATAL|PANIC|ERROR|HINT|DETAIL): )/, '');
-}
-
-/**
- * Returns the directories of the CREATE TABLESPACE records that the server has tried to replay, according to the last part of its log.
- * PostgreSQL writes the matched lines in English in every locale.
- */
-export function readTablespaceDirectories(logfile: string, data: string): readonly string[] {
-  const file = findNewestLog(logfile, data);
-  const all = file === undefined ? [] : [...readLogEnd(file).matchAll(/ Tablespace\/CREATE: \d+ "(\/[^"\n]*)"$/gm)];
-  return [...new Set(all.map(([, directory = '']) => directory))];
-}
-
-/** Returns the last 64 KiB of a log file, because the whole file can be large. */
-function readLogEnd(file: string): string {
-  return readTail(file, 64 * 1024) ?? '';
 }

@@ -6,6 +6,7 @@ import { evaluateSoon } from './cluster/controller.ts';
 import { reformSoon } from './cluster/membership.ts';
 import { freeze, powerOff, powerOn, startStack, thaw } from './cluster/power.ts';
 import { write } from './cluster/store.ts';
+import { prolongRecoveries } from './postgres/recovery.ts';
 import { interrupted, resume } from './postgres/replication.ts';
 import { crash, promoteByHand, restartAfterCrash } from './postgres/server.ts';
 import { inWords, type Fault, type Target } from './schedule.ts';
@@ -70,6 +71,8 @@ function strike(world: World, fault: Fault): void {
         powerOn(world, each, fault.ms[each.index] ?? 1000);
       }
       return;
+    case 'long recoveries':
+      return prolongRecoveries(world, fault.takes);
     case 'clean shutdown':
       return leave(world, node, fault.ms);
     case 'moved by an administrator':

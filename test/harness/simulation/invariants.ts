@@ -13,6 +13,7 @@ export const rules = {
   skipped: 'a subscriber misses records without an error',
   waits: 'a subscriber waits for a standby that is fenced',
   outranks: 'a synchronous standby changes the configuration',
+  aborted: 'an action fails although the recovery advances',
   endless: 'the schedule does not end',
   stuck: 'the faults have stopped, and it does not recover',
 } as const;

@@ -41,6 +41,7 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'long recoveries'; readonly takes: readonly (number | 'for ever')[] }
   | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
 );
 
@@ -64,7 +65,9 @@ export type Wanted = {
   readonly subscriber?: boolean | undefined;
 };
 
-const kinds: readonly (readonly [FaultKind, number])[] = [
+type DrawnKind = Exclude<FaultKind, 'long recoveries'>;
+
+const kinds: readonly (readonly [DrawnKind, number])[] = [
   ['power lost', 14],
   ['cut off', 14],
   ['cluster network cut', 8],
@@ -90,7 +93,7 @@ const kinds: readonly (readonly [FaultKind, number])[] = [
 ];
 const weight = kinds.reduce((sum, [, share]) => sum + share, 0);
 
-function aKind(random: Random): FaultKind {
+function aKind(random: Random): DrawnKind {
   let left = between(random, 0, weight - 1);
   for (const [kind, share] of kinds) {
     left -= share;
@@ -156,6 +159,15 @@ function drawHangs(random: Random, seed: number, until: number): readonly Fault[
   return targets.map((node) => ({ at, kind: 'storage hangs', node, ms: between(random, 5000, 60_000) }));
 }
 
+/** In every seventh schedule, the next recovery of each node takes long. That shows only after one of the other faults. */
+function drawLongRecoveries(random: Random, nodes: number, after: number): readonly Fault[] {
+  if (!chance(random, 1 / 7)) return [];
+  const draw = (): number | 'for ever' => (chance(random, 0.15) ? 'for ever' : between(random, 3000, 130_000));
+  // One more fault strikes when an action has left its recovery to the monitors.
+  const late = aFault(random, nodes, after + between(random, 55_000, 110_000));
+  return [{ at: calmMs, kind: 'long recoveries', takes: Array.from({ length: nodes }, draw) }, late];
+}
+
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */
 function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
@@ -183,6 +195,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   // Drawn last, so that the other faults of a seed stay as they were.
   faults.push(...drawRestart(random, nodes, at));
   faults.push(...drawHangs(random, seed, at));
+  faults.push(...drawLongRecoveries(random, nodes, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
 }
@@ -196,6 +209,8 @@ export function inWords(fault: Fault): string {
   const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
   const node = 'node' in fault ? `, ${whom(fault.node)}` : '';
   switch (fault.kind) {
+    case 'long recoveries':
+      return `the next recoveries take ${fault.takes.map((ms) => (ms === 'for ever' ? ms : seconds(ms))).join(', ')}`;
     case 'full outage':
       return `full outage; power is back after ${fault.ms.map(seconds).join(', ')}`;
     case 'agent killed':

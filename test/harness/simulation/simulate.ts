@@ -141,6 +141,7 @@ function restore(world: World): void {
     node.slowDisk = node.slowCheckpointer = node.attributesLost = node.attributesLate = node.lrm.keptOff = false;
     node.promotionFails = node.startsServer = false;
     node.killAgentAfter = 0;
+    node.nextRecoveryMs = undefined;
   }
   reformSoon(world);
   world.noPrimarySince = world.now;

@@ -53,6 +53,8 @@ export type Server = {
   slot: { readonly synced: boolean; readonly ready: boolean; confirmed: number } | undefined;
   waiting: { readonly position: number; readonly record: number }[];
   flushing: boolean;
+  /** The recovery of a start or promotion, and whether it advances. It belongs to one `run`. */
+  recovering?: { readonly run: number; readonly advances: boolean } | undefined;
   /** Who waits for the server hears when it ends. */
   whenEnded: (() => void)[];
 };
@@ -162,6 +164,8 @@ export type Node = {
   attributesLost: boolean;
   /** pg_ctl promote of this node ends without one. */
   promotionFails: boolean;
+  /** How long its next recovery takes: that of a start, of a crashed backend or of a promotion. Infinity: it stands still. */
+  nextRecoveryMs?: number | undefined;
   /** At its next boot a unit starts the server before the cluster does. */
   startsServer: boolean;
   attributesLate: boolean;

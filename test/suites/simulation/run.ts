@@ -64,6 +64,10 @@ const cases: readonly Omit<Case<undefined>, 'level'>[] = [
     play: () => loses('replay-is-final', { mode: 'quorum' }, { but: 'ours', rules: [rules.lost] }),
   },
   {
+    name: 'fixed timeouts abort recoveries that advance',
+    play: () => loses('fixed-timeouts', {}, { but: 'ours', rules: [rules.aborted] }),
+  },
+  {
     name: 'a server that runs is taken for the primary loses commits',
     play: () => loses('running-is-primary', {}, { but: 'ours', rules: [rules.lost] }),
   },

@@ -237,6 +237,9 @@ function after(step: Step, s: Snapshot): Snapshot {
     case 'resume replay':
       return answering(s, (answer) => ({ ...answer, pausedWith: undefined }));
     case 'report ended server':
+    case 'continue promotion':
+    case 'archive first segment':
+    case 'await primary':
     case 'checkpoint':
     case 'include in configuration':
     case 'remove from configuration':

@@ -4,17 +4,20 @@ import type { AgentCall, Notification } from '../../../../agent/invocation.ts';
 import { mergeWithCachedCib } from '../../../../agent/look/peer-records.ts';
 import { selectQueries } from '../../../../agent/look/required-queries.ts';
 import { generateLoopRequests, type ActionResult, type LoopReply, type LoopRequest } from '../../../../agent/loop.ts';
+import { needsRecoveryFacts } from '../../../../agent/rules/recovery/progress.ts';
 import {
   isProbeWithoutQuorum,
   needsFreshMembership,
   needsPeerRecords,
 } from '../../../../agent/rules/sync/record-proof.ts';
-import type { Snapshot } from '../../../../agent/snapshot.ts';
+import type { ServerOrder, Snapshot } from '../../../../agent/snapshot.ts';
 import { describeStep, type Step } from '../../../../agent/steps.ts';
 import type { Cluster } from '../../../../lib/pacemaker/cib/state.ts';
 import type { ExitCodeName } from '../../../../meta/exit-codes.ts';
 import { powerOff } from '../cluster/power.ts';
-import { onNode, span, tell, type Node, type World } from '../world.ts';
+import { rules } from '../invariants.ts';
+import { findRecovery } from '../postgres/recovery.ts';
+import { broken, onNode, span, tell, type Node, type World } from '../world.ts';
 import { shown } from './rules.ts';
 import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
 import { carryOut, type Carried } from './steps.ts';
@@ -41,6 +44,10 @@ export type Running = {
   cluster: Cluster | undefined;
   /** The next look reads the CIB again. */
   again: boolean;
+  order?: ServerOrder;
+  /** The run of the server whose recovery the last look has seen, and how many looks have seen it. */
+  sampled?: number;
+  looks: number;
   over: boolean;
 };
 
@@ -61,6 +68,7 @@ export function perform(world: World, node: Node, work: { order: Order; done: (o
     startedAt: world.now,
     cluster: undefined,
     again: false,
+    looks: 0,
     over: false,
   };
   after(running, span(world, 10, 60), () => advance(running, undefined));
@@ -83,6 +91,7 @@ function isKilled(running: Running): boolean {
 function end(running: Running, outcome: Outcome): void {
   if (running.over) return;
   running.over = true;
+  checkNotAborted(running, outcome.code);
   if (running.node.power) running.done(outcome);
 }
 
@@ -114,11 +123,32 @@ function look(running: Running): void {
     const remainingMs = Math.max(0, timeoutMs - marginMs - (world.now - running.startedAt));
     const local = localOf(world, node, remainingMs);
     const session = wanted.session ? sessionOf(world, node) : undefined;
-    const known = shown({ ...local, session, cluster: running.cluster }, world.variant, node.name);
+    const known = shown(
+      withRecovery({ ...local, session, cluster: running.cluster, order: running.order }, running),
+      world.variant,
+      node.name,
+    );
     const found = withOwnWal(known, { world, node, call, action });
     if (!needsPeerRecords(action, found, call)) return seen(running, found);
     after(running, span(world, 20, 150), () => seen(running, confirmed(running, found)));
   });
+}
+
+/** It takes two looks to see an advance. */
+function withRecovery(snapshot: Snapshot, running: Running): Snapshot {
+  const { action, call, node, sampled } = running;
+  if (!needsRecoveryFacts(action, { snapshot, call })) return snapshot;
+  const { run } = node.server;
+  running.sampled = run;
+  running.looks = sampled === run ? running.looks + 1 : 1;
+  const idleMs = sampled === run && findRecovery(node.server)?.advances === true ? 0 : undefined;
+  return { ...snapshot, recovery: { pid: run, phase: 'replay', bytesLeft: undefined, idleMs } };
+}
+
+/** An action may fail for other reasons, or if a freeze has left it no time for two looks. */
+function checkNotAborted({ world, node, action, looks }: Running, code: string | undefined): void {
+  if (code === 'RECOVERY_STALLED' && looks > 1 && findRecovery(node.server)?.advances === true)
+    broken(world, rules.aborted, `${action} on ${node.name}`);
 }
 
 function seen(running: Running, found: Snapshot): void {
@@ -144,10 +174,14 @@ function act(running: Running, step: Step): void {
     enter: (cluster) => {
       running.cluster = cluster(running.cluster);
     },
+    ordered: (order) => {
+      running.order = order;
+    },
     done: (failed) => {
       after(running, 0, () => advance(running, failed));
     },
   };
+  if (step.do === 'await primary') return act(running, { do: 'wait', ms: 2000, rereadsCib: true });
   if (step.do === 'wait') {
     running.again ||= step.rereadsCib === true;
     return after(running, step.ms, () => advance(running, undefined));

@@ -8,6 +8,7 @@ export const variants = {
   'running-is-primary': 'a server that runs as a primary is taken for the primary, without a recorded promotion',
   'names-first': 'a standby is recorded as synchronous when it is named, caught up or not',
   'replay-is-final': 'a restarted standby publishes its position while it still replays its own WAL',
+  'fixed-timeouts': 'a recovery must end within the timeout of its action',
   'sends-at-once': 'subscribers get commits before the standbys have them (logical_slots=keep)',
   'keeps-namesakes': 'a former primary keeps its logical slot, which stops the synchronisation',
   'waits-for-all': 'logical replication waits for a standby for ever',
@@ -28,6 +29,8 @@ export function shown(snapshot: Snapshot, variant: Variant, self: string): Snaps
       return asIfCaughtUp(snapshot);
     case 'replay-is-final':
       return asIfReplayed(snapshot);
+    case 'fixed-timeouts':
+      return { ...snapshot, recovery: snapshot.recovery && { ...snapshot.recovery, idleMs: undefined } };
     case 'keeps-namesakes':
       return withoutNamesakes(snapshot);
     case 'running-is-primary':

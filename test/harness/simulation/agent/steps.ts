@@ -3,12 +3,14 @@ import type { Reason } from '../../../../agent/reasons.ts';
 import { rogueLockText } from '../../../../agent/rules/election/timeline-record.ts';
 import { parseLogicalWaitConf } from '../../../../agent/rules/sync/logical-wait.ts';
 import { parseRepModeConf } from '../../../../agent/rules/sync/sync-names.ts';
+import type { ServerOrder } from '../../../../agent/snapshot.ts';
 import type { Step } from '../../../../agent/steps.ts';
 import { changeNodeAttribute, type Cluster } from '../../../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../../../meta/attributes.ts';
 import { chance } from '../../random.ts';
 import { write } from '../cluster/store.ts';
 import { checkAttributeWrite } from '../invariants.ts';
+import { findRecovery, recover } from '../postgres/recovery.ts';
 import { promote, reload, start, stop } from '../postgres/server.ts';
 import { onNode, span, type Node, type World } from '../world.ts';
 import type { Variant } from './rules.ts';
@@ -17,6 +19,7 @@ export type Carried = {
   readonly world: World;
   readonly node: Node;
   readonly enter: (change: (known: Cluster | undefined) => Cluster | undefined) => void;
+  readonly ordered: (order: ServerOrder) => void;
   readonly done: (failed: Reason | undefined) => void;
 };
 
@@ -33,6 +36,8 @@ export function carryOut(step: Step, carried: Carried): void {
       return stop(world, node, () => done(undefined));
     case 'promote server':
       return promoteServer(carried);
+    case 'continue promotion':
+      return awaitPromotion(carried);
     case 'reload server':
       reload(world, node);
       return done(undefined);
@@ -49,17 +54,29 @@ export function carryOut(step: Step, carried: Carried): void {
 }
 
 /** pg_ctl waits until its time is over where the server does not end recovery. */
-function promoteServer({ world, node, done }: Carried): void {
+function promoteServer(carried: Carried): void {
+  const { world, node, done } = carried;
+  if (node.nextRecoveryMs !== undefined) return awaitPromotion(carried);
   const failed = { code: 'STEP_FAILED', step: 'promote server', message: 'not in time' } as const;
   if (!node.promotionFails) return done(promote(world, node) ? undefined : failed);
   onNode(world, node, { ms: span(world, 1000, 40_000), run: () => done(failed) });
 }
 
-function startServer(step: NamedStep<'start server'>, { world, node, done }: Carried): void {
+/** The server replays its backlog, and then promotes itself, whatever the agent and the cluster do meanwhile. */
+function awaitPromotion({ world, node, ordered, done }: Carried): void {
+  if (node.server.recovery && findRecovery(node.server) === undefined)
+    recover(world, node, { ms: 100, run: () => void promote(world, node) });
+  ordered({ to: 'promote', isDone: false });
+  onNode(world, node, { ms: 1000, run: () => done(undefined) });
+}
+
+function startServer(step: NamedStep<'start server'>, { world, node, ordered, done }: Carried): void {
   const report = (ready: boolean) => done(ready ? undefined : { code: 'SERVER_DIED', message: 'it ended', log: '' });
-  start(world, node, step.unattended === true ? () => undefined : report);
+  const isDone = step.unattended !== true && node.nextRecoveryMs === undefined;
+  ordered({ to: 'start', isDone });
+  start(world, node, isDone ? report : () => undefined);
   if (step.isolated === true) node.server.isolated = true;
-  if (step.unattended === true) done(undefined);
+  if (!isDone) done(undefined);
 }
 
 function changeFiles(step: Step, { files, server }: Node, variant: Variant): void {

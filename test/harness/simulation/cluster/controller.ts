@@ -231,7 +231,7 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
       break;
     case 'promote':
       take(world, node, 'promoted');
-      if (good) checkPromoted(world, node);
+      if (good && !node.server.recovery) checkPromoted(world, node);
       break;
     case 'demote':
       take(world, node, 'started');

@@ -1,9 +1,10 @@
 // PostgreSQL of one node: starting, ending, promoting, committing. Records stand for WAL; a position is a count of them.
 import { chance } from '../../random.ts';
-import { checkPromotion } from '../invariants.ts';
+import { checkPromoted, checkPromotion } from '../invariants.ts';
 import { onNode, onServer, span, tell, type Node, type World } from '../world.ts';
 import { abandon, append, cancel, release, showFailed, written } from './commits.ts';
 import { settingIn } from './names.ts';
+import { findRecovery, recover } from './recovery.ts';
 import { disconnect, flushMs, follow, offer } from './replication.ts';
 import { checkSubscriber, endSynchronisation } from './subscriber.ts';
 
@@ -81,7 +82,7 @@ export function restartAfterCrash(world: World, node: Node): void {
   server.up = true;
   server.status = 'starting';
   server.names = server.checked = names;
-  onServer(world, node, { ms: span(world, 200, 2000), run: () => ready(world, node) });
+  recover(world, node, { ms: span(world, 200, 2000), run: () => ready(world, node) });
 }
 
 function ready(world: World, node: Node): void {
@@ -124,7 +125,7 @@ export function start(world: World, node: Node, done: (ready: boolean) => void):
   server.cleanShutdown = false;
   server.names = server.checked = files.included ? settingIn(files.repMode) : '';
   server.awaited = (files.logicalWait ?? []).join(', ');
-  onServer(world, node, {
+  recover(world, node, {
     ms: node.slowDisk ? span(world, 2000, 12_000) : span(world, 200, 1500),
     run: () => {
       server.whenEnded.length = 0;
@@ -200,12 +201,15 @@ export function promote(world: World, node: Node): boolean {
   beginTimeline(world, node);
   node.server.incarnation = ++world.truth.incarnation;
   node.server.byHand = false;
+  // After a long replay, the action `promote` has ended, and clients may use the server at once.
+  if (node.lrm.role === 'promoted' && !node.lrm.failed) checkPromoted(world, node);
   return true;
 }
 
 /** The same by an administrator or a recovery target, behind the cluster's back; what it then writes, no client of the region did. */
 export function promoteByHand(world: World, node: Node): void {
-  if (!isReadyStandby(node)) return;
+  // A second request does not shorten the replay of a promotion.
+  if (!isReadyStandby(node) || findRecovery(node.server) !== undefined) return;
   node.server.flushed = node.server.wal.length;
   beginTimeline(world, node);
   node.server.byHand = true;

@@ -61,9 +61,9 @@ describe('the promotion of a standby', () => {
   it('restarts a server with lower limits first, unless the promotion restarts it anyway', () => {
     const limits = { ...standbyLimitDefaults, max_connections: 300 };
     const changes = { session: { answer: anAnswer({ pausedWith: standbyLimitDefaults }) }, configured: { settings: {}, limits } };
-    expect(promote({}, changes)).toEqual({
-      ...{ steps: ['stop server (fast for 30 s)', 'start server with its own max_connections'], then: 'look again', code: 'LIMITS_BELOW' },
-    });
+    expect(promote({}, changes).steps.join()).toMatch(/DISCONNECT,write PGSQL.lock,set baseline[^,]*$/);
+    const { steps, code } = promote({}, { ...changes, lock: true });
+    expect([...steps.slice(-2), code]).toEqual(['stop server (fast for 30 s)', 'start server with its own max_connections', 'LIMITS_BELOW']);
     expect(promote({ restart_on_promote: 'true' }, changes).code).toBe('PROMOTING');
   });
 }); // prettier-ignore

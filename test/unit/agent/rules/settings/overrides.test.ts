@@ -188,7 +188,7 @@ describe('the promotion of a standby whose replay is paused', () => {
   it('restarts it first with the limits of the primary', async () => {
     const { exit, story } = await play('promote', standby(candidate, paused, true));
     expect(exit).toBe('success');
-    expect(story).toMatch(/^stop server .*, start server with its own max_connections, .*promote server/);
+    expect(story).toMatch(/DISCONNECT.*stop server .*, start server with its own max_connections, .*promote server/);
   });
 
   it('resumes replay', async () => {

@@ -42,7 +42,7 @@ describe('promote', () => {
     const { exit, story, region } = await play('promote', { ...standby, restoringMs: 5000 });
     expect([exit, story]).toEqual(['success', [...restarted, 'promote server']]);
     expect(region.reasons).toContainEqual({ code: 'ARCHIVE_SILENT', seconds: 5 });
-    expect(region.story.indexOf(restarted[0] ?? '')).toBe(0); // nothing is recorded before
+    expect(region.story.indexOf(restarted[0] ?? '')).toBeGreaterThan(region.story.indexOf('write PGSQL.lock'));
   });
 
   it('continues if the archive turns out to be silent after the promotion was ordered', async () => {

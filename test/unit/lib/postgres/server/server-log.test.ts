@@ -1,43 +1,54 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { readLastErrors, readTablespaceDirectories } from '../../../../../lib/postgres/server/server-log.ts';
+import { markLog, readLogOfLastRun, readLogSince } from '../../../../../lib/postgres/server/server-log.ts';
 
-let folder: string;
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'serverlog-'))));
-afterEach(() => rmSync(folder, { recursive: true }));
+let data: string;
+beforeEach(() => {
+  data = mkdtempSync(join(tmpdir(), 'serverlog-'));
+  mkdirSync(join(data, 'log'));
+});
+afterEach(() => rmSync(data, { recursive: true }));
 
-function found(text: string): readonly string[] {
-  const log = join(folder, 'log');
-  writeFileSync(log, text);
-  return readTablespaceDirectories(log, join(folder, 'data'));
-}
+const place = () => ({ logfile: '/dev/null', data });
+const append = (file: string, text: string) => appendFileSync(join(data, file), text);
+const start = 'LOG:  starting PostgreSQL 15.8 (Debian 15.8-1) on x86_64-pc-linux-gnu, compiled by gcc 12.2.0, 64-bit\n';
 
-test.each([
-  ['English', 'FATAL:  directory "/srv/ts" does not exist\nCONTEXT:  WAL redo at 0/3000148 for Tablespace/CREATE: 16384 "/srv/ts"\n'],
-  ['German', 'FATAL:  Verzeichnis »/srv/ts« existiert nicht\nZUSAMMENHANG:  WAL-Redo bei 0/3000148 für Tablespace/CREATE: 16384 "/srv/ts"\n'],
-])('the directory that a tablespace is to be in is read from a log in %s', (_, text) => {
-  expect(found(`LOG:  something\n${text}LOG:  database system is shut down\n`)).toEqual(['/srv/ts']);
-}); // prettier-ignore
-
-test.each([
-  ['another record', 'CONTEXT:  WAL redo at 0/1 for Tablespace/DROP: 16384\n'],
-  ['a place that is no path', 'CONTEXT:  WAL redo at 0/1 for Tablespace/CREATE: 16384 ""\n'],
-  ['an empty log', ''],
-])('none is read from %s', (_, text) => expect(found(text)).toEqual([]));
-
-test('none is read without a log', () => expect(readTablespaceDirectories('/nowhere', '/nowhere')).toEqual([]));
-
-test('the last errors of a server start with the error, not with the time', () => {
-  const log = join(folder, 'log');
-  writeFileSync(log, '2026-12-01 06:00:48 GMT [9282] FATAL:  could not access file "x"\n2026-12-01 LOG:  shut down\n');
-  expect(readLastErrors(log, join(folder, 'data'))).toBe('FATAL:  could not access file "x"');
+test('only the lines after a mark are read, also from a new file', () => {
+  append('log/Mon.log', 'old\n');
+  const mark = markLog(place());
+  expect(readLogSince(mark, place())).toEqual([]);
+  append('log/Mon.log', 'new\n');
+  append('log/Tue.log', 'newer\n');
+  expect(readLogSince(mark, place())).toEqual(['new', 'newer']);
 });
 
-test('the last errors are found in a log outside the data directory', () => {
-  const log = join(folder, 'elsewhere.log');
-  writeFileSync(log, 'FATAL:  could not load pg_hba.conf\n');
-  writeFileSync(join(folder, 'current_logfiles'), `stderr ${log}\ncsvlog ${log}.csv\n`);
-  expect(readLastErrors('/dev/null', folder)).toBe('FATAL:  could not load pg_hba.conf');
+test('a file that was truncated after the mark is read from its start', () => {
+  append('log/Mon.log', 'a long old line\n');
+  const mark = markLog(place());
+  writeFileSync(join(data, 'log/Mon.log'), 'new\n');
+  expect(readLogSince(mark, place())).toEqual(['new']);
+});
+
+test('without a mark, the lines since the last start are read', () => {
+  append('log/Mon.log', `${start}old\n${start}new\n`);
+  expect(readLogOfLastRun(place())).toEqual(['new']);
+});
+
+test('a log that is older than the last start of a standby is not read', () => {
+  append('log/Mon.log', `${start}old\n`);
+  utimesSync(join(data, 'log/Mon.log'), 1000, 1000);
+  append('standby.signal', '');
+  expect(readLogOfLastRun(place())).toEqual([]);
+});
+
+test('a log outside its usual directory is found', () => {
+  append('elsewhere.log', 'line\n');
+  append('current_logfiles', `stderr ${data}/elsewhere.log\ncsvlog ${data}/elsewhere.csv\n`);
+  expect(readLogOfLastRun(place())).toEqual(['line']);
+});
+
+test('nothing is read without a log', () => {
+  expect(readLogOfLastRun({ logfile: '/nowhere', data: '/nowhere' })).toEqual([]);
 });

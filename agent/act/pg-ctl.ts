@@ -1,0 +1,202 @@
+// Executes the steps that start and promote the server.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { exists } from '../../lib/host/files/disk.ts';
+import { asUserArgv } from '../../lib/host/identity.ts';
+import type { Argv, Result } from '../../lib/host/processes/exec.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
+import { describeFailedStartInLog, listTablespaceDirectories } from '../../lib/postgres/recovery/log-cause.ts';
+import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
+import { promoteServerArgv, startServerArgv, type StartOptions } from '../../lib/postgres/server/ctl.ts';
+import { timeLeftMs, type ActionContext } from '../context.ts';
+import { isServerAlive } from '../look/files.ts';
+import { buildRestoreCommandEnvironment, renameForeignHistoryFiles } from '../look/foreign-timelines.ts';
+import { addDiskCause, markServerLog, readServerLog } from '../look/recovery/cause.ts';
+import type { RecoveryMemory } from '../look/recovery/facts.ts';
+import type { Reason } from '../reasons.ts';
+import type { SettingOverride } from '../steps.ts';
+import { describeProgramExit, type NamedStep, type StepOutcome } from './outcome.ts';
+import { endConflictsUntilPromoted } from './replay-conflicts.ts';
+import { buildServerEnvironment, buildServerPath, withOomProtection } from './server-environment.ts';
+import { buildSuperuserTarget, stopServer } from './server.ts';
+
+/** How long pg_ctl waits. After that, the rules judge whether the recovery advances. */
+const waitSeconds = { start: 5, promote: 1 } as const;
+
+/** pg_ctl has the same exit code for a failure and for the end of its wait, and its messages may be translated. */
+function hasWaitedInVain({ code }: Result, startedMs: number, seconds: number): boolean {
+  return code === 1 && monotonicMs() - startedMs >= seconds * 1000;
+}
+
+/**
+ * Returns the options of the postmaster as one string, which pg_ctl passes to a shell. If an option occurs twice, PostgreSQL uses the last
+ * value.
+ */
+function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionContext): string {
+  const { config, pghost, start_opt: own } = call.parameters;
+  const ours = (step.overrides ?? []).map(({ name, value }) => `-c ${quoted(`${name}=${value}`)}`);
+  return [
+    `-c config_file=${config}`,
+    pghost === '' ? '' : `-h ${pghost}`,
+    own,
+    ...ours,
+    ...buildRecoverySourceOptions(step),
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** Returns options that disable streaming or restore_command for this start, regardless of the configuration files. */
+function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'start server'>): readonly string[] {
+  return [
+    ...(isolated === true ? ['-c primary_conninfo='] : []),
+    ...(isolated === true || withoutArchive === true ? ['-c restore_command='] : []),
+  ];
+}
+
+/** Starts PostgreSQL with pg_ctl. Before that, renames timeline history files that would prevent the start. */
+export async function startServer(
+  step: NamedStep<'start server'>,
+  context: ActionContext,
+  memory: RecoveryMemory,
+): Promise<StepOutcome> {
+  const options = buildStartOptions(step, context);
+  const renamed = await renameForeignHistoryFiles(context);
+  const env = step.askingPrimary === true ? await buildRestoreCommandEnvironment(context) : {};
+  memory.logMark = markServerLog(context);
+  const startedMs = monotonicMs();
+  const result = await runInServerEnvironment(context, startServerArgv(options), env);
+  memory.order = { to: 'start', isDone: result.code === 0 };
+  if (result.code !== 0 && !hasWaitedInVain(result, startedMs, options.seconds))
+    return { failed: await findStartFailure(context, memory, { message: describeProgramExit(result), options }) };
+  if (renamed !== undefined) return { remark: { code: 'HISTORY_ASIDE', what: renamed } };
+  return step.overrides === undefined ? {} : { remark: buildOverrideWarning(step.overrides) };
+}
+
+function buildStartOptions(step: NamedStep<'start server'>, context: ActionContext): StartOptions {
+  const p = context.call.parameters;
+  return {
+    pgctl: p.pgctl,
+    data: p.pgdata,
+    logfile: p.logfile,
+    ctlOptions: p.ctl_opt,
+    serverOptions: buildServerOptions(step, context),
+    seconds: Math.max(1, Math.min(waitSeconds.start, Math.floor(timeLeftMs(context) / 8000))),
+    wait: step.unattended !== true,
+  };
+}
+
+/** `message`: the caller's description of the failure, such as pg_ctl's error. `options`: set if the server has ended at once. */
+type FailedStart = { readonly message: string; readonly options?: StartOptions };
+
+/**
+ * Returns why the server ended during or after its start. The function also renames timeline history files that do not fit the data, so
+ * that the next start can succeed.
+ */
+export async function findStartFailure(
+  context: ActionContext,
+  { logMark }: RecoveryMemory,
+  { message, options }: FailedStart,
+): Promise<Reason> {
+  const hasEnded = await waitForServerEnd(context);
+  const what = hasEnded ? await renameForeignHistoryFiles(context) : undefined;
+  if (what !== undefined) return { code: 'FOREIGN_HISTORY', what };
+  const logged = readServerLog(context, logMark);
+  const lines =
+    logged.length === 0 && hasEnded && options !== undefined ? await repeatStartForOutput(options, context) : logged;
+  const directory = asServiceUser(context.user, () => listTablespaceDirectories(lines).find((one) => !exists(one)));
+  return directory === undefined
+    ? { code: 'SERVER_DIED', message, log: addDiskCause(describeFailedStartInLog(lines), context) }
+    : { code: 'TABLESPACE_MISSING', directory, user: context.call.parameters.pgdba };
+}
+
+/**
+ * Repeats a start that has logged nothing, and returns the server's output. An early error, such as a wrong setting, goes only to the
+ * parameter logfile, which is /dev/null by default. If the server runs this time, it is stopped, because its output has no reader.
+ */
+async function repeatStartForOutput(options: StartOptions, context: ActionContext): Promise<readonly string[]> {
+  const ctlOptions = `${options.ctlOptions} --silent`;
+  const { stdout } = await runInServerEnvironment(
+    context,
+    startServerArgv({ ...options, ctlOptions, logfile: undefined }),
+  );
+  await stopServer({ do: 'stop server', fastSeconds: options.seconds }, context);
+  return stdout.split('\n').filter(Boolean);
+}
+
+const maxLoggerWaitMs = 3000;
+
+/**
+ * Waits briefly until all processes of the server have ended, and returns true if they have. The log is complete only then, because
+ * PostgreSQL's logger writes the postmaster's last error after the postmaster's exit.
+ */
+async function waitForServerEnd(context: ActionContext): Promise<boolean> {
+  const end = monotonicMs() + Math.min(maxLoggerWaitMs, timeLeftMs(context) / 2);
+  while (isServerAlive(context) && monotonicMs() < end) await sleep(50);
+  return !isServerAlive(context);
+}
+
+function buildOverrideWarning(overrides: readonly SettingOverride[]): Reason {
+  return {
+    code: 'SETTINGS_OVERRULED',
+    settings: overrides.map(({ name, instead }) => `${name}: ${instead}`).join(', '),
+  };
+}
+
+/** Runs `pg_ctl promote`, and meanwhile ends the sessions that block WAL replay. */
+export async function promoteServer(
+  step: NamedStep<'promote server' | 'continue promotion'>,
+  context: ActionContext,
+  memory: RecoveryMemory,
+): Promise<StepOutcome> {
+  const { pgctl, pgdata } = context.call.parameters;
+  const argv = promoteServerArgv({ pgctl, data: pgdata, seconds: waitSeconds.promote });
+  const startedMs = monotonicMs();
+  const { result, ended } = await endConflictsUntilPromoted(
+    buildSuperuserTarget(context),
+    runInServerEnvironment(context, argv),
+  );
+  const isFirst = step.do === 'promote server';
+  memory.order = { to: 'promote', isDone: isFirst && result.code === 0 };
+  const remark: StepOutcome = ended > 0 ? { remark: { code: 'SESSIONS_ENDED', count: ended } } : {};
+  if (memory.order.isDone) return { ...remark, ...(await archiveFirstSegment(context)) };
+  if (result.code === 0 || hasWaitedInVain(result, startedMs, waitSeconds.promote)) return remark;
+  return judgeRefusedPromotion(step, result, context);
+}
+
+/** If the server has ended, the next snapshot has the cause. A repeated request is also refused if the promotion has just succeeded. */
+async function judgeRefusedPromotion(
+  step: NamedStep<'promote server' | 'continue promotion'>,
+  result: Result,
+  context: ActionContext,
+): Promise<StepOutcome> {
+  const reason: Reason = {
+    code: 'STEP_FAILED',
+    step: step.do,
+    message: addDiskCause(describeProgramExit(result), context),
+  };
+  if (step.do === 'promote server') return (await waitForServerEnd(context)) ? {} : { failed: reason };
+  await sleep(Math.min(waitSeconds.promote * 1000, timeLeftMs(context)));
+  return { remark: reason };
+}
+
+/** A failure is only a warning, because archive_timeout or further writes end the segment later. */
+export async function archiveFirstSegment(context: ActionContext): Promise<StepOutcome> {
+  const message = await switchFirstSegment(buildSuperuserTarget(context));
+  return message === undefined ? {} : { remark: { code: 'STEP_FAILED', step: 'switch WAL segment', message } };
+}
+
+/** Runs a program as the service user with all groups of that user, because the server's TLS key may be readable only by a group. */
+async function runInServerEnvironment(
+  context: ActionContext,
+  argv: Argv,
+  more: Readonly<Record<string, string>> = {},
+): Promise<Result> {
+  const p = context.call.parameters;
+  const agentEnvironment = context.environment?.() ?? {};
+  const server = { port: p.pgport, home: context.user.home, libraries: p.pglibs };
+  const env = { ...buildServerEnvironment(agentEnvironment, server), ...more };
+  const own = asUserArgv(context.user, ['env', `PATH=${buildServerPath(agentEnvironment)}`, ...argv]);
+  return context.exec({ argv: withOomProtection(own), env, cwd: p.pgdata, timeoutMs: timeLeftMs(context) });
+}

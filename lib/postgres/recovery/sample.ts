@@ -1,0 +1,59 @@
+// Takes samples of the processes of a server that recovers or writes a checkpoint.
+import type { RecoveryPhase } from '../../../meta/recovery-record.ts';
+import { monotonicMs } from '../../host/clock.ts';
+import { readProcessActivity, type ProcessActivity } from '../../host/processes/activity.ts';
+import { listChildren, readCommandLine, type Process } from '../../host/processes/processes.ts';
+import { findChildByTitle } from '../server/children.ts';
+import { hasWorked, type RecoverySample } from './advance.ts';
+
+type ProcessSample = Omit<RecoverySample, 'replayed'> & { readonly phase: RecoveryPhase };
+
+/** Returns a sample; its `startup` is undefined if the server is not in recovery. */
+export function sampleRecovery(postmaster: Process, isStandby: boolean): ProcessSample {
+  const startup = findChildByTitle('startup', postmaster);
+  if (startup === undefined)
+    return { startup, checkpointer: undefined, commands: [], segment: undefined, phase: 'replay' };
+  const checkpointer = isStandby ? undefined : findChildByTitle('checkpointer', postmaster);
+  const commands = listDescendants(startup).map(readProcessActivity);
+  const segment = / ([0-9A-F]{24})\b/.exec(readCommandLine(startup))?.[1];
+  const phase = selectPhase({ commands, segment }, checkpointer);
+  return {
+    ...{ commands, segment, phase },
+    startup: readProcessActivity(startup),
+    checkpointer: checkpointer && readProcessActivity(checkpointer),
+  };
+}
+
+function listDescendants(process: Process): readonly Process[] {
+  return listChildren(process).flatMap((child) => [child, ...listDescendants(child)]);
+}
+
+function selectPhase(
+  { commands, segment }: Pick<RecoverySample, 'commands' | 'segment'>,
+  checkpointer: Process | undefined,
+): RecoveryPhase {
+  if (checkpointer !== undefined && readCommandLine(checkpointer).includes('end-of-recovery')) return 'checkpoint';
+  if (commands.length > 0) return 'archive';
+  return segment === undefined ? 'files' : 'replay';
+}
+
+const checkpointSampleMs = 500;
+
+/**
+ * Returns a function that tells whether the checkpointer has worked within the last `idleMs`. Call it often. It starts to watch at its
+ * first call, and until it has watched for `idleMs`, it returns true for any running checkpointer.
+ */
+export function watchCheckpointer(postmaster: Process, idleMs: number): () => boolean {
+  let last: ProcessActivity | undefined;
+  let [sampledAtMs, workedAtMs] = [-Infinity, -Infinity];
+  return () => {
+    const nowMs = monotonicMs();
+    if (nowMs - sampledAtMs >= checkpointSampleMs) {
+      const checkpointer = findChildByTitle('checkpointer', postmaster);
+      const now = checkpointer && readProcessActivity(checkpointer);
+      if (last === undefined ? now !== undefined : hasWorked(last, now)) workedAtMs = nowMs;
+      [last, sampledAtMs] = [now, nowMs];
+    }
+    return nowMs - workedAtMs < idleMs;
+  };
+}
