@@ -27,6 +27,7 @@ import {
   type ActionContext,
 } from './context.ts';
 import { startFirstSnapshot, createNodeInterface, type WriteLogLine } from './node-interface.ts';
+import { withdrawStaleMeasurements } from '../lib/pacemaker/measurement-attribute.ts';
 
 /** Runs one action for Pacemaker and returns its exit code. The only argument is the name of the action. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -159,7 +160,13 @@ async function performValidatedAction(
   const context = { ...baseContext, action };
   if (isStatusAction === true) return { exit: isServerAlive(context) ? 'success' : 'notRunning' };
   if (action === 'start') await migrateLegacyRewindRecord(context);
+  return runRules(context, nodeInterface);
+}
+
+async function runRules(context: ActionContext, nodeInterface: NodeInterface | undefined): Promise<ActionResult> {
+  const { action } = context;
   const end = await runAction(action, context.call, nodeInterface ?? createNodeInterface(context, writeLogLine));
+  if (action === 'monitor') await withdrawStaleMeasurements(context.exec);
   if (context.job === true) await writeRejoinProgress(context, undefined);
   return end;
 }

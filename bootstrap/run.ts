@@ -171,7 +171,7 @@ export type RunSteps<F extends Facts> = {
    */
   readonly findObstacle: (facts: F) => Message | undefined;
   readonly listGoals: (context: RegionContext) => Goal<F>[];
-  readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode;
+  readonly reportOutcome: (outcome: GoalLoopOutcome<F>) => ExitCode | Promise<ExitCode>;
 };
 
 function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {

@@ -7,7 +7,7 @@ type ProblemText = readonly [text: string, remedy: string];
 export const statusProblems = {
   CHANGE_UNDER_WAY: [
     'Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished',
-    'Wait. `cfha status` names the current step. Do not start or stop anything meanwhile.',
+    'Follow `cfha status`: it names the current step, and a remedy once that step is overdue.',
   ],
   QUORUM_LOST: [
     'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
@@ -67,7 +67,7 @@ export const statusProblems = {
   ],
   SERVER_SILENT: [
     'PostgreSQL or the whole node does not answer on its port, although Pacemaker reports the server as running',
-    'Wait for the next monitor. If Pacemaker starts no recovery, run `cfha explain` on that node.',
+    'Check the node and its firewall. If Pacemaker starts no recovery, run `cfha explain` on that node.',
   ],
   NODE_OFFLINE: [
     'the node is not in the cluster, so a failover to it is impossible',
@@ -136,9 +136,33 @@ export const statusProblems = {
     'the node cannot be cloned, although the parameter `rejoin` allows it',
     'Move the data into a subdirectory of the mount point, with `pg_wal` inside it, so that the agent can rename the data directory. Or set `rejoin=rewind`.',
   ],
+  DISK_FULL: [
+    'a disk that PostgreSQL or the cluster needs has no free space or no free inodes',
+    'Free space or enlarge the disk; never delete files in `pg_wal`. If PostgreSQL has failed, run `cfha cleanup NODE`.',
+  ],
+  DISK_READ_ONLY: [
+    'a file system that PostgreSQL or the cluster needs is read-only',
+    'Read `dmesg` on that node. Repair the file system, and mount it again.',
+  ],
+  SOFTWARE_MISSING: [
+    'a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary',
+    'Install on that node what `cfha status` names.',
+  ],
+  COLLATIONS_DIFFER: [
+    'a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows',
+    'Install the same version on all nodes. If the version of the primary changes, rebuild the indexes on text.',
+  ],
+  SETTINGS_UNFIT: [
+    'with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary',
+    'Correct what `cfha status` names, and reload the server.',
+  ],
+  PROMOTION_BLOCKED: [
+    'Pacemaker would not promote a standby, or could not start the virtual IP there',
+    'Run the command that `cfha status` prints.',
+  ],
   NOT_MEASURED: [
     'a node has not measured something that a failover needs, so it is unknown whether a failover works',
-    'Run `cfha watcher --install` on that node. If the node has an older cfha, upgrade it first.',
+    'Follow `cfha status`. A node [without the watcher](readiness.md#without-the-watcher) needs `cfha watcher --install`; one with an older cfha needs an upgrade.',
   ],
   CONSTRAINTS_LEFT: [
     'location constraints keep PostgreSQL or its promotion away from a node',
@@ -166,7 +190,7 @@ export const statusWarnings = {
     'Read the error in the log of the server. Free space in the archive, or mount it again. If the log has no error, look for an archive_command that hangs.',
   ],
   BACKUP_OLD: [
-    'the last backup has failed, or the newest one is older than 36 hours',
+    'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',
     'Read `journalctl -u cfha-backup` on each node and repair the cause, then run `cfha backup take`.',
   ],
   BACKUP_DAMAGED: [
@@ -201,6 +225,15 @@ export const statusWarnings = {
     'no subscriber reads a logical slot of the primary',
     'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
   ],
+  DISK_NEARLY_FULL: [
+    'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
+    'Free space or enlarge the disk; never delete files in `pg_wal`.',
+  ],
+  PRIMARY_UNFIT: [
+    'the primary runs, but would not start again or admits no standby',
+    'Correct what `cfha status` names.',
+  ],
+  RESTART_PENDING: ['a changed setting takes effect only at a restart', 'Run `cfha restart NODE`.'],
   SETTINGS_DRIFT: [
     'another file overrides settings of the region file on this node',
     'Move the values into `postgres.settings`, then run `cfha bootstrap REGION.yaml --remove-foreign`.',

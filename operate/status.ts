@@ -25,6 +25,7 @@ import { commitOnPrimary } from './commit/facts.ts';
 import { readAgentParameters } from './status/agent-parameters.ts';
 import { lookAtStorage } from './storage/facts.ts';
 import { readMeasurements } from './measurements/exchange.ts';
+import { combineStepTimes } from './readiness/steps/steps.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
@@ -69,7 +70,7 @@ const factCollectors: readonly FactCollector[] = [
   readFenceHistory,
   () => Promise.resolve({ fenceProof: readFenceTestResult() }),
   async (view, exec) => ({ silent: await findUnresponsiveNodes(view, exec) }),
-  async (_, exec) => ({ measurements: await readMeasurements(exec) }),
+  collectMeasurements,
 ];
 
 /** The collectors that touch the data disk, the agent's tmpdir or the local server. */
@@ -102,6 +103,11 @@ export async function collectStatusFacts(view: View, exec: Exec): Promise<FactsO
     silent: Object.fromEntries(parts.flatMap(({ silent = {} }) => Object.entries(silent))),
     warnings: parts.flatMap(({ warnings = [] }) => warnings),
   };
+}
+
+async function collectMeasurements(view: View, exec: Exec): Promise<Partial<FactsOutsideCib>> {
+  const measurements = await readMeasurements(exec);
+  return { measurements, steps: combineStepTimes(view, measurements) };
 }
 
 async function collectPostgresFacts(view: View, exec: Exec): Promise<Omit<FactsOutsideCib, 'fencing' | 'now'>> {

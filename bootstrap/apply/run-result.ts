@@ -15,6 +15,7 @@ import type { PlannedGoal } from './printer.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
+import { readStatusObjection } from './final-status.ts';
 
 /**
  * The exit codes. 0 done, 1 failed, 2 invalid region file or failed preflight, 3 differences from the region file remain, 130 interrupted.
@@ -98,12 +99,24 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
 }
 
 /** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */
-export function reportOutcome({ request, context, log }: BootstrapRunContext, outcome: GoalLoopOutcome): ExitCode {
+export async function reportOutcome(run: BootstrapRunContext, outcome: GoalLoopOutcome): Promise<ExitCode> {
+  const { request, context, log } = run;
+  const primary = outcome.ended === 'done' && outcome.executed > 0 ? findPrimary(context, outcome.facts) : undefined;
+  const objection =
+    primary === undefined || context.adoption === 'release' ? undefined : await readStatusObjection(run, primary);
   log.write('end', { outcome: outcome.ended });
   return outcome.ended === 'done'
-    ? reportSuccess(request, context, outcome)
+    ? reportSuccess(request, context, { ...outcome, objection })
     : reportUnfinished(request, context.spec, outcome);
 }
+
+function describeSuccess({ executed, objection }: Success, { adoption }: RegionContext): string {
+  if (executed === 0) return 'all goals were reached already; nothing was executed';
+  return objection === undefined && adoption !== 'release' ? 'healthy' : 'configured';
+}
+
+/** `objection`: why `cfha status` does not call the region healthy. */
+type Success = Extract<GoalLoopOutcome, { ended: 'done' }> & { readonly objection: string | undefined };
 
 /** Prints why a run has failed or where it was interrupted, and returns its exit code. */
 export function reportUnfinished(
@@ -120,20 +133,22 @@ export function reportUnfinished(
   return 130;
 }
 
-function reportSuccess(
-  request: BootstrapRequest,
-  context: RegionContext,
-  outcome: Extract<GoalLoopOutcome, { ended: 'done' }>,
-): ExitCode {
+function reportSuccess(request: BootstrapRequest, context: RegionContext, outcome: Success): ExitCode {
   const { spec } = context;
   const primary = findPrimary(context, outcome.facts) ?? '';
   const standbys = spec.nodes.map(({ name }) => name).filter((name) => name !== primary);
   const follow = `${standbys.join(', ')} ${standbys.length === 1 ? 'streams' : 'stream'} from it`;
   const where = `${spec.postgres.database.name} is at ${formatUrlHost(getClientAddress(spec))}:${String(spec.postgres.port)}`;
-  const did = outcome.executed === 0 ? 'all goals were reached already; nothing was executed' : 'healthy';
+  const did = describeSuccess(outcome, context);
   const waiting = outcome.waiting.map(({ id }) => id);
-  const waits = waiting.length === 0 ? '' : ` These goals need --restart: ${waiting.join(', ')}.`;
-  request.printer.end('done', `region ${spec.region}: ${did}. ${primary} is the primary, ${follow}; ${where}${waits}`, {
+  const waits = waiting.length === 0 ? '' : `These goals need --restart: ${waiting.join(', ')}`;
+  const sentences = [
+    `region ${spec.region}: ${did}`,
+    `${primary} is the primary, ${follow}; ${where}`,
+    waits,
+    outcome.objection,
+  ];
+  request.printer.end('done', sentences.filter(Boolean).join('. '), {
     executed: outcome.executed,
     primary,
     standby: standbys[0] ?? '',

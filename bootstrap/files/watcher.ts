@@ -4,6 +4,7 @@ import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { defaultStorageLimitSeconds, watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
 
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
   readonly resource: string;
@@ -36,6 +37,7 @@ StartLimitIntervalSec=0
 
 [Service]
 ExecStart=${executablePath} watcher ${options.join(' ')}
+${withdrawalDirective}
 Restart=always
 RestartSec=3
 TimeoutStopSec=5

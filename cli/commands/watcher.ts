@@ -32,6 +32,16 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
           describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
           defaultDescription: `${defaultStorageLimitSeconds}; 0 with --report-only`,
         })
+        .option('install', {
+          type: 'boolean',
+          describe:
+            'Start the measurements for cfha status on this node: restart the watcher, or install a service that only measures',
+        })
+        .option('measure-only', {
+          type: 'boolean',
+          conflicts: 'install',
+          describe: 'Only measure, and never act (used by cfha-measure.service)',
+        })
         .option('storage-guard', { type: 'boolean', default: false, hidden: true })
         .check(
           ({ 'storage-limit': limit = 0 }) =>
@@ -40,14 +50,19 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
             `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
         )
         .example('$0 watcher', 'as root on each node; cfha bootstrap installs the unit')
-        .epilogue(formatExitCodes({ 0: 'ended by a signal', 1: 'not run as root' })),
+        .epilogue(formatExitCodes({ 0: 'installed, or ended by a signal', 1: 'not run as root, or not installed' })),
     async ({
       resource,
       reportOnly,
       powerOn,
       storageGuard,
+      install,
+      measureOnly,
       storageLimit = reportOnly ? 0 : defaultStorageLimitSeconds,
     }) => {
+      const { installMeasurements, runMeasurements } = await import('../../operate/measurements/service.ts');
+      if (install === true) return exitWith(await installMeasurements(resource, output));
+      if (measureOnly === true) return exitWith(await runMeasurements(resource, output));
       const { runWatcher } = await import('../../operate/watcher/command.ts');
       exitWith(await runWatcher({ resource, reportOnly, powerOn, storageLimit, storageGuard }, output));
     },

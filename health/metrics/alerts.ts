@@ -123,6 +123,11 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
       drill: 'change a byte in the newest backup, then run cfha backup prove',
     },
   },
+  CfhaDiskNearlyFull: {
+    code: 'DISK_NEARLY_FULL',
+    ...{ severity: 'warning', seconds: 60, when: 'cfha_disks_nearly_full > 0' },
+    ...{ says: 'a disk that a failover needs is nearly full', drill: 'fill the data disk of a node to 95 %' },
+  },
   CfhaSettingsDrift: {
     code: 'SETTINGS_DRIFT',
     ...{ severity: 'warning', seconds: 15, when: 'cfha_settings_drift > 0' },
@@ -179,6 +184,12 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   SLOTS_UNLIMITED: [15, 'alter system set max_slot_wal_keep_size = -1, then reload'],
   SLOTS_UNUSED: [3600, 'create a logical slot on the standby and do not read it'],
   CLONE_IMPOSSIBLE: [15, 'mount a file system at the data directory, and add clone to the agent’s parameter rejoin'],
+  DISK_FULL: [15, 'fill /tmp on the standby'],
+  DISK_READ_ONLY: [15, 'mount /tmp read-only on the standby'],
+  SOFTWARE_MISSING: [60, 'create an extension, and remove its library on the standby'],
+  COLLATIONS_DIFFER: [60, 'upgrade the operating system of the standby alone'],
+  SETTINGS_UNFIT: [60, 'remove the line of the application from pg_hba.conf on the standby'],
+  PROMOTION_BLOCKED: [60, 'ban the virtual IP from the standby with pcs resource ban'],
   NOT_MEASURED: [300, 'systemctl stop cfha-watcher on the standby'],
   CONSTRAINTS_LEFT: [3600, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
 };

@@ -175,7 +175,7 @@ export const metrics = {
   },
   cfha_failover_ready: {
     type: 'gauge',
-    help: '1 if no known problem would make a failover fail or lose data',
+    help: '1 if a failover would work and lose no data; 0 also if that could not be measured',
     read: createSummaryReader(({ isFailoverReady }) => isFailoverReady),
   },
   cfha_problem: {
@@ -276,6 +276,11 @@ export const metrics = {
     help: '1 if the last backup, checksum check or trial restore has failed',
     label: 'step',
     read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
+  },
+  cfha_disks_nearly_full: {
+    type: 'gauge',
+    help: 'Number of disks of this node that a failover needs, and that are nearly full or full; no series if not measured',
+    read: createRegionReader(({ disksNearlyFull }) => disksNearlyFull),
   },
   cfha_settings_drift: {
     type: 'gauge',

@@ -17,6 +17,9 @@ export function publishMeasurementsArgv(value: string): Argv {
 
 export const withdrawMeasurementsArgv = publishMeasurementsArgv('withdrawn');
 
+/** For the publisher's systemd unit, in case the publisher is killed. */
+export const withdrawalDirective = `ExecStopPost=-/usr/sbin/${withdrawMeasurementsArgv.join(' ')}`;
+
 const locateStamp = (directory: string): string => `${directory}/measured`;
 
 /** Records that the publisher works. The file's time holds the monotonic clock, so a renewal needs no room in a full /run. */

@@ -10,6 +10,8 @@ import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
 import { findBlockingFencings } from '../status/fencing/failed-fencing.ts';
 import { doesDeviceAnswer, findFencingProblems, findFencingWarnings } from '../status/fencing/problems.ts';
+import { findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
+import { isUnknown } from '../status/findings.ts';
 
 /** The input of all checks of `cfha check`. `view`: the state of the region according to the CIB. */
 export type ServiceFacts = {
@@ -59,7 +61,7 @@ export const services = {
     rights: 'root',
     measure: ({ status: { problems, failover } }) =>
       createMeasurement(
-        problems.length === 0 ? 'ok' : 'warning',
+        problems.length === 0 ? 'ok' : problems.every(isUnknown) ? 'unknown' : 'warning',
         `${failover[0] ?? ''}${problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''}`,
         createFigure('problems', problems.length),
       ),
@@ -75,6 +77,11 @@ export const services = {
             warnings.map(({ says }) => says).join('; ') || 'none',
             createFigure('warnings', warnings.length),
           ),
+  },
+  disks: {
+    says: 'every disk that a failover needs has free space and inodes, on all nodes',
+    rights: clusterReaders,
+    measure: measureDisks,
   },
   lag: {
     says: 'WAL that the standby with the greatest lag does not have',
@@ -244,4 +251,17 @@ function measureArchive({ server }: ServiceFacts): Measurement {
         waiting,
       )
     : createMeasurement('ok', `${server.waitingFiles} WAL files wait for the archive`, waiting);
+}
+
+function measureDisks({ view, facts }: ServiceFacts): Measurement {
+  const problems = findDiskProblems(view, facts);
+  const found = {
+    critical: problems.filter((one) => !isUnknown(one)),
+    warning: findDiskWarnings(view, facts),
+    unknown: problems,
+  };
+  const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);
+  const count = createFigure('disks', found.critical.length + found.warning.length);
+  if (state === undefined) return createMeasurement('ok', 'all disks have room', count);
+  return createMeasurement(state, found[state].map(({ says }) => says.replace(/^\w+: /, '')).join('; '), count);
 }

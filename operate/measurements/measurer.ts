@@ -26,7 +26,7 @@ export type Measuring = {
 const retryMs = 5000;
 
 export function describeRoles({ view }: Pick<MeasureContext, 'view'>): string {
-  return view.nodes.map(({ online, role }) => (online ? (role ?? 'Stopped') : 'offline')).join();
+  return view.nodes.map(({ online, role, pendingOperation }) => [online, role, pendingOperation]).join();
 }
 
 export function startMeasuring(

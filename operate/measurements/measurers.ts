@@ -1,11 +1,20 @@
 // Everything that a node measures about itself for the other nodes.
+import { disksMeasurer } from '../readiness/disks/measurer.ts';
+import { placementMeasurer } from '../readiness/placement.ts';
+import { reachMeasurer } from '../readiness/reach.ts';
+import { createServerMeasurer } from '../readiness/server/measurer.ts';
+import { createStepsMeasurer } from '../readiness/steps/measurer.ts';
 import type { Measurer } from './measurer.ts';
 import { createDeviceTester } from '../fencing/device-test.ts';
 import { agentErrorMeasurer } from '../fencing/history.ts';
 
 export function createMeasurers(): readonly Measurer[] {
   return [
-    // One line for each topic.
+    disksMeasurer,
+    createServerMeasurer(),
+    placementMeasurer,
+    reachMeasurer,
+    createStepsMeasurer(),
     createDeviceTester(),
     agentErrorMeasurer,
   ];

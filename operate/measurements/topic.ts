@@ -55,6 +55,9 @@ export function judgeTopic<T>(
   if (measurements === undefined) return [];
   const reading = readTopic(measurements, node, topic);
   if ('value' in reading) return judge(reading.value);
-  const todo = `cfha watcher --install, on ${node.name}`;
+  const todo =
+    findValueForNode(measurements, node.name) === undefined
+      ? `cfha watcher --install, on ${node.name}`
+      : `if this stays, repair what keeps ${node.name} from measuring ${topic.subject}; the measurement repeats by itself`;
   return [{ code: 'NOT_MEASURED', node: node.name, says: `unknown: ${reading.unknown}`, todo }];
 }

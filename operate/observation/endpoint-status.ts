@@ -5,6 +5,8 @@ import * as z from 'zod';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
+import { adviseOnSilentServer } from '../status/advice/step-advice.ts';
+import { selectAdvice } from '../status/advice/wait.ts';
 
 /** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
 export const nodeStatusSchema = z.object({
@@ -65,7 +67,7 @@ function selectExitCodeAndAdvice({
   todo,
 }: StatusObject): Pick<StatusObject, 'code' | 'todo'> {
   const all = [...problems, ...warnings];
-  const advice = all.find((one) => one.todo !== '')?.todo ?? todo;
+  const advice = selectAdvice(all.map((one) => one.todo)) ?? todo;
   if (writable) return { code: all.length === 0 ? 0 : 3, todo: advice };
   return { code: reason === unknownWriteCode ? 3 : 4, todo: reason === 'STORAGE_STALLED' ? todo : advice };
 }
@@ -91,7 +93,7 @@ function detectOutage(
   const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
   return {
     ...{ writable: false, not_writable: 'SERVER_SILENT', change: { phase: 'detection', node } },
-    problems: [{ code: 'SERVER_SILENT', node, says, todo: `wait; if nothing changes: cfha status, on ${node}` }],
+    problems: [{ code: 'SERVER_SILENT', node, says, todo: adviseOnSilentServer(node) }],
   };
 }
 

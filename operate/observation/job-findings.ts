@@ -58,6 +58,13 @@ const backupJobs = [
 const isBackupTimerOlderThan = (nodes: View['nodes'], maxAge: number, now: Date): boolean =>
   now.getTime() / 1000 - (findBackupTimerInstallTime(nodes) ?? Infinity) > maxAge;
 
+/** Until the first backup nothing can be restored, however new the region is. */
+function findMissingFirstBackup(nodes: View['nodes'], job: string): Warning | [] {
+  return job === 'backup' && findBackupTimerInstallTime(nodes) !== undefined
+    ? { code: 'BACKUP_OLD', says: 'no backup has finished yet, so nothing can be restored', todo: 'cfha backup take' }
+    : [];
+}
+
 /** Returns a warning for each backup job (backup, checksum check, trial restore) that has failed or is overdue. */
 export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning[] {
   return backupJobs.flatMap(({ job, code, noun, maxAge, command }): Warning | [] => {
@@ -65,7 +72,7 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
     if (result === undefined)
       return isBackupTimerOlderThan(nodes, maxAge, now)
         ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
-        : [];
+        : findMissingFirstBackup(nodes, job);
     const { node, problem, succeededAt } = result;
     const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };

@@ -71,7 +71,14 @@ export function createSshRegion(nodes: SshNodes): RemoteRegion {
  */
 const extraWaitMsByExitCode: Readonly<Record<number, number>> = { 0: answerTimeoutMs, 3: 700, 4: 0 };
 
-/** Queries all nodes at the same time, and returns the worst report. */
+/** True if the report names only the code of a problem whose details another node has. */
+const refersToPeer = ({ stdout }: Report): boolean => stdout.includes('NODE_REPORTS');
+
+function selectExtraWaitMs(first: Report | undefined): number | undefined {
+  return first?.code === 3 && refersToPeer(first) ? answerTimeoutMs : extraWaitMsByExitCode[first?.code ?? 4];
+}
+
+/** Queries all nodes at the same time, and returns the worst report. Among equals, the order of the answers does not matter. */
 async function queryNodes({ names, run }: SshNodes, options: readonly string[]): Promise<RemoteAnswer> {
   const problems: string[] = [];
   const ask = async (node: string): Promise<Report> => {
@@ -86,11 +93,13 @@ async function queryNodes({ names, run }: SshNodes, options: readonly string[]):
   const reports: Report[] = [];
   const pending = names.map((node) => ask(node).then((report) => reports.push(report)));
   await Promise.any(pending).catch(() => undefined);
-  await Promise.race([
-    Promise.allSettled(pending),
-    sleep(extraWaitMsByExitCode[reports[0]?.code ?? 4], undefined, { ref: false }),
-  ]);
-  const [worst] = reports.toSorted((a, b) => b.code - a.code);
+  await Promise.race([Promise.allSettled(pending), sleep(selectExtraWaitMs(reports[0]), undefined, { ref: false })]);
+  const [worst] = reports.toSorted(
+    (a, b) =>
+      b.code - a.code ||
+      Number(refersToPeer(a)) - Number(refersToPeer(b)) ||
+      names.indexOf(a.node) - names.indexOf(b.node),
+  );
   if (worst === undefined) return { code: 1, problem: problems.join('; ') };
   const silent = names.find((name) => !reports.some(({ node }) => node === name));
   return worst.code === 0 && silent !== undefined ? addMissingReportWarning(worst, silent, options.length > 0) : worst;
@@ -105,7 +114,7 @@ function addMissingReportWarning({ node, stdout }: Report, silent: string, json:
   const warnings = [{ code: 'ENDPOINT_SILENT', node: silent, says, todo }];
   const text = json
     ? JSON.stringify({ ...parseObject(stdout), code: 3, warnings, todo })
-    : `${stdout}Warning: ${says}, so its warnings are missing. Run: ${todo}\n`;
+    : `${stdout}Warning: ${says}, so its warnings are missing [ENDPOINT_SILENT]. Run: ${todo}\n`;
   return { code: 3, node, stdout: text };
 }
 

@@ -5,6 +5,7 @@ import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../stat
 import { listBackupResults } from './job-findings.ts';
 import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
 import { doesDeviceAnswer } from '../status/fencing/problems.ts';
+import { listReadyStandbys } from '../readiness/candidates.ts';
 
 /** Returns the status as JSON text. The keys are documented in docs/day-two.md, and must stay stable. A missing value is `null`. */
 export function formatStatusJson(view: View, facts: FactsOutsideCib, status: RegionStatus): string {
@@ -14,6 +15,7 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
     writable: notWritable === undefined,
     not_writable: notWritable,
     failover_ready: problems.length === 0,
+    ready_standbys: listReadyStandbys(view, problems),
     primary: findPrimaryNode(view)?.name,
     address: view.vip?.address,
     loss_bytes: findLeastLag(facts),

@@ -5,6 +5,7 @@ import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import {
   isStreaming,
+  findNode,
   findPrimaryNode,
   getAttribute,
   type NodeView,
@@ -18,6 +19,7 @@ import { parseJson } from '../../lib/json.ts';
 import { listBackupResults } from '../observation/job-findings.ts';
 import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
 import { doesDeviceAnswer } from '../status/fencing/problems.ts';
+import { countShortDisks } from '../readiness/disks/problems.ts';
 
 /**
  * The inputs of the status record that come from this host. `node`: the name of this node. `corosync`: undefined if corosync.conf cannot be
@@ -42,6 +44,7 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
       devices: view.devices.map(({ id }) => ({ id, failed: !doesDeviceAnswer(view, id, facts) })),
       last: buildFencingRecord(facts),
     },
+    disksNearlyFull: countShortDisks(findNode(view, node), facts),
     switchover: buildSwitchoverRecord(view),
     backups: listBackupResults(view, facts.now),
     nodes: view.nodes.map((one) => buildNodeRecord(view, one, findValueForNode(addresses, one.name))),

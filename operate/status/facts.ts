@@ -7,6 +7,7 @@ import type { Measurements } from '../measurements/topic.ts';
 import type { FencingFacts } from './fencing/problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import type { ServerStates } from './pause-end.ts';
+import type { StepTimes } from '../readiness/steps/steps.ts';
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
 export type FactsOutsideCib = FencingFacts & {
@@ -26,6 +27,7 @@ export type FactsOutsideCib = FencingFacts & {
   readonly drift?: readonly string[] | undefined;
   /** What each node has measured about itself; undefined if the caller has not asked. */
   readonly measurements?: Measurements | undefined;
+  readonly steps?: StepTimes | undefined;
   /** The result of the test commit; undefined if the caller judges the CIB alone. */
   readonly commit?: CommitResult | undefined;
   readonly storage?: StorageReports | undefined;

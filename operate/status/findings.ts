@@ -3,6 +3,11 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
 import { findStorageProblems } from '../storage/problems.ts';
+import { findMissingCandidate, findUnmanagedNodes } from '../readiness/candidates.ts';
+import { findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
+import { findPlacementProblems } from '../readiness/placement.ts';
+import { findUnreachableStandbys } from '../readiness/reach.ts';
+import { findFitnessWarnings, findPublishedProblems, findUnfitStandbys } from '../readiness/server/problems.ts';
 import {
   findChangeUnderWay,
   findLeftConstraints,
@@ -28,17 +33,26 @@ const problemFinders: readonly Finder<Problem>[] = [
   findManualPromotion,
   findMaintenance,
   findStorageProblems,
+  findUnmanagedNodes,
+  findDiskProblems,
   findWrongPrimaryCount,
+  findUnfitStandbys,
+  findPlacementProblems,
   findProblemsOfNodes,
+  findMissingCandidate,
+  findUnreachableStandbys,
   findUnresponsiveServers,
   findDamagedNodes,
   findFencingProblems,
   findOwnServerProblems,
+  findPublishedProblems,
   findLeftConstraints,
 ];
 
 const warningFinders: readonly Finder<Warning>[] = [
+  findDiskWarnings,
   findOwnServerWarnings,
+  findFitnessWarnings,
   (view, { now }) => findBackupWarnings(view, now),
   findFailedScans,
   findFencingWarnings,

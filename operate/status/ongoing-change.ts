@@ -1,8 +1,8 @@
-// Finds the failover, switchover or restart that is under way, and its present step. During such a change, an administrator only has to
-// wait.
+// Finds the failover, switchover or restart that is under way, and its present step.
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { adviseWait } from './advice/wait.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 
@@ -13,7 +13,13 @@ import { findBlockingFencings } from './fencing/failed-fencing.ts';
 export type ChangePhase = 'detection' | 'fencing' | 'demotion' | 'election' | 'promotion' | 'return';
 
 /** `node`: the node that is being fenced, demoted or promoted, or that does not answer. */
-export type OngoingChange = { readonly phase: ChangePhase; readonly node: string; readonly says: string };
+export type OngoingChange = {
+  readonly phase: ChangePhase;
+  readonly node: string;
+  readonly says: string;
+  /** The advice, for a step that has its own clock. */
+  readonly todo?: string;
+};
 
 export type ChangeFacts = {
   /** All recorded fencings, the oldest first. */
@@ -105,8 +111,10 @@ function findRebootAfterFencing({ nodes }: View, { fencing = [], now }: ChangeFa
     const last = fencing.findLast(({ target }) => isSameNode(target, name));
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
+    const wait = adviseWait({ step: `the reboot of ${name}`, seconds, limitSeconds: maxRebootMs / 1000 }, '');
+    const todo = `${wait}. Besides: power ${name} on if it is off, and check its network`;
     if (agoMs < maxRebootMs)
-      return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting` };
+      return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting`, todo };
   }
   return undefined;
 }

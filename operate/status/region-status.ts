@@ -5,7 +5,7 @@ import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
 import { describePause, describeScheduledSwitchover } from './pause-text.ts';
-import { findFailoverProblems, findWarnings } from './findings.ts';
+import { findFailoverProblems, findWarnings, isUnknown } from './findings.ts';
 import {
   findPrimaryNode,
   isStreaming,
@@ -17,6 +17,8 @@ import { judgeRegionWritability } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
 import { describeBackups } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
+import { listReadyStandbys } from '../readiness/candidates.ts';
+import { selectAdvice } from './advice/wait.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -25,8 +27,7 @@ export type { FactsOutsideCib };
 
 export type RegionStatus = {
   /**
-   * The exit code without regard to warnings; `selectExitCode` includes them. A scheduled switchover runs only if this code is 0, so a mere
-   * warning does not cancel it.
+   * The exit code without regard to warnings; `selectExitCode` includes them.
    */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
@@ -72,10 +73,10 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
     loss: describePossibleLoss(view, facts),
-    failover: problems.length === 0 ? [describeWhyFailoverIsReady(view, facts)] : problems.map(({ says }) => says),
+    failover: describeFailover(view, facts, problems),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: code === 4 ? (write.todo ?? selectAdvice(problems, code)) : selectAdvice([...doubts, ...warnings], code),
+    todo: adviseOnRegion(view, code === 4 ? [{ todo: '', ...write }, ...problems] : [...doubts, ...warnings]),
   };
 }
 
@@ -91,10 +92,21 @@ export function selectExitCode({ code, warnings }: RegionStatus): StatusExitCode
   return code === 0 && warnings.length > 0 ? 3 : code;
 }
 
-/** Returns the remedy of the worst problem that has a remedy. */
-function selectAdvice(problems: readonly (Problem | Warning)[], code: StatusExitCode): string {
-  const worst = problems.find(({ todo }) => todo !== '');
-  return worst?.todo ?? (code === 0 ? 'nothing' : 'cfha explain, on the node of the primary');
+type Finding = { readonly code?: string | undefined; readonly says: string; readonly todo: string };
+
+/** Returns the remedy of the worst finding. The lack of a measurement is often an effect of another finding, so it counts last. */
+function adviseOnRegion({ vip }: View, findings: readonly Finding[]): string {
+  const [worst] = findings;
+  if (worst === undefined) return 'nothing';
+  const advise = (some: readonly Finding[]) => selectAdvice(some.map(({ todo }) => todo));
+  const forAddress =
+    vip && worst.code === 'VIP_ELSEWHERE' ? `pcs resource enable ${vip.id}; pcs resource cleanup ${vip.id}` : undefined;
+  return (
+    advise(findings.filter((one) => !isUnknown(one))) ??
+    forAddress ??
+    advise(findings) ??
+    'cfha explain, on the node of the primary'
+  );
 }
 
 function listStreamingStandbys(view: View): readonly NodeView[] {
@@ -124,7 +136,9 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
   return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }
 
-function describeWhyFailoverIsReady(view: View, facts: FactsOutsideCib): string {
-  const names = listStreamingStandbys(view).map(({ name }) => name);
-  return `yes: ${names.join(', ')} streams; ${describeReadyFencing(view, facts)}; the cluster has quorum`;
+function describeFailover(view: View, facts: FactsOutsideCib, problems: readonly Problem[]): readonly string[] {
+  const ready = listReadyStandbys(view, problems).join(', ');
+  if (problems.length === 0)
+    return [`yes: ${ready} streams; ${describeReadyFencing(view, facts)}; the cluster has quorum`];
+  return problems.map(({ says }, n) => (n === 0 && ready !== '' ? `${says}; ready: ${ready}` : says));
 }

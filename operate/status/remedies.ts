@@ -15,74 +15,64 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem } from '../../meta/status-problems.ts';
+import { diagnoseDisconnectedStandby } from './advice/disconnected-standby.ts';
+import { adviseOnStep, type StepFacts } from './advice/wait.ts';
+import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './advice/step-advice.ts';
+
+type NodeFacts = StepFacts & { readonly now: Date };
 
 /** Returns why a failover to the node would fail; empty if the failover would succeed. */
-export function findNodeProblems(view: View, node: NodeView, now: Date): readonly Problem[] {
-  return diagnoseNode(view, node, now).map((problem) => ({ ...problem, node: node.name }));
+export function findNodeProblems(view: View, node: NodeView, facts: NodeFacts): readonly Problem[] {
+  return diagnoseNode(view, node, facts).map((problem) => ({ ...problem, node: node.name }));
 }
 
-function diagnoseNode(view: View, node: NodeView, now: Date): readonly Problem[] {
+function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Problem[] {
   const { name } = node;
   if (!node.online)
     return [
       {
         code: 'NODE_OFFLINE',
         says: `no: ${name} is not in the cluster`,
-        todo: `power the node on if it is off, then: pcs cluster start ${name}`,
+        todo: adviseOnAbsentNode(name),
       },
     ];
   if (node.standby)
     return [{ code: 'NODE_IN_STANDBY', says: `no: ${name} is in standby`, todo: `cfha unstandby ${name}` }];
-  const rejoin = listRejoins({ ...view, nodes: [node] }, now)[0];
+  const rejoin = listRejoins({ ...view, nodes: [node] }, facts.now)[0];
   if (rejoin !== undefined)
     return [
       {
         code: 'NODE_REJOINING',
         says: `not yet: ${name} is rejoining: ${formatRejoinProgress(rejoin)}`,
-        todo: 'wait: no action is needed',
+        todo: adviseOnStep(
+          facts,
+          { key: `rejoin ${name}`, step: `the ${rejoin.way} of ${name}`, limitSeconds: 600 },
+          `the copy does not advance: check the disks of ${name} and its network to the primary`,
+        ),
       },
     ];
-  if (node.role === undefined) return [diagnoseStoppedServer(view, node, now)];
-  return findServerProblem(view, node);
+  if (node.role === undefined) return [diagnoseStoppedServer(view, node, facts)];
+  return findServerProblem(view, node, facts);
 }
 
-function findServerProblem(view: View, node: NodeView): readonly Problem[] {
+function findServerProblem(view: View, node: NodeView, facts: StepFacts): readonly Problem[] {
   const obstacle = readPromotionObstacle(view, node);
   if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
   return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isStreaming(view, node)
-    ? [diagnoseDisconnectedStandby(view, node)]
+    ? [diagnoseDisconnectedStandby(view, node, facts)]
     : [];
-}
-
-function diagnoseDisconnectedStandby(view: View, node: NodeView): Problem {
-  const { name } = node;
-  const code = 'STANDBY_DISCONNECTED';
-  const slot = getAttribute(view, node, 'slot');
-  if (slot === 'lost')
-    return {
-      code,
-      says: `no: ${name} cannot stream: it was absent for longer than its slot retains WAL (max_slot_wal_keep_size)`,
-      todo: `clone it: cfha rejoin ${name} --clone; or provide the WAL from an archive`,
-    };
-  return slot === 'missing'
-    ? {
-        code,
-        says: `no: ${name} does not stream: the primary had no replication slot for it`,
-        todo: `wait for the next monitor of the primary, which creates the slot. If it does not, max_replication_slots may be used up: see the log on the primary's node`,
-      }
-    : { code, says: `no: ${name} does not stream from the primary`, todo: `cfha explain, on ${name}` };
 }
 
 /** Codes with which the agent refuses to start a former primary: its data might have WAL that the new primary lacks. */
 const lockedStartCodes: readonly (string | undefined)[] = ['LOCKED', 'DIVERGED', 'FOREIGN_DATA'];
 
-function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
+function diagnoseStoppedServer(view: View, node: NodeView, facts: NodeFacts): Problem {
   const { name, pendingOperation: what } = node;
   if (what !== undefined)
     return {
       code: 'CHANGE_UNDER_WAY',
       says: `not yet: PostgreSQL is being ${formatParticiple(what)} on ${name}`,
-      todo: 'wait: no action is needed',
+      todo: adviseOnOperation(node, facts),
     };
   const reason = node.reason === undefined ? undefined : parseExitReason(node.reason);
   const locked = describeStartRefusal(view, node, reason);
@@ -92,7 +82,9 @@ function diagnoseStoppedServer(view: View, node: NodeView, now: Date): Problem {
       says: `no: ${name} was the primary and waits for an administrator: ${locked}`,
       todo: `cfha unlock ${name}; see "A former primary does not start" in docs/operations.md`,
     };
-  return node.failures > 0 ? diagnoseFailedServer(view, node, { reason, now }) : diagnoseStopWithoutFailure(view, node);
+  return node.failures > 0
+    ? diagnoseFailedServer(view, node, { ...facts, reason })
+    : diagnoseStopWithoutFailure(view, node, facts);
 }
 
 /**
@@ -114,15 +106,15 @@ function formatParticiple(operation: string): string {
   return operation === 'start' ? 'started' : operation === 'stop' ? 'stopped' : `${operation}d`;
 }
 
-type RecordedFailure = { readonly reason: ExitReason | undefined; readonly now: Date };
+type RecordedFailure = NodeFacts & { readonly reason: ExitReason | undefined };
 
-function diagnoseFailedServer(view: View, node: NodeView, { reason, now }: RecordedFailure): Problem {
-  const { name } = node;
+function diagnoseFailedServer(view: View, node: NodeView, failure: RecordedFailure): Problem {
+  const [{ name }, { reason, now }] = [node, failure];
   const says = `no: PostgreSQL failed on ${name}: ${reason?.words ?? 'no reason is recorded'}`;
   return {
     code: 'SERVER_FAILED',
     says: `${says}${describeNextStart(view, node, now)}`,
-    todo: findFailureRemedy(view, node, reason),
+    todo: findFailureRemedy(view, node, failure),
   };
 }
 
@@ -156,23 +148,21 @@ const automaticRejoinCodes: readonly (string | undefined)[] = ['ROGUE_PRIMARY', 
 
 function findRemedyByReasonCode(name: string, { code, words }: ExitReason): string | undefined {
   if (code === 'COPY_FAILS') return `repair the cause on the primary: ${words}; then cfha rejoin ${name} --clone`;
-  return automaticRejoinCodes.includes(code)
-    ? `wait: ${name} rejoins automatically (cfha explain ${code ?? ''})`
-    : undefined;
+  return automaticRejoinCodes.includes(code) ? `cfha cleanup ${name}: it then rejoins automatically` : undefined;
 }
 
-function findFailureRemedy(view: View, { name }: NodeView, reason: ExitReason | undefined): string {
+function findFailureRemedy(view: View, { name }: NodeView, { reason, ...facts }: RecordedFailure): string {
   const known = reason === undefined ? undefined : findRemedyByReasonCode(name, reason);
   if (known !== undefined) return known;
   return refusedPromotionCodes.includes(reason?.code)
-    ? findRefusedPromotionRemedy(view, name)
+    ? findRefusedPromotionRemedy(view, name, facts)
     : `${describeRepair(name, reason)}; then cfha cleanup ${name}`;
 }
 
-function findRefusedPromotionRemedy(view: View, name: string): string {
+function findRefusedPromotionRemedy(view: View, name: string, facts: StepFacts): string {
   const primary = findPrimaryNode(view);
   if (primary !== undefined) return `cfha cleanup ${name}: it starts as a standby of ${primary.name}`;
-  return findRemedyWithoutPrimary(view) ?? `cfha cleanup ${name}: it starts as a standby`;
+  return findRemedyWithoutPrimary(view, facts) ?? `cfha cleanup ${name}: it starts as a standby`;
 }
 
 function describeRepair(name: string, reason: ExitReason | undefined): string {
@@ -182,7 +172,7 @@ function describeRepair(name: string, reason: ExitReason | undefined): string {
 }
 
 /** Returns why PostgreSQL does not run on a node without a recorded failure, such as a disabled resource or a location constraint. */
-function diagnoseStopWithoutFailure(view: View, { name }: NodeView): Problem {
+function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepFacts): Problem {
   const code = 'SERVER_STOPPED';
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
@@ -191,30 +181,50 @@ function diagnoseStopWithoutFailure(view: View, { name }: NodeView): Problem {
   if (!isTrue(view.meta['is-managed'], true))
     return { code, says: `${says}: Pacemaker does not manage the resource`, todo: `pcs resource manage ${view.clone}` };
   return ban === undefined
-    ? { code, says, todo: `cfha explain on ${name} shows what would happen at a start` }
-    : { code, says: `${says}: the constraint ${ban.id} bans it`, todo: findBanRemedy(view, ban.id, name) };
+    ? {
+        code,
+        says,
+        todo: adviseOnStep(
+          facts,
+          { key: `stopped ${name}`, step: `the decision to start ${name}`, limitSeconds: 30 },
+          `cfha explain on ${name} shows what would happen at a start`,
+        ),
+      }
+    : {
+        code,
+        says: `${says}: the constraint ${ban.id} bans it`,
+        todo: findBanRemedy(view, { id: ban.id, node: name }, facts),
+      };
 }
 
 /** Returns how to remove a constraint that bans a node. A constraint that `cfha` has created expires by itself. */
-function findBanRemedy(view: View, id: string, node: string): string {
-  if (id.startsWith('cfha-')) return 'wait: cfha removes the constraint, or it expires after ten minutes';
+function findBanRemedy(
+  view: View,
+  { id, node }: { readonly id: string; readonly node: string },
+  facts: StepFacts,
+): string {
+  if (id.startsWith('cfha-')) return adviseOnOwnConstraint(id, facts);
   return id.startsWith('cli-')
     ? `pcs resource clear ${view.clone} ${node}`
     : `pcs constraint delete ${id}, if it is not needed`;
 }
 
 /** Returns what to do while there is no primary; undefined if no standby runs and no operation is pending. */
-export function findRemedyWithoutPrimary(view: View): string | undefined {
+export function findRemedyWithoutPrimary(view: View, facts: StepFacts): string | undefined {
   const standbys = view.nodes.filter(({ online, role }) => online && role === 'Unpromoted');
-  const awaited = view.nodes.filter((node) => node.online && node.pendingOperation !== undefined);
-  if (awaited.length > 0)
-    return `wait: ${awaited.map(({ name, pendingOperation: what }) => `${what ?? ''} on ${name}`).join(', ')} is under way`;
+  const busy = view.nodes.find((node) => node.online && node.pendingOperation !== undefined);
+  if (busy !== undefined) return adviseOnOperation(busy, facts);
   if (standbys.length === 0) return undefined;
   const ofPair = findStandbySiteObjection(view);
   if (ofPair !== undefined) return `${ofPair.says}: ${ofPair.todo}`;
   const out = standbys.filter((node) => !isRecordedEligible(view, node));
-  if (out.length < standbys.length)
-    return `wait: an election may take several monitor intervals. To watch it: cfha explain on ${formatNames(standbys.filter((node) => !out.includes(node)))}`;
+  const candidate = standbys.find((node) => !out.includes(node));
+  if (candidate !== undefined)
+    return adviseOnStep(
+      facts,
+      { key: 'election', step: 'the election', limitSeconds: 60 },
+      `cfha failover --to ${candidate.name}, which promotes it or names the obstacle`,
+    );
   const choices = out.map(({ name }) => `cfha failover --to ${name}`).join(' or ');
   return `no standby is promoted automatically, because their data may be out of date (${out.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`).join(', ')}). Choose a node: ${choices} shows what would be lost, and changes nothing without --accept-loss`;
 }
@@ -231,8 +241,4 @@ export function findStandbySiteObjection({ siteRole }: View): FailoverObjection 
       ? 'follows the other site of its pair as a standby'
       : 'waits for the Pacemaker ticket that makes it the primary site';
   return { says: `this region ${state}, so Pacemaker promotes no node`, todo: 'cfha sites status' };
-}
-
-function formatNames(nodes: readonly NodeView[]): string {
-  return nodes.map(({ name }) => name).join(', ');
 }

@@ -80,7 +80,9 @@ export function findReasonToCancelSwitchover({
   write,
   failover,
 }: Pick<RegionStatus, 'code' | 'write' | 'failover'>): string | undefined {
-  return code === 0 ? undefined : (code === 4 ? write : (failover[0] ?? '')).replace(/^no: /, '');
+  // A missing measurement is no evidence against the switchover.
+  const reason = code === 4 ? write : failover.find((line) => !/^(yes|unknown)\b/.test(line));
+  return reason?.replace(/^no: /, '');
 }
 
 type SwitchoverContext = { readonly view: View; readonly exec: Exec; readonly terminal: Terminal };

@@ -18,15 +18,19 @@ export type WatcherContext = {
 
 /**
  * Returns a function that reads the present CIB. That function throws `OperationalError` if the cluster does not answer, or if the agent of
- * the resource is not cfpgsql.
+ * the resource is not cfpgsql. `anyAgent` is for a caller that never acts.
  */
-export function createRegionReader(resource: string | undefined, exec: Exec): WatcherContext['readRegion'] {
+export function createRegionReader(
+  resource: string | undefined,
+  exec: Exec,
+  { anyAgent = false } = {},
+): WatcherContext['readRegion'] {
   let node = '';
   return async () => {
     const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
     const primitives = descendants(cib.resources, 'primitive').map(readPrimitive);
-    if (!primitives.some(({ id, agent }) => id === view.resource && isOwnAgent(agent)))
+    if (!anyAgent && !primitives.some(({ id, agent }) => id === view.resource && isOwnAgent(agent)))
       throw new OperationalError(`the agent of ${view.resource} is not cfpgsql, so the watcher does nothing`);
     node ||= await readLocalName(exec);
     if (node === '') throw new OperationalError('Pacemaker does not report the name of this node');

@@ -48,7 +48,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.2',
     says: 'Pacemaker manages PostgreSQL, and no constraint bans a node',
-    codes: ['MAINTENANCE', 'PROMOTED_BY_HAND', 'CONSTRAINTS_LEFT_OVER', 'CONSTRAINTS_LEFT'],
+    codes: ['MAINTENANCE', 'PROMOTED_BY_HAND', 'CONSTRAINTS_LEFT_OVER', 'CONSTRAINTS_LEFT', 'PROMOTION_BLOCKED'],
     command: 'pcs resource clear CLONE',
   },
   {
@@ -72,7 +72,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.3',
     says: 'the nodes have the same settings, and PostgreSQL has loaded them',
-    codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT'],
+    codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT', 'SETTINGS_UNFIT', 'PRIMARY_UNFIT', 'RESTART_PENDING', 'SOFTWARE_MISSING', 'COLLATIONS_DIFFER'],
     command: 'cfha bootstrap REGION --check',
   },
   {
@@ -102,7 +102,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: '-',
     says: 'disks have free space',
-    codes: ['DISKS'],
+    codes: ['DISKS', 'DISK_FULL', 'DISK_NEARLY_FULL', 'DISK_READ_ONLY'],
     command: 'df -h, on NODE',
   },
   {

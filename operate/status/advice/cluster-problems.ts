@@ -1,11 +1,13 @@
 // The problems of a region that follow from the state of its cluster. Pure.
-import { findPrimaryNode, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy, type Problem } from '../../../meta/status-problems.ts';
 import type { FactsOutsideCib } from '../facts.ts';
-import { findOngoingChange, type OngoingChange } from '../ongoing-change.ts';
+import { findOngoingChange } from '../ongoing-change.ts';
 import { predictReactionToResume } from '../pause-end.ts';
 import { findMaintenanceObjection } from '../pause-text.ts';
 import { findNodeProblems, findRemedyWithoutPrimary } from '../remedies.ts';
+import { adviseOnChange } from './change-advice.ts';
+import { adviseOnOwnConstraint, adviseOnSilentServer } from './step-advice.ts';
 
 export function findChangeUnderWay(view: View, facts: FactsOutsideCib): readonly Problem[] {
   const change = findOngoingChange(view, facts);
@@ -15,7 +17,7 @@ export function findChangeUnderWay(view: View, facts: FactsOutsideCib): readonly
       code: 'CHANGE_UNDER_WAY',
       node: change.node,
       says: `not yet: ${change.says}`,
-      todo: findWaitAdvice(view, change),
+      todo: change.todo ?? adviseOnChange(view, facts, change),
     },
   ];
 }
@@ -32,10 +34,12 @@ export function findMaintenance(view: View): readonly Problem[] {
   return [{ code: 'MAINTENANCE', says: `no: ${objection.says}, and failures are ignored`, todo: objection.todo }];
 }
 
-export function findWrongPrimaryCount(view: View): readonly Problem[] {
+export function findWrongPrimaryCount(view: View, facts: FactsOutsideCib): readonly Problem[] {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   if (promoted.length === 0)
-    return [{ code: 'PRIMARY_MISSING', says: 'no: there is no primary', todo: findRemedyWithoutPrimary(view) ?? '' }];
+    return [
+      { code: 'PRIMARY_MISSING', says: 'no: there is no primary', todo: findRemedyWithoutPrimary(view, facts) ?? '' },
+    ];
   const says = `no: several nodes are promoted: ${promoted.join(', ')}`;
   return promoted.length === 1 ? [] : [{ code: 'PRIMARIES_SEVERAL', says, todo: 'cfha explain, on each of them' }];
 }
@@ -44,20 +48,17 @@ export function findProblemsOfNodes(view: View, facts: FactsOutsideCib): readonl
   const change = findOngoingChange(view, facts);
   return view.nodes
     .filter(({ name, online }) => online || name !== change?.node)
-    .flatMap((node) => findNodeProblems(view, node, facts.now));
+    .flatMap((node) => findNodeProblems(view, node, facts));
 }
 
-export function findLeftConstraints({ bans }: View): readonly Problem[] {
+export function findLeftConstraints({ bans }: View, facts: FactsOutsideCib): readonly Problem[] {
   const ids = bans.filter(({ avoids }) => avoids).map(({ id }) => id);
   const says = `unsure: location constraints ban PostgreSQL from nodes: ${ids.join(', ')}`;
-  return ids.length === 0 ? [] : [{ code: 'CONSTRAINTS_LEFT', says, todo: `pcs constraint delete ${ids.join(' ')}` }];
-}
-
-/** Returns what to do during a failover or switchover: usually to wait. */
-function findWaitAdvice(view: View, { phase }: OngoingChange): string {
-  const isElection = phase === 'election' || phase === 'promotion';
-  const advice = isElection && findPrimaryNode(view) === undefined ? findRemedyWithoutPrimary(view) : undefined;
-  return advice ?? 'wait: no action is needed';
+  const [first] = ids;
+  if (first === undefined) return [];
+  const foreign = ids.filter((id) => !id.startsWith('cfha-')).join(' ');
+  const todo = foreign === '' ? adviseOnOwnConstraint(first, facts) : `pcs constraint delete ${foreign}`;
+  return [{ code: 'CONSTRAINTS_LEFT', says, todo }];
 }
 
 /** Returns a problem if an administrator has promoted a server during a pause. Pacemaker will stop that server when the pause ends. */
@@ -76,6 +77,6 @@ export function findUnresponsiveServers(_: View, { silent = {} }: FactsOutsideCi
   return Object.entries(silent).map(([node, because]) => ({
     ...{ code: 'SERVER_SILENT', node },
     says: `no: the server on ${node} does not answer (${because})`,
-    todo: `wait for the next monitor; if nothing changes: cfha explain, on ${node}`,
+    todo: adviseOnSilentServer(node),
   }));
 }

@@ -1,4 +1,5 @@
 // The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
+import type { StepTimes } from '../../readiness/steps/steps.ts';
 
 /**
  * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since it last advanced.
@@ -23,4 +24,26 @@ export function adviseWait(awaited: AwaitedStep, otherwise: string): string {
 
 export function isWaitAdvice(todo: string): boolean {
   return todo.startsWith(prefix);
+}
+
+/** `steps`: how long the present steps have lasted, as the watchers have timed them. */
+export type StepFacts = { readonly steps?: StepTimes | undefined };
+
+/** `key`: the step's key in `listSteps`. `limitSeconds` applies unless Pacemaker has a timeout for the step. */
+type TimedStep = { readonly key: string; readonly step: string; readonly limitSeconds: number };
+
+/** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
+export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): string {
+  const time = steps?.[key];
+  if (time === undefined) return `if ${step} stands still for ${limitSeconds} s: ${otherwise}`;
+  const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
+  return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
+}
+
+/** Returns the first remedy; undefined if there is none. If that is to wait, the first remedy that needs an action follows it. */
+export function selectAdvice(remedies: readonly string[]): string | undefined {
+  const [first, ...more] = remedies.filter((todo) => todo !== '');
+  if (first === undefined || !isWaitAdvice(first)) return first;
+  const action = more.find((todo) => !isWaitAdvice(todo));
+  return action === undefined ? first : `${first}. Besides: ${action}`;
 }

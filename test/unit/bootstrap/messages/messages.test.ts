@@ -154,11 +154,22 @@ describe('the printer', () => {
   it.each([
     [1, 'Next, check that a failover would work: cfha verify dc1.yaml --static\n'],
     [0, ''],
-  ])('names the next command only after a change (%d executed)', (executed, err) => {
+  ])('names the next command only after a change (%d executed)', async (executed, err) => {
     const { lines, printer } = printed(false);
-    const run = { request: { printer, file: { name: 'dc1.yaml' } }, context, log: discardingLog };
-    expect(reportOutcome(run as BootstrapRunContext, { ended: 'done', facts, executed, waiting: [] })).toBe(0);
+    const status = {
+      code: 3,
+      not_writable: null,
+      problems: [],
+      warnings: [{ code: 'BACKUP_OLD', says: 'none' }],
+      todo: 'take one',
+    };
+    const hosts = { run: () => Promise.resolve({ stdout: JSON.stringify(status) }) };
+    const run = { request: { printer, file: { name: 'dc1.yaml' } }, hosts, context, log: discardingLog };
+    expect(
+      await reportOutcome(run as unknown as BootstrapRunContext, { ended: 'done', facts, executed, waiting: [] }),
+    ).toBe(0);
     expect(lines.err).toBe(err);
+    expect(lines.out).toMatch(executed === 0 ? /already/ : /configured.*BACKUP_OLD.*To do: take one/);
   });
 
   it('prints problems by path', () => {

@@ -7,6 +7,7 @@ import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
 import { formatStatus } from '../../../../operate/status/status-text.ts';
+import { combineStepTimes } from '../../../../operate/readiness/steps/steps.ts';
 
 const slots = { count: 0, limit: '4GB', strays: [] };
 const now = new Date(1_764_050_012_000);
@@ -16,8 +17,9 @@ const stopped = (name: string, changes: Parameters<typeof aNodeView>[1] = {}) =>
 const failed: typeof stopped = (name, changes) =>
   stopped(name, { failures: Infinity, reason: '[STEP_FAILED] the disk is full', ...changes });
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });
+const justTimed = { db2: { steps: { value: {} } } };
 const status = (changes: Partial<View>, more: Partial<FactsOutsideCib> = {}) =>
-  judgeRegion(aView(changes), { ...asked, ...more });
+  judgeRegion(aView(changes), { ...asked, steps: combineStepTimes(aView(changes), justTimed), ...more });
 
 /** A fencing that ended this number of seconds ago. */
 const fencing = (target: string, result: FenceEvent['status'], secondsAgo = 10): FenceEvent => ({
@@ -47,7 +49,7 @@ describe('cfha status', () => {
   });
 
   const notWell: readonly (readonly [string, Partial<View>, number, RegExp])[] = [
-    ['a standby that does not stream', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }, 3, /explain, on db2/],
+    ['a standby that does not stream', { nodes: [primary('db1'), aNodeView('db2', { attributes: { 'pg-data-status': 'DISCONNECT' } })] }, 3, /^wait: the return of db2 to streaming/],
     ['a standby whose replay is paused', { nodes: [primary('db1'), hindered('REPLAY_PAUSED')] }, 3, /pg_wal_replay_resume/],
     ['a standby with smaller limits', { nodes: [primary('db1'), hindered('LIMITS_BELOW')] }, 3, /cfha standby db2.*Do not resume/],
     ['a standby with another setting', { nodes: [primary('db1'), hindered('SETTING_OUTRANKS')] }, 3, /remove the setting there/],
@@ -61,8 +63,8 @@ describe('cfha status', () => {
     ['a resource that is disabled', { meta: { 'target-role': 'stopped' }, nodes: [stopped('db1'), stopped('db2')] }, 4, /^pcs resource enable pg-clone$/],
     ['a resource that is not managed', { meta: { 'is-managed': 'No' }, nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource manage pg-clone$/],
     ['a banned node', { bans: [{ id: 'cli-ban-x', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^pcs resource clear pg-clone db2$/],
-    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: cfha removes the constraint/],
-    ['a stopped node', { nodes: [primary('db1'), stopped('db2')] }, 3, /^cfha explain on db2/],
+    ['a node that a verb keeps away', { bans: [{ id: 'cfha-rejoin', node: 'db2', bans: true, avoids: true }], nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: the command that has set cfha-rejoin/],
+    ['a stopped node', { nodes: [primary('db1'), stopped('db2')] }, 3, /^wait: the decision to start db2/],
     ['a node behind its lock', { nodes: [primary('db1'), aNodeView('db2', { role: undefined, failures: Infinity, reason: '[LOCKED] it was primary' })] }, 3, /former primary/],
     ['a node behind its lock, of an agent before', { nodes: [primary('db1'), failed('db2', { reason: 'it was primary [LOCKED]' })] }, 3, /former primary/],
     ['a node behind its lock, whose code is cut off', { nodes: [primary('db1'), failed('db2', { reason: 'it was', attributes: { 'pg-evidence': 'unknown x' } })] }, 3, /cfha unlock db2/],
@@ -73,10 +75,10 @@ describe('cfha status', () => {
     ['a constraint', { bans: [{ id: 'cli-ban', node: 'db2', bans: true, avoids: true }] }, 3, /constraint delete cli-ban/],
     ['maintenance mode', { maintenance: true }, 3, /maintenance-mode=false/],
     ['no quorum', { quorate: false }, 3, /all of them are off/],
-    ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: an election.*db1, db2/],
+    ['no primary, and an election', { parameters: { rep_mode: 'async' }, nodes: [standby('db1'), standby('db2')] }, 4, /wait: the election/],
     ['no primary, and all are out', { nodes: [out('db1'), out('db2')] }, 4, /failover --to db1 or cfha failover --to db2/],
     ['no primary, and nothing runs', { nodes: [failed('db1'), failed('db2')] }, 4, /repair on db1: the disk is full.*then cfha cleanup db1/],
-    ['no primary yet', { nodes: [standby('db1', { pendingOperation: 'promote' }), standby('db2')] }, 4, /wait: promote on db1/],
+    ['no primary yet', { nodes: [standby('db1', { pendingOperation: 'promote' }), standby('db2')] }, 4, /wait: the promote operation on db1/],
     ['two primaries', { nodes: [primary('db1'), primary('db2')] }, 3, /explain/],
     ['a primary that fails', { nodes: [primary('db1', { failing: true, reason: '[UNANSWERED] hung' }), standby('db2')] }, 4, /./],
     ['the virtual IP elsewhere', { vip: { id: 'vip', address: '10.77.0.100', on: 'db2' } }, 4, /./],
@@ -200,7 +202,7 @@ describe('a change that is under way', () => {
     ['the primary’s node does not answer', {}, { silent: { db1: 'no answer within 1.5 s' } }, 'detection', 'db1'],
     ['the primary has just failed', { nodes: [primary('db1', { failing: true, failedAt: 1_764_050_010 }), standby('db2')] }, {}, 'detection', 'db1'],
     ['the primary is lost and not fenced', { ...asyncMode, nodes: [gone('db1', { lost: true }), standby('db2')] }, {}, 'fencing', 'db1'],
-    ['its fencing runs', { ...asyncMode, nodes: [gone('db1'), standby('db2')] }, { fencing: [fencing('db1', 'pending')] }, 'fencing', 'db1'],
+    ['its fencing runs', { ...asyncMode, nodes: [gone('db1', { lost: true }), standby('db2')] }, { fencing: [fencing('db1', 'pending')] }, 'fencing', 'db1'],
     ['it is being demoted', { nodes: [primary('db1', { pendingOperation: 'demote' }), standby('db2')] }, {}, 'demotion', 'db1'],
     ['the election runs', { ...asyncMode, nodes: [gone('db1'), standby('db2')] }, { fencing: [fencing('db1', 'success')] }, 'election', 'db2'],
     ['the standby is being promoted', { nodes: [gone('db1'), standby('db2', { pendingOperation: 'promote' })] }, {}, 'promotion', 'db2'],
@@ -208,7 +210,10 @@ describe('a change that is under way', () => {
   ]; // prettier-ignore
   it.each(steps)('%s', (...[, changes, facts, phase, node]) => {
     const found = status(changes, facts);
-    expect(found).toMatchObject({ change: { phase, node }, todo: expect.stringMatching(/^wait: /) });
+    expect(found).toMatchObject({
+      change: { phase, node },
+      todo: expect.stringMatching(facts.silent ? /^check that db1 runs/ : /^wait: /),
+    });
     expect(formatStatus(found)).toMatch(/^Under way: {14}/);
     expect(found.failover.join()).not.toContain('pcs cluster start');
   });

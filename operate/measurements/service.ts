@@ -1,0 +1,100 @@
+// cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was built by hand.
+import { readlinkSync } from 'node:fs';
+import { exists, replaceFile } from '../../lib/host/files/disk.ts';
+import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
+import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
+import { repeatTask } from '../../lib/host/task-loop.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
+import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
+import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
+import { readRegion } from '../command-run.ts';
+import { createRegionReader } from '../watcher/region.ts';
+import { createMeasurers } from './measurers.ts';
+import { publishMeasurements } from './publisher.ts';
+
+const locateUnit = (name: string): string => `/etc/systemd/system/${name}.service`;
+
+/** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit. */
+export async function runMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
+  if (getOwnIdentity().uid !== 0 || !exists(measurerDirectory)) {
+    err(`cfha watcher: --measure-only is for ${measurerName}.service; run as root: cfha watcher --install\n`);
+    return 1;
+  }
+  const [exec, stopped] = [createSpawnExec(), new AbortController()];
+  const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
+  const context = {
+    exec,
+    log,
+    signal: stopped.signal,
+    readRegion: createRegionReader(resource, exec, { anyAgent: true }),
+  };
+  const supervise = async (): Promise<void> => {
+    if (exists(watcherDirectory) || readlinkSync('/proc/self/exe').endsWith(' (deleted)')) stopped.abort();
+    await notifyWatchdog(exec);
+  };
+  void waitForStopSignal().then(() => stopped.abort());
+  await Promise.all([
+    publishMeasurements(context, createMeasurers(), measurerDirectory),
+    repeatTask(supervise, () => 5000, context),
+  ]);
+  return 0;
+}
+
+/** The pgsql agent does not withdraw the measurements of a service that hangs, so systemd watches this one. */
+function formatUnit(executable: string, resource: string): string {
+  return `[Unit]
+Description=cfha measurements, which show whether a failover to this node works
+After=pacemaker.service
+StartLimitIntervalSec=0
+ConditionPathExists=!${locateUnit(watcherName)}
+ConditionFileIsExecutable=${executable}
+
+[Service]
+ExecStart=${executable} watcher --measure-only --resource=${resource}
+${withdrawalDirective}
+Restart=always
+RestartSec=3
+TimeoutStopSec=5
+SuccessExitStatus=130
+WatchdogSec=30
+NotifyAccess=all
+${buildWatcherSandbox(measurerName)}
+[Install]
+WantedBy=multi-user.target
+`;
+}
+
+async function writeUnit(resource: string | undefined, exec: Exec): Promise<void> {
+  const executable = findOwnExecutable() ?? '';
+  if (!/^[\w/.+-]+$/.test(executable) || !isRootControlledFile(executable))
+    throw new OperationalError(`a service of root must not run ${executable}; install the package of cfha first`);
+  const view = await readRegion(exec, resource);
+  replaceFile(locateUnit(measurerName), formatUnit(executable, view.resource), { uid: 0, gid: 0, mode: 0o644 });
+}
+
+/** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
+export async function installMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
+  const exec = createSpawnExec();
+  const name = exists(locateUnit(watcherName)) ? watcherName : measurerName;
+  try {
+    if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
+    if (name === measurerName) await writeUnit(resource, exec);
+    for (const words of [['daemon-reload'], ['enable', name], ['restart', name]]) {
+      const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
+      if (code !== 0) throw new OperationalError(`systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}`);
+    }
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    err(`cfha watcher: ${error.message}\n`);
+    return 1;
+  }
+  out(`Started ${name}.service. cfha status shows its measurements in a few seconds.\n`);
+  return 0;
+}

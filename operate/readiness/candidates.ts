@@ -1,0 +1,48 @@
+// Which standbys Pacemaker would promote, as far as the CIB shows it. Pure.
+import { findPrimaryNode, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isTrue } from '../../lib/pacemaker/cib/values.ts';
+import type { Problem } from '../../meta/status-problems.ts';
+import { adviseOnStep, type StepFacts } from '../status/advice/wait.ts';
+import { isRecordedEligible } from '../status/promotion-loss.ts';
+
+/** Returns the standbys that stream; in synchronous mode only those that have every acknowledged commit. */
+export function listCandidates(view: View): readonly string[] {
+  const isSynchronous = view.parameters['rep_mode'] === 'sync';
+  return view.nodes
+    .filter((node) => isStreaming(view, node) && (!isSynchronous || isRecordedEligible(view, node)))
+    .map(({ name }) => name);
+}
+
+/** Returns the candidates that no problem concerns. A problem of the primary, of fencing or of the whole region concerns all of them. */
+export function listReadyStandbys(view: View, problems: readonly Problem[]): readonly string[] {
+  const primary = findPrimaryNode(view)?.name;
+  if (problems.some(({ code, node = primary }) => node === primary || code.startsWith('FENC'))) return [];
+  // The survivors of the primary need a majority.
+  if (view.nodes.some(({ online }) => !online)) return [];
+  return listCandidates(view).filter((name) => !problems.some(({ node }) => node === name));
+}
+
+/** Returns a problem if no standby may be promoted, although no node has a problem of its own. */
+export function findMissingCandidate(view: View, facts: StepFacts): readonly Problem[] {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || listCandidates(view).length > 0) return [];
+  const code = 'PROMOTION_BLOCKED';
+  if (view.nodes.length === 1) return [{ code, says: 'no: the region has no standby', todo: 'add a node' }];
+  const step = { key: 'synchronous', step: 'the return to synchronous replication', limitSeconds: 60 };
+  const todo = adviseOnStep(
+    facts,
+    step,
+    `reduce the writes until a standby has caught up; if it has: cfha explain, on ${primary.name}`,
+  );
+  const says = 'not yet: no standby is synchronous, so none would be promoted';
+  return view.nodes.some((node) => isStreaming(view, node)) ? [{ code, says, todo }] : [];
+}
+
+export function findUnmanagedNodes({ nodes }: View): readonly Problem[] {
+  return nodes
+    .filter(({ attributes }) => isTrue(attributes['maintenance']))
+    .map(({ name: node }) => ({
+      ...{ code: 'MAINTENANCE', node, todo: `pcs node unmaintenance ${node}` },
+      says: `no: ${node} is in maintenance, so Pacemaker promotes and demotes nothing there`,
+    }));
+}

@@ -1,0 +1,31 @@
+// The advice for steps and states that several problems share. Pure.
+import type { NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
+import { adviseOnStep, type StepFacts } from './wait.ts';
+
+/** Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk hangs. */
+export function adviseOnOperation({ name, pendingOperation: operation = '' }: NodeView, facts: StepFacts): string {
+  const step = { key: `${operation} ${name}`, step: `the ${operation} operation on ${name}`, limitSeconds: 60 };
+  return adviseOnStep(
+    facts,
+    step,
+    `look for a disk or a daemon of Pacemaker that hangs on ${name}; if it does not recover, reboot ${name}`,
+  );
+}
+
+/** A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the CIB. */
+export function adviseOnOwnConstraint(id: string, facts: StepFacts): string {
+  return adviseOnStep(
+    facts,
+    { key: `constraint ${id}`, step: `the command that has set ${id}`, limitSeconds: 600 },
+    `pcs constraint delete ${id}`,
+  );
+}
+
+export function adviseOnAbsentNode(name: string): string {
+  return `power the node on if it is off, and check its network, then: pcs cluster start ${name}`;
+}
+
+/** Pacemaker's monitor uses the local socket, so it may never notice what the clients see. */
+export function adviseOnSilentServer(name: string): string {
+  return `check that ${name} runs, and that no firewall blocks its port. Pacemaker reacts only if the node leaves or its monitor fails`;
+}
