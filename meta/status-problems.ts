@@ -267,4 +267,4 @@ export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 
 
 /** The remedy for a node without quorum. */
 export const quorumRemedy =
-  'start the missing nodes: power them on, or run pcs cluster start --all. Only if you have made sure that all of them are off: pcs quorum unblock';
+  'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off: pcs quorum unblock';

@@ -22,6 +22,7 @@ import { findOwnServerProblems, findOwnServerWarnings } from './advice/server-pr
 import type { FactsOutsideCib } from './facts.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
+import { isWaitAdvice } from './advice/wait.ts';
 
 type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];
 
@@ -65,7 +66,11 @@ export function isUnknown({ says }: Pick<Problem, 'says'>): boolean {
 
 /** Returns every reason why a failover would fail or lose data, each once. What is merely unknown comes last. */
 export function findFailoverProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {
-  const found = problemFinders.flatMap((find) => find(view, facts));
+  // Pacemaker does nothing else until a fencing has succeeded, so no step is worth waiting for.
+  const [blocking] = findBlockingFencings(view, facts);
+  const found = problemFinders
+    .flatMap((find) => find(view, facts))
+    .map((one) => (blocking !== undefined && isWaitAdvice(one.todo) ? { ...one, todo: blocking.todo } : one));
   const distinct = found.filter((one, n) => found.findIndex(({ says }) => says === one.says) === n);
   return [...distinct.filter((one) => !isUnknown(one)), ...distinct.filter(isUnknown)];
 }

@@ -1,7 +1,7 @@
 // Measures whether the server of this node has the software and the settings to be the primary.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { findNode, findPrimaryNode } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findNode, findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { MeasureContext, Measurer } from '../../measurements/measurer.ts';
 import { readAgentParameters } from '../../status/agent-parameters.ts';
 import { findLocalTarget, runServiceScript } from '../service-access.ts';
@@ -29,7 +29,8 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
 
 function isSettled({ view, node }: MeasureContext): boolean {
   const own = findNode(view, node);
-  return own?.role !== undefined && own.pendingOperation === undefined && findPrimaryNode(view) !== undefined;
+  const work = own?.pendingOperation ?? getAttribute(view, own, 'recovery');
+  return own?.role !== undefined && work === undefined && findPrimaryNode(view) !== undefined;
 }
 
 async function measureFitness(

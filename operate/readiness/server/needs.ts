@@ -6,7 +6,7 @@ import type { Defect } from './topic.ts';
 
 /** A need is met if one of its `candidates` passes the test. `defect`: what is reported otherwise. */
 export type Need = {
-  readonly test: 'file' | 'program' | 'library' | 'extension' | 'locale' | 'private';
+  readonly test: 'file' | 'program' | 'library' | 'extension' | 'locale' | 'private' | 'writable';
   readonly candidates: readonly string[];
   readonly defect: Defect;
 };
@@ -21,6 +21,8 @@ while read -r number test one; do
     library) [ -f "$one" ] && links=$(ldd "$one" 2>&1) && [ "\${links#*not found}" = "$links" ] ;;
     extension) any "$one.sql" "$one"--*.sql "\${one%--*}"--*"--\${one##*--}.sql" ;;
     locale) [ -z "$(env LC_ALL="$one" locale charmap 2>&1 >/dev/null)" ] ;;
+    # The watcher's sandbox makes some directories read-only, so the owner's permissions count too.
+    writable) [ -w "$one" ] || { [ -O "$one" ] && [ $((0$(stat -L -c %a "$one") & 0700)) = $((0700)) ]; } ;;
     private) [ -O "$one" ] && [ $((0$(stat -L -c %a "$one") & 0727)) = $((0700)) ] ;;
   esac && echo "$number"
 done; true`;
@@ -88,6 +90,8 @@ export function splitList(value: string): readonly string[] {
 
 export const isOn = (value: string | undefined): boolean => /^(on|t|y|1)/i.test(value ?? '');
 
+const writtenDirectories = ['base', 'global', 'pg_wal', 'pg_wal/archive_status', 'pg_xact', 'pg_replslot'];
+
 /** Returns what the agent needs to promote the server, and the server to start and to open its databases. */
 export function listStartNeeds(
   catalog: ServerCatalog,
@@ -96,9 +100,9 @@ export function listStartNeeds(
   const next = (name: string): string => readNextValue(catalog, name);
   const programs = [pgctl, psql, ...['postgres', 'pg_controldata'].map((name) => `${dirname(pgctl)}/${name}`)];
   const tlsFiles = isOn(next('ssl')) ? ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'].map(next).filter(Boolean) : [];
-  const files = [...tlsFiles, ...catalog.tablespaces.map((oid) => `pg_tblspc/${oid}`)].map((one) =>
-    resolve(pgdata, one),
-  );
+  const files = tlsFiles.map((one) => resolve(pgdata, one));
+  const tablespaces = catalog.tablespaces.map((oid) => `pg_tblspc/${oid}`);
+  const directories = [...writtenDirectories, ...tablespaces].map((one) => resolve(pgdata, one));
   const locales = [
     ...['lc_monetary', 'lc_numeric', 'lc_time', 'lc_messages'].map(next),
     ...catalog.databases.flatMap((one) => one.locales),
@@ -119,6 +123,12 @@ export function listStartNeeds(
       .map((one) => needLibrary(catalog, one, false)),
     ...locales.flatMap((one) => needLocale(one, false)),
     ...files.map((one) => needPath('file', one, [`${pgdba} cannot read ${one}`, `restore ${one}`])),
+    ...directories.map((one) =>
+      needPath('writable', one, [
+        `${one} is missing, or its permissions keep ${pgdba} from writing`,
+        `chown ${pgdba} ${one} && chmod u+rwx ${one}`,
+      ]),
+    ),
     needPath('private', pgdata, [
       `the owner or the permissions of ${pgdata} prevent a start`,
       `chown ${pgdba} ${pgdata} && chmod 700 ${pgdata}`,

@@ -4,8 +4,9 @@ import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from './campaign/campaign.ts';
 import { hungStorageCases } from './cases/hung-storage.ts';
+import { readinessCases } from './cases/readiness.ts';
 
-const knownCases: readonly RegionCase[] = [...hungStorageCases];
+const knownCases: readonly RegionCase[] = [...hungStorageCases, ...readinessCases];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 
