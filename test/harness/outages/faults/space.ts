@@ -9,7 +9,7 @@ function fillDirectories(name: string, directories: string): Pick<Fault, 'name' 
   const disk = `/run/${name}`;
   const cause = `mkdir -p ${disk}; mount -t tmpfs -o size=64m tmpfs ${disk}
     for path in ${directories}; do cp -a --parents $path ${disk}; mount --bind ${disk}$path $path; done
-    head -c 64M /dev/zero 2>&1 >${disk}/ballast | grep -q 'No space'`;
+    head -c 65M /dev/zero 2>&1 >${disk}/ballast | grep -q 'No space'`;
   const repair = `rm -f ${disk}/ballast
     for path in ${directories}; do umount --lazy $path; cp -a ${disk}$path/. $path; done; umount --lazy ${disk}`;
   return { name, ...atEachBoot(name, { cause, repair }) };

@@ -32,7 +32,7 @@ const creation = `
 [ ! -e ${image} ] || exit 0
 echo "$2" >/usr/local/sbin/mount-data-disk; chmod +x /usr/local/sbin/mount-data-disk
 echo "$3" >/etc/systemd/system/data-disk.service
-truncate --size="$1"M ${image}; mkfs.ext4 -q -m 0 -b 4096 -E lazy_journal_init ${image}
+truncate --size="$1"M ${image}; mkfs.ext4 -q -m 0 -N 20000 -b 4096 -E lazy_journal_init ${image}
 active=$(systemctl list-units --state=active --plain --no-legend 'postgresql@*' | cut -d' ' -f1)
 [ -z "$active" ] || systemctl stop $active
 mv ${mountPoint} ${mountPoint}.old; mkdir ${mountPoint}
