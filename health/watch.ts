@@ -1,7 +1,7 @@
 // Checks the PostgreSQL server: queries it in a persistent session, and tests whether the postmaster answers. In a pair of sites, the check
 // also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests share one check.
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
-import { probeWithSslRequest } from '../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../lib/postgres/sql/quoting.ts';
@@ -73,7 +73,7 @@ export function createServerChecker({
     createStateAndWriteCheck(session, { testWriteValidMs, testWriteSql: selectTestWriteSql(target.user) }),
     getMonotonicMs,
   );
-  const probePostmaster = shareConcurrentCalls(() => probeWithSslRequest(target, maxCheckMs), getMonotonicMs);
+  const probePostmaster = shareConcurrentCalls(() => probePostmaster(target, maxCheckMs), getMonotonicMs);
   const readGate = shareConcurrentCalls(gate, getMonotonicMs);
   const readRecords = () => ({ record: record?.(), siteRecord: siteRecord?.() });
   const find = async (): Promise<HealthCheckResult> => {

@@ -1,7 +1,7 @@
 // Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
 // only at the next monitor, or when Corosync's token timeout expires.
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 
@@ -26,7 +26,7 @@ async function probePrimary(view: View): Promise<Readonly<Record<string, string>
   const primary = findPrimaryNode(view);
   if (primary === undefined || vip?.on !== primary.name || vip.address !== parameters['master_ip']) return {};
   const port = Number(parameters['pgport'] ?? 5432);
-  const answer = await probeWithSslRequest({ host: vip.address, port }, answerLimitMs);
+  const answer = await probePostmaster({ host: vip.address, port }, answerLimitMs);
   return answer === 'answers' ? {} : { [primary.name]: reasonsByErrorCode[answer] ?? answer };
 }
 

@@ -18,7 +18,7 @@ import {
   type ServerIdentity,
 } from '../../lib/host/processes/processes.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
-import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { WatcherContext } from './region.ts';
 import { findReasonNotToReport, findReasonNotToAct } from './rules.ts';
@@ -104,7 +104,7 @@ async function reportDeadPostmaster(server: WatchedServer, context: WatcherConte
  */
 async function killIfFrozen(server: WatchedServer, { log, readRegion }: WatcherContext): Promise<void> {
   const { postmaster, identity, address } = server;
-  if ((await probeWithSslRequest(address, probeTimeoutMs)) !== 'ETIMEDOUT') return;
+  if ((await probePostmaster(address, probeTimeoutMs)) !== 'ETIMEDOUT') return;
   if (findReasonNotToAct(await readRegion()) !== undefined || readProcessState(postmaster) !== 'T') return;
   log(`the postmaster ${postmaster.pid} is stopped by a signal and answers no connection; killing the server`);
   for (const one of [postmaster, ...listServerProcesses(identity)]) sendSignal(one, 'SIGKILL');

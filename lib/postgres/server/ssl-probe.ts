@@ -2,22 +2,25 @@
 // for a process that a signal has stopped.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
-import { sslRequest, upgradeToTls } from '../client/tls-upgrade.ts';
+import { upgradeToTls } from '../client/tls-upgrade.ts';
 
 type ServerAddress = { readonly host: string; readonly port: number };
 
 /**
- * Sends an SSLRequest. Returns 'answers', the code of the socket error, or 'ETIMEDOUT' if no answer arrives in time. A new child of the
- * postmaster answers the request; the server logs nothing and uses no connection slot.
+ * Connects, and ends its own side without a byte. A new child of the postmaster then closes the other side; it logs nothing, and uses no
+ * connection slot (ProcessStartupPacket, PostgreSQL 12 and later). Returns 'answers', the code of the socket error, or 'ETIMEDOUT'.
  */
-export function probeWithSslRequest(where: ServerAddress, limitMs: number): Promise<string> {
-  // The answer is N or S. An error message (E) also proves that the server runs, so any data count as an answer.
-  return exchangeMessages(sslRequest, where, { limitMs, read: () => 'answers' });
+export function probePostmaster(where: ServerAddress, limitMs: number): Promise<string> {
+  return probe(where, limitMs, (socket, end) => {
+    // A postmaster that cannot fork sends an error message, which also proves that it runs.
+    for (const event of ['end', 'data']) socket.once(event, () => end('answers'));
+    socket.end();
+  });
 }
 
 /**
  * Returns the SQLSTATE with which a server refuses a session before authentication, such as 57P03 (cannot_connect_now). Returns 'answers'
- * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probeWithSslRequest`. The
+ * if the server starts authentication or its answer is unreadable. Socket errors and timeouts are returned as by `probePostmaster`. The
  * probe sends no password. With `encrypted`, the probe sends nothing in clear text, and returns 'answers' for a server without TLS.
  */
 export function probeWithStartupMessage(
@@ -27,7 +30,26 @@ export function probeWithStartupMessage(
   const body = Buffer.from(`\0\x03\0\0user\0${user}\0database\0postgres\0\0`);
   const length = Buffer.alloc(4);
   length.writeUInt32BE(body.length + 4);
-  return exchangeMessages(Buffer.concat([length, body]), where, { limitMs, read: parseStartupAnswer, encrypted });
+  const request = Buffer.concat([length, body]);
+  return probe(where, limitMs, (socket, end) => {
+    if (!encrypted) return requestSession(socket, request, end);
+    upgradeToTls(socket).then(
+      (secure) => (secure === undefined ? end('answers') : requestSession(secure, request, end)),
+      () => end('ECONNRESET'),
+    );
+  });
+}
+
+function requestSession(connection: Socket, request: Buffer, end: EndProbe): void {
+  let received = Buffer.alloc(0);
+  connection.write(request);
+  connection.on('data', (data: Buffer) => {
+    received = Buffer.concat([received, data]);
+    const result = parseStartupAnswer(received);
+    // The server logs a TLS connection that is closed without notice.
+    if (result === 'answers') connection.end(() => end(result));
+    else if (result !== undefined) end(result);
+  });
 }
 
 /** Reads the message ErrorResponse: the letter E, its length, and fields that each end with a zero byte. */
@@ -37,40 +59,23 @@ function parseStartupAnswer(data: Buffer): string | undefined {
   return /\0C([0-9A-Z]{5})\0/.exec(data.toString('latin1'))?.[1] ?? 'answers';
 }
 
-type ExchangeOptions = {
-  readonly limitMs: number;
-  /** Returns the result from all received data; undefined if more data are needed. */
-  readonly read: (data: Buffer) => string | undefined;
-  readonly encrypted?: boolean;
-};
+type EndProbe = (result: string) => void;
 
-function exchangeMessages(request: Buffer, { host, port }: ServerAddress, options: ExchangeOptions): Promise<string> {
-  const { limitMs, read, encrypted = false } = options;
+function probe(
+  { host, port }: ServerAddress,
+  limitMs: number,
+  talk: (socket: Socket, end: EndProbe) => void,
+): Promise<string> {
   const where = host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port };
   return new Promise((resolve) => {
     const socket = createConnection(where);
-    let received = Buffer.alloc(0);
-    const end = (what: string): void => {
-      resolve(what);
+    const end: EndProbe = (result) => {
+      resolve(result);
       clearTimeout(limit);
       socket.destroy();
     };
     const limit = setTimeout(() => end('ETIMEDOUT'), limitMs);
-    const ask = (connection: Socket): void => {
-      connection.write(request);
-      connection.on('data', (data: Buffer) => {
-        received = Buffer.concat([received, data]);
-        const result = read(received);
-        if (result !== undefined) end(result);
-      });
-    };
-    socket.once('connect', () => {
-      if (!encrypted) return ask(socket);
-      upgradeToTls(socket).then(
-        (secure) => (secure === undefined ? end('answers') : ask(secure)),
-        () => end('ECONNRESET'),
-      );
-    });
+    socket.once('connect', () => talk(socket, end));
     socket.once('error', (error: NodeJS.ErrnoException) => end(error.code ?? error.message));
     socket.once('close', () => end('ECONNRESET'));
   });

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { probeWithStartupMessage, probeWithSslRequest } from '../../../../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage, probePostmaster } from '../../../../../lib/postgres/server/ssl-probe.ts';
 
 /** The time limit of a probe that must get an answer. A busy machine can stall for seconds. */
 const patienceMs = 30_000;
@@ -18,32 +18,23 @@ afterEach(() => {
 });
 
 function listening(answer: (socket: Socket) => void): Promise<void> {
-  server = createServer(answer);
+  server = createServer({ allowHalfOpen: true }, answer);
   return new Promise((resolve) => server?.listen(join(folder, '.s.PGSQL.5432'), resolve));
 }
 
-const probeSsl = (limitMs = patienceMs) => probeWithSslRequest({ host: folder, port: 5432 }, limitMs);
+const probeSilently = (limitMs = patienceMs) => probePostmaster({ host: folder, port: 5432 }, limitMs);
 
-it('sends an SSLRequest of eight bytes and receives one byte', async () => {
-  const received = new Promise<string | Buffer>((resolve) => {
-    void listening((socket) => {
-      socket.on('data', (data) => {
-        resolve(data);
-        socket.write('N');
-      });
-      socket.on('error', () => undefined);
-    });
-  });
-  await expect(probeSsl()).resolves.toBe('answers');
-  expect([...Buffer.from(await received)]).toEqual([0, 0, 0, 8, 4, 210, 22, 47]);
+it('sends no byte, and counts the close by the server as its answer', async () => {
+  const received: unknown[] = [];
+  await listening((socket) => socket.on('data', (data) => received.push(data)).on('end', () => socket.end()));
+  await expect(probeSilently()).resolves.toBe('answers');
+  expect(received).toEqual([]);
 });
 
-it('fails if the server is silent, closes the connection, or does not exist', async () => {
+it('fails if the server is silent or does not exist', async () => {
   await listening((socket) => socket.on('error', () => undefined));
-  await expect(probeSsl(30)).resolves.toBe('ETIMEDOUT');
-  server?.removeAllListeners('connection').on('connection', (socket) => socket.destroy());
-  await expect(probeSsl()).resolves.toMatch(/ECONNRESET|EPIPE/);
-  await expect(probeWithSslRequest({ host: join(folder, 'no'), port: 5432 }, patienceMs)).resolves.toBe('ENOENT');
+  await expect(probeSilently(30)).resolves.toBe('ETIMEDOUT');
+  await expect(probePostmaster({ host: join(folder, 'no'), port: 5432 }, patienceMs)).resolves.toBe('ENOENT');
 });
 
 const probe = (limitMs = patienceMs) =>
