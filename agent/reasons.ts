@@ -38,6 +38,8 @@ export const reasons = {
   UNANSWERED: (r: { state: string; message: string }) => `the server is alive but ${r.state}: ${r.message}`,
   FULL: (r: { role: string }) =>
     `all connections are in use (53300): raise max_connections or find the leak. The server is alive (${r.role}), so the agent does not stop it`,
+  LOGIN_REFUSED: (r: { user: string; cause: string; message: string }) =>
+    `the agent cannot log in (${r.cause}) as ${r.user}: ${r.message}`,
   RUNS_AS_PRIMARY: () =>
     'the server already runs as a primary, so it cannot start as a standby. Stop it, or probe it: cfha cleanup NODE',
   ROGUE_PRIMARY: (r: { why: string }) =>

@@ -101,6 +101,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   SYNC_NAMES_UNREAD:
     'Restore the include line of `rep_mode.conf` at the end of `postgresql.conf`, and remove `ALTER SYSTEM` settings of `synchronous_standby_names`. Until then, commits do not wait for the standby.',
   FULL: 'Find the client that leaks connections, or raise max_connections. The agent does not touch the server.',
+  LOGIN_REFUSED:
+    'Repair the cause in the parentheses; `cfha status` prints the command. A running server is not stopped, but no server starts or is promoted on this node. See [The agent cannot log in](operations.md#the-agent-cannot-log-in).',
   RUNS_AS_PRIMARY:
     "Stop the server (`pg_ctl stop -D PGDATA`), or run `cfha cleanup NODE` for a new probe. The probe accepts the server as the region's primary or reports `ROGUE_PRIMARY`. The cause: Pacemaker considers the resource stopped, but `start` has found a running primary, and does not change it.",
   SYNC_NAMES_SET: 'Remove synchronous_standby_names from the configuration: the agent sets it.',

@@ -111,6 +111,8 @@ export type Snapshot = {
   readonly session: StatusQueryResult | undefined;
   /** PostgreSQL removes standby.signal at a promotion, so the file shows the role if the server does not answer. */
   readonly standbySignal: boolean;
+  /** True if the server has no WAL sender process. Read only if the server refuses the agent's session. */
+  readonly sendsNoWal?: boolean;
   /** True if pg_control shows a clean shutdown. Undefined: not queried. */
   readonly cleanShutdown?: boolean | undefined;
   /** The LSN of the shutdown checkpoint of a former primary. Undefined: not queried, or none. */
@@ -183,10 +185,12 @@ export type Snapshot = {
  * - `stopping`: the server is shutting down.
  * - `standby`, `primary`: the server answers in that role. If the action does not query the server, standby.signal shows the role.
  * - `full`: all connections are in use.
+ * - `locked`: the server works, but refuses the agent's login or its query.
  * - `hung`: the server accepts a connection, but does not answer.
  * - `unreadable`: the server answers with another error.
  */
-export type ServerState = 'stopped' | 'starting' | 'stopping' | 'standby' | 'primary' | 'full' | 'hung' | 'unreadable';
+export type ServerState =
+  'stopped' | 'starting' | 'stopping' | 'standby' | 'primary' | 'full' | 'locked' | 'hung' | 'unreadable';
 
 const statesByFailure = {
   absent: 'starting', // The postmaster runs but does not listen: not yet, or no longer.
@@ -205,7 +209,11 @@ export function classifyServer(snapshot: Snapshot): ServerState {
   if (session !== undefined && 'answer' in session) return session.answer.inRecovery ? 'standby' : 'primary';
   if (postmaster.status === 'stopping') return 'stopping';
   if (session === undefined) return snapshot.standbySignal ? 'standby' : 'primary';
-  return statesByFailure[session.failure.kind];
+  return classifyFailure(session.failure);
+}
+
+function classifyFailure({ kind, lockout }: SessionFailure): ServerState {
+  return lockout === undefined ? statesByFailure[kind] : 'locked';
 }
 
 /** Returns the server's answer; undefined if it has not answered. */

@@ -4,15 +4,10 @@
 // attributes.
 import { exit, waitOrFail, type Decision, type Rule } from './decision.ts';
 import { describeServerFailure, type ServerState } from './snapshot.ts';
+import { failWithoutSession, monitorWithoutSession } from './rules/lockout.ts';
 import { awaitStart } from './rules/settings/recovery-archive.ts';
 import { monitorUnlessRejoining, startUnlessRejoining, stopAfterRejoinJob } from './rules/rejoin/rejoin-job.ts';
-import {
-  monitorServerAtConnectionLimit,
-  monitorPrimary,
-  monitorSingleServer,
-  monitorStandby,
-  monitorStoppedServer,
-} from './rules/monitor.ts';
+import { monitorPrimary, monitorSingleServer, monitorStandby, monitorStoppedServer } from './rules/monitor.ts';
 import { finishPromotion, promoteStandby, resumePromotion } from './rules/promote.ts';
 import { finishSingleStart, finishStandbyStart, startSingleServer, startStandby } from './rules/start.ts';
 import { finishDemotion, demoteServer, demoteStandby, finishStop, finishSingleStop, stopServer } from './rules/stop.ts';
@@ -45,7 +40,8 @@ export const replicatedTable = {
   stopping:   { monitor: monitorUnlessRejoining(awaitServer),          start: startUnlessRejoining(awaitServer),          stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
   standby:    { monitor: monitorStandby,                               start: finishStandbyStart,                         stop: stopAfterRejoinJob(stopServer), promote: promoteStandby,       demote: demoteStandby },
   primary:    { monitor: monitorPrimary,                               start: refuseStartOfPrimary,                       stop: stopAfterRejoinJob(stopServer), promote: finishPromotion,      demote: demoteServer },
-  full:       { monitor: monitorServerAtConnectionLimit,                            start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
+  full:       { monitor: monitorWithoutSession,                        start: awaitServer,                                stop: stopAfterRejoinJob(stopServer), promote: awaitServer,          demote: demoteServer },
+  locked:     { monitor: monitorUnlessRejoining(monitorWithoutSession), start: startUnlessRejoining(failWithoutSession),  stop: stopAfterRejoinJob(stopServer), promote: failWithoutSession,   demote: demoteServer },
   hung:       { monitor: monitorUnlessRejoining(awaitHungServer),      start: startUnlessRejoining(awaitHungServer),      stop: stopAfterRejoinJob(stopServer), promote: awaitHungServer,      demote: demoteServer },
   unreadable: { monitor: monitorUnlessRejoining(failUnreadableServer), start: startUnlessRejoining(failUnreadableServer), stop: stopAfterRejoinJob(stopServer), promote: failUnreadableServer, demote: demoteServer },
 } satisfies RuleTable;
@@ -58,7 +54,8 @@ export const singleServerTable = {
   stopping:   { monitor: awaitServer,          start: awaitServer,          stop: stopServer,       promote: rejectAction, demote: rejectAction },
   standby:    { monitor: monitorSingleServer,  start: finishSingleStart,    stop: stopServer,       promote: rejectAction, demote: rejectAction },
   primary:    { monitor: monitorSingleServer,  start: finishSingleStart,    stop: stopServer,       promote: rejectAction, demote: rejectAction },
-  full:       { monitor: monitorServerAtConnectionLimit,    start: succeed,              stop: stopServer,       promote: rejectAction, demote: rejectAction },
+  full:       { monitor: monitorWithoutSession, start: succeed,              stop: stopServer,       promote: rejectAction, demote: rejectAction },
+  locked:     { monitor: monitorWithoutSession, start: failWithoutSession,  stop: stopServer,       promote: rejectAction, demote: rejectAction },
   hung:       { monitor: awaitHungServer,      start: awaitHungServer,      stop: stopServer,       promote: rejectAction, demote: rejectAction },
   unreadable: { monitor: failUnreadableServer, start: failUnreadableServer, stop: stopServer,       promote: rejectAction, demote: rejectAction },
 } satisfies RuleTable;

@@ -87,6 +87,10 @@ export const statusProblems = {
     'PostgreSQL does not run on the node, because the configuration of the cluster prevents it',
     'Run the command that `cfha status` prints.',
   ],
+  AGENT_LOCKED_OUT: [
+    'the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby',
+    'Run the command that `cfha status` prints. See [The agent cannot log in](operations.md#the-agent-cannot-log-in).',
+  ],
   STANDBY_HINDERED: [
     'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
     'Run the command that `cfha status` prints.',

@@ -2,14 +2,14 @@
 import { dirname } from 'node:path';
 import { exists, makeDirectory, deleteFile, rewriteFile, replaceFile } from '../../lib/host/files/disk.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
-import { execAs } from '../../lib/host/identity.ts';
+import { execAs, getOwnIdentity } from '../../lib/host/identity.ts';
 import { asPathOwner, asTargetOwner } from '../../lib/host/files/as-owner.ts';
 import type { StepOutcome, NamedStep } from './outcome.ts';
 import { removeStartedRewind, writeStartedRewind } from '../records/rewind.ts';
 import { changeIncludeLine } from '../rules/settings/include-line.ts';
 import type { ActionContext } from '../context.ts';
 import { resumeArchiving } from './rewind/unarchived-wal.ts';
-import { makeStatsDirectory } from './stats-directory.ts';
+import { makeStatsDirectory, runDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import { recordTmpdirOwner } from '../records/tmpdir-owner.ts';
@@ -120,6 +120,7 @@ function makeDirectories(context: ActionContext): void {
     recordTmpdirOwner(context);
   }
   if (socketdir !== '') asPathOwner(socketdir, context.user, () => makeSocketDirectory(socketdir, context));
+  else if (getOwnIdentity().uid === 0) makeSocketDirectory(runDirectory, context);
   asPathOwner(logfile, context.user, () => {
     if (!exists(logfile)) replaceFile(logfile, '', { ...context.user, mode: 0o644 });
   });

@@ -10,7 +10,8 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { describeProgramExit } from './outcome.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
-const runDirectory = '/run/postgresql';
+/** The directory in which the servers of all supported packages create their socket. */
+export const runDirectory = '/run/postgresql';
 
 /** Creates the directory that stats_temp_directory names, if it is missing. Returns an error message if that fails. */
 export async function makeStatsDirectory(context: ActionContext): Promise<string | undefined> {

@@ -7,7 +7,7 @@ import { execAs } from '../../lib/host/identity.ts';
 import type { Process } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { queryCibArgv, parseCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
-import { measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
+import { lacksWalSenders, measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
 import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
 import type { SessionFailure } from '../../lib/postgres/client/failure.ts';
 import {
@@ -31,7 +31,7 @@ import { queryPeerDataStatus, mergeWithCachedCib } from './peer-records.ts';
 import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
 import { needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { buildAgentConnectionTarget } from './local-connection.ts';
+import { buildAgentConnectionTarget, checkForLostSocket } from './local-connection.ts';
 import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
 
 /**
@@ -58,6 +58,7 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     session,
     ...shutdown,
     ...facts,
+    ...inspectWalSenders(session, postmaster),
     restoringMs: measureRestoreCommandWait(context, postmaster),
     cluster: cache.cluster,
     clusterFailure: cache.clusterFailure,
@@ -73,6 +74,17 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
   if (needsFreshMembership(context.action, { snapshot: found, call: context.call })) cache.isClusterRead = false;
   return found;
 }
+
+/** Looks for WAL senders among the processes of a server that has refused the agent. */
+function inspectWalSenders(
+  session: StatusQueryResult | undefined,
+  postmaster: Process | undefined,
+): Pick<Snapshot, 'sendsNoWal'> {
+  const isRefused = session !== undefined && 'failure' in session && isKeptOut(session.failure);
+  return isRefused && postmaster !== undefined ? { sendsNoWal: lacksWalSenders(postmaster) } : {};
+}
+
+const isKeptOut = ({ kind, lockout }: SessionFailure): boolean => kind === 'full' || lockout !== undefined;
 
 /** Returns how long restore_command has been running, for the actions that wait for recovery. */
 function measureRestoreCommandWait({ action }: ActionContext, postmaster: Process | undefined): number | undefined {
@@ -136,14 +148,11 @@ async function queryServer(
     return isSlotSyncEnabled(context.call) ? serverStatusWithSlotsSql : serverStatusSql;
   });
   const result = parseServerAnswer(first);
-  if ('failure' in result) return result;
+  if ('failure' in result) return { failure: await checkForLostSocket(result.failure, at, files.pidFile) };
   const answer = addNewestTimeline(result.answer, context);
   const extra = selectMonitorSql(context);
   if (extra === undefined || (answer.inRecovery && !extra.always)) return { answer };
-  return {
-    answer,
-    monitorSqlFailure: await runMonitorSql(extra.sql, { ...at, settings: 'of the server' }),
-  };
+  return runMonitorSql(extra.sql, { ...at, settings: 'of the server' }, answer);
 }
 
 /** Parses the server's reply to the status query. An unreadable row counts as a failure of the server, not as a bug of the agent. */
@@ -159,12 +168,15 @@ function parseServerAnswer(first: QueryResult | undefined): { answer: ServerStat
 }
 
 /**
- * Runs monitor_sql in a session of its own with the server's settings, as the pgsql agent does with psql. Returns the error message, or
- * undefined.
+ * Runs monitor_sql in a session of its own with the server's settings, as the pgsql agent does with psql. Adds its error to `answer`.
+ * A refused login is no result of the statement, and is returned as the failure of the session.
  */
-async function runMonitorSql(sql: string, at: ConnectionTarget): Promise<string | undefined> {
-  const [answer] = await query(at, (rows) => (rows.length === 0 ? sql : undefined));
-  return answer !== undefined && 'failure' in answer ? answer.failure.message : undefined;
+async function runMonitorSql(sql: string, at: ConnectionTarget, answer: ServerStatus): Promise<StatusQueryResult> {
+  const statements = [sql];
+  const [result] = await query(at, () => statements.shift());
+  if (result === undefined || 'rows' in result) return { answer };
+  const wasSent = statements.length === 0;
+  return !wasSent && isKeptOut(result.failure) ? result : { answer, monitorSqlFailure: result.failure.message };
 }
 
 /**

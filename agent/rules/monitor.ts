@@ -1,7 +1,7 @@
 // Decides what a monitor reports and records. If the server is healthy and its node attributes are correct, there are no steps.
 import type { ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { parameters } from '../../meta/parameters.ts';
-import { isReplicated, type AgentCall } from '../invocation.ts';
+import type { AgentCall } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, waitOrFail, type RuleArguments, type Decision } from '../decision.ts';
 import type { Reason } from '../reasons.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../snapshot.ts';
@@ -23,13 +23,7 @@ import {
 import { findFollowFailure } from './rejoin/follow-failure.ts';
 import { findOverridingSyncNames } from './settings/overrides.ts';
 import { disqualifyPeers } from './sync/standby-record.ts';
-import {
-  banRoguePrimary,
-  findNoQuorumReason,
-  findRogueReasonInCib,
-  findPromotedPeer,
-  findRogueReason,
-} from './election/rogue-primary.ts';
+import { banRoguePrimary, findNoQuorumReason, findPromotedPeer, findRogueReason } from './election/rogue-primary.ts';
 import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
 import { hasHiddenStandbyStates, recordStandbys, awaitStandbys, type StandbyRecordPlan } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
@@ -172,7 +166,7 @@ function lookAgainAfterReload(steps: readonly Step[], { snapshot, call }: RuleAr
   return { ...lookAgainAfter(...steps, { do: 'wait', ms: 1000 }), otherwise: { exit: 'promoted', because } };
 }
 
-function selectMonitorUser(call: AgentCall): string {
+export function selectMonitorUser(call: AgentCall): string {
   return call.parameters.monitor_user === '' ? call.parameters.pgdba : call.parameters.monitor_user;
 }
 
@@ -261,12 +255,4 @@ export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decis
   const { cause } = snapshot;
   const because: Reason | undefined = cause === undefined ? undefined : { code: 'SERVER_ENDED', cause };
   return exitAfter('notRunning', recordReceiverStatus('ERROR', snapshot, call), because);
-}
-
-/** The rule for a monitor of a server whose connections are all in use. A healthy primary is never demoted for lack of connections. */
-export function monitorServerAtConnectionLimit(snapshot: Snapshot, call: AgentCall): Decision {
-  const primary = isReplicated(call) && !snapshot.standbySignal;
-  const rogue = primary ? findRogueReasonInCib({ snapshot, call }) : undefined;
-  if (rogue !== undefined) return exitAfter('generic', banRoguePrimary({ snapshot, call }), rogue);
-  return exit(primary ? 'promoted' : 'success', { code: 'FULL', role: primary ? 'primary' : 'running' });
 }

@@ -75,11 +75,13 @@ export function electPeer(peer: string, context: RuleArguments): readonly Step[]
 /** The state of a standby as its primary records it. `voters`: the number of standbys recorded as synchronous, including this one. */
 export type StandbyRecord = { readonly dataStatus: string; readonly voters: number };
 
-/** Returns the step that sets the promotion score of a standby according to its recorded state. */
+/** Returns the step that sets the promotion score of a standby according to its recorded state. A locked-out agent cannot promote. */
 export function setStandbyScore(peer: string, record: StandbyRecord, context: RuleArguments): readonly Step[] {
   // A standby can stream before it accepts connections, but it cannot be promoted until then.
-  const score = isNodeRecovering(peer, context) ? bannedScore : calculateStandbyScore(record, context.call);
-  return setPeerScore(peer, score, context);
+  const isRecovering = isNodeRecovering(peer, context);
+  const obstacle = readAttribute(context.snapshot, context.call, { node: peer, key: 'obstacle' });
+  const isLockedOut = obstacle?.startsWith('LOGIN_REFUSED:') === true;
+  return setPeerScore(peer, isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, context.call), context);
 }
 
 /** Returns the promotion score of a standby by its `data-status`: `STATE|SYNC_STATE` of pg_stat_replication, or DISCONNECT. */

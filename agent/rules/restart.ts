@@ -3,6 +3,7 @@
 // number of the request, and PID is the postmaster to stop. Because the attribute records the progress, an agent that was killed after any
 // step neither loses the request nor restarts the server twice.
 import { lookAgainAfter, type RuleArguments, type Decision } from '../decision.ts';
+import { classifyServer } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
 import { buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
@@ -34,7 +35,12 @@ export function restartOnRequest(context: RuleArguments, role: 'primary' | 'stan
   // The last step sets PID in the attribute `restart` to 0. That value prevents a second restart if the new postmaster gets the same pid as
   // the old one.
   const steps = role === 'primary' ? buildPrimaryRestartSteps(context) : buildStandbyRestartSteps(context);
-  return lookAgainAfter(...steps, ...recordServerPid(request, context));
+  return lookAgainAfter(...restoreSocketDirectory(context), ...steps, ...recordServerPid(request, context));
+}
+
+/** Only a restart brings a removed socket back, and the server does not start without the socket's directory. */
+function restoreSocketDirectory({ snapshot }: RuleArguments): readonly Step[] {
+  return classifyServer(snapshot) === 'locked' ? [{ do: 'make directories' }] : [];
 }
 
 function recordServerPid(

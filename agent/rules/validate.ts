@@ -170,6 +170,9 @@ const thoroughChecks: readonly NodeCheck[] = [
   checkPassfile,
 ];
 
+/** A change that can only keep the agent from logging in is no reason to stop a running server. */
+const runningServerChecks = thoroughChecks.filter((check) => check !== checkSocketdir && check !== checkPassfile);
+
 const checkCallingUser: NodeCheck = (call, { user, callerUid }) =>
   callerUid === 0 || callerUid === user?.uid
     ? undefined
@@ -183,7 +186,7 @@ export function validateAction(action: string, call: AgentCall, facts: NodeFacts
   if (action === 'validate-all')
     return call.thorough ? findFirstFailure([...thoroughChecks, checkTmpdirOwner], call, facts) : undefined;
   return findFirstFailure(
-    [...thoroughChecks, ...(action === 'start' ? [checkTmpdirOwner] : []), checkCallingUser],
+    [...(action === 'start' ? [...thoroughChecks, checkTmpdirOwner] : runningServerChecks), checkCallingUser],
     call,
     facts,
   );

@@ -18,6 +18,7 @@ import {
   findUnresponsiveServers,
   findWrongPrimaryCount,
 } from './advice/cluster-problems.ts';
+import { findLockouts } from './advice/lockout.ts';
 import { findOwnServerProblems, findOwnServerWarnings } from './advice/server-problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
@@ -36,6 +37,7 @@ const problemFinders: readonly Finder<Problem>[] = [
   findStorageProblems,
   findUnmanagedNodes,
   findDiskProblems,
+  findLockouts,
   findWrongPrimaryCount,
   findUnfitStandbys,
   findPlacementProblems,

@@ -1,5 +1,6 @@
 // Reads why a standby cannot be promoted, from the node attribute that its agent writes as `CODE: cause`.
 import { getAttribute, type NodeView, type FailoverObjection, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findLockout } from './advice/lockout.ts';
 
 const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
   REPLAY_PAUSED: (node) => `on ${node}: select pg_wal_replay_resume()`,
@@ -11,7 +12,10 @@ const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
 
 /** Returns why the standby cannot be promoted, and the remedy; undefined if it can, or if the node is not a running standby. */
 export function readPromotionObstacle(view: View, node: NodeView): FailoverObjection | undefined {
-  if (node.role !== 'Unpromoted') return undefined;
+  return node.role === 'Unpromoted' ? (findLockout(view, node) ?? readReplayObstacle(view, node)) : undefined;
+}
+
+function readReplayObstacle(view: View, node: NodeView): FailoverObjection | undefined {
   const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(getAttribute(view, node, 'obstacle') ?? '') ?? [];
   if (code === '') return undefined;
   const todo = obstacleRemedies[code] ?? ((name: string) => `cfha explain, on ${name}`);

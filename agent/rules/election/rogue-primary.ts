@@ -15,6 +15,8 @@ import {
   findNodePromotedAfterServer,
 } from './timeline-record.ts';
 
+const rogueLockCause = 'PGSQL.lock records a promotion outside the cluster';
+
 /** Returns why a running primary is a rogue, that is, was not promoted by the cluster; undefined if it is the region's primary. */
 export function findRogueReason(answer: ServerStatus, context: RuleArguments): Reason | undefined {
   const why = describeRogueCause(answer, context);
@@ -27,7 +29,7 @@ function describeRogueCause(answer: ServerStatus, context: RuleArguments): strin
   if (later !== undefined) return `${later} was promoted after this node`;
   // `rogueLock`: an earlier action has noted in PGSQL.lock that this server was promoted outside the cluster. That file is checked before
   // Pacemaker's role, because Pacemaker counts a node as promoted even after a failed promotion.
-  if (snapshot.rogueLock === true) return 'PGSQL.lock records a promotion outside the cluster';
+  if (snapshot.rogueLock === true) return rogueLockCause;
   return findNode(snapshot, call.node)?.role === 'Promoted' ? undefined : describeUnrecordedPromotion(answer, context);
 }
 
@@ -69,16 +71,18 @@ function isPromotionUnfinished({ snapshot, call }: RuleArguments): boolean {
  * undefined if the CIB has no such sign.
  */
 export function findRogueReasonInCib(context: RuleArguments): Reason | undefined {
+  const why = context.snapshot.rogueLock === true ? rogueLockCause : describeRogueCauseInCib(context);
+  return why === undefined ? undefined : { code: 'ROGUE_PRIMARY', why };
+}
+
+function describeRogueCauseInCib(context: RuleArguments): string | undefined {
   const promoted = findPromotedPeer(context);
   const { snapshot, call } = context;
   const isRecordedPrimary =
     findNode(snapshot, call.node)?.role === 'Promoted' || readDataStatus(call.node, context) === 'LATEST';
-  const isProbeWithRecord = call.probe && readDataStatus(call.node, context) !== undefined;
-  if (isProbeWithRecord && !isRecordedPrimary)
-    return { code: 'ROGUE_PRIMARY', why: 'no promotion of this node is recorded' };
-  return promoted === undefined || isRecordedPrimary
-    ? undefined
-    : { code: 'ROGUE_PRIMARY', why: `${promoted} is the primary` };
+  const hasRecord = readDataStatus(call.node, context) !== undefined;
+  if (hasRecord && !isRecordedPrimary) return 'no promotion of this node is recorded';
+  return promoted === undefined || isRecordedPrimary ? undefined : `${promoted} is the primary`;
 }
 
 /**

@@ -45,7 +45,8 @@ function isReplayPaused(snapshot: Snapshot): boolean {
 function isStandbyRestartDue(snapshot: Snapshot, call: AgentCall): boolean {
   const request = readAttribute(snapshot, call, { node: call.node, key: 'restart' }) ?? '';
   return (
-    getServerStatus(snapshot)?.inRecovery === true && request.endsWith(` from ${String(snapshot.postmaster?.pid)}`)
+    (getServerStatus(snapshot)?.inRecovery ?? snapshot.standbySignal) &&
+    request.endsWith(` from ${String(snapshot.postmaster?.pid)}`)
   );
 }
 

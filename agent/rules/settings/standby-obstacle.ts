@@ -43,7 +43,11 @@ function formatObstacle(because: Reason): string {
 
 /** Returns the step that records what prevents a promotion, or that deletes an old record. */
 export function recordStandbyObstacle(context: RuleArguments): readonly Step[] {
-  const because = findStandbyObstacle(context);
+  return recordObstacle(findStandbyObstacle(context), context);
+}
+
+/** Returns the step that writes this node's attribute `obstacle`, from which `cfha status` on every node has the cause. */
+export function recordObstacle(because: Reason | undefined, context: RuleArguments): readonly Step[] {
   return setOwnAttribute(context.snapshot, context.call, {
     key: 'obstacle',
     value: because === undefined ? undefined : formatObstacle(because),

@@ -224,6 +224,17 @@ export function listStreamingPeers(context: RuleArguments): readonly string[] {
     .filter((peer) => !isKnownDown(peer, context));
 }
 
+/** For a primary that gives the agent no session, returns the nodes whose standbys cannot be streaming. Returns none for other servers. */
+export function listCertainlyAbsentPeers({ snapshot, call }: RuleArguments): readonly string[] {
+  const { sendsNoWal, standbySignal } = snapshot;
+  if (sendsNoWal === undefined || standbySignal) return [];
+  const isDown = (node: string): boolean =>
+    findNode(snapshot, node)?.online === true
+      ? readAttribute(snapshot, call, { node, key: 'status' }) === 'STOP'
+      : findWhyNodeMayRun(node, snapshot) === undefined;
+  return listPeers(call).filter((peer) => sendsNoWal || isDown(peer));
+}
+
 /** Returns the nodes whose standbys stream and are not in synchronous_standby_names yet. */
 function listSyncNamesToAdd(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
   const answer = getServerStatus(snapshot);
@@ -245,11 +256,13 @@ function listPeersToDisqualify({ snapshot, call }: RuleArguments): readonly stri
 
 /** Returns the nodes in synchronous_standby_names whose standbys do not stream. */
 function listSyncNamesToRemove(action: string, snapshot: Snapshot, call: AgentCall): readonly string[] {
-  const answer = getServerStatus(snapshot);
-  if (answer?.inRecovery !== false) return [];
+  if (action !== 'monitor' && action !== 'notify') return [];
   const streaming = listStreamingPeers({ snapshot, call });
-  const waitedFor = getSyncNames(snapshot).filter((name) => call.members.includes(name));
-  return action === 'monitor' || action === 'notify' ? waitedFor.filter((name) => !streaming.includes(name)) : [];
+  const absent =
+    getServerStatus(snapshot)?.inRecovery === false
+      ? call.members.filter((name) => !streaming.includes(name))
+      : listCertainlyAbsentPeers({ snapshot, call });
+  return getSyncNames(snapshot).filter((name) => absent.includes(name));
 }
 
 /** A node for which commits, an election or a promotion must wait, and the reason. */

@@ -311,7 +311,7 @@ function recordStandbyOutOfDate(peer: string, dataStatus: string, seen: PrimaryC
  * Removes a standby from synchronous_standby_names. If commits then need fewer confirmations, the standby is first marked as out of date.
  * The name is removed only when every online node's CIB has that `data-status`.
  */
-function removeSyncStandby(peer: string, dataStatus: string, seen: PrimaryContext): StandbyUpdate {
+export function removeSyncStandby(peer: string, dataStatus: string, seen: RuleArguments): StandbyUpdate {
   const { snapshot, call } = seen;
   const names = getSyncNames(snapshot);
   const others = names.filter((name) => name !== peer);

@@ -2,6 +2,7 @@
 // https://www.postgresql.org/docs/current/errcodes-appendix.html
 import { cleanLine } from '../../host/foreign-text.ts';
 import { InvalidServerDataError, ForbiddenAuthMethodError } from './guarded-socket.ts';
+import { describeUnanswerableRequest, findLockoutCause, type LockoutCause, type ServerError } from './lockout.ts';
 
 /**
  * Why a session failed. `absent`: no server listens. `starting`: the server refuses connections while it starts, recovers or shuts down;
@@ -12,6 +13,8 @@ import { InvalidServerDataError, ForbiddenAuthMethodError } from './guarded-sock
 export type SessionFailure = {
   readonly kind: 'absent' | 'starting' | 'full' | 'hung' | 'refused' | 'insecure' | 'failed';
   readonly message: string;
+  /** Set if the server works, and keeps only this session out. */
+  readonly lockout?: LockoutCause;
 };
 
 /** Returns the SQLSTATE of an error that the server has sent; undefined for any other error. */
@@ -27,10 +30,18 @@ const damageSqlStates: readonly unknown[] = ['XX001', 'XX002', '58030', '58P01']
 export const indicatesDamage = (error: unknown): boolean => damageSqlStates.includes(readSqlState(error));
 
 export function describeSessionFailure(error: unknown): SessionFailure {
-  return {
-    kind: classifySessionError(error),
-    message: cleanLine(error instanceof Error ? error.message : String(error)),
-  };
+  const message = cleanLine(error instanceof Error ? error.message : String(error));
+  const request = describeUnanswerableRequest(message);
+  if (request !== undefined) return { kind: 'refused', message: request, lockout: 'pg_hba.conf' };
+  const kind = classifySessionError(error);
+  const lockout = findLockout(kind, error);
+  return { kind, message, ...(lockout && { lockout }) };
+}
+
+function findLockout(kind: SessionFailure['kind'], error: unknown): LockoutCause | undefined {
+  if (kind === 'insecure') return 'pg_hba.conf';
+  const isFinal = kind === 'refused' || kind === 'failed';
+  return isFinal && readSqlState(error) !== undefined ? findLockoutCause(error as ServerError) : undefined;
 }
 
 function readErrorCode(error: unknown): string {

@@ -27,6 +27,11 @@ export const fixedSettings: SessionSettings = {
   jit: 'off',
 };
 
+/** Returns the settings that disable the timeouts which only newer servers know; none if the major version is unknown. */
+export function disableNewerTimeouts(major = 0): SessionSettings {
+  return { ...(major >= 14 && { idle_session_timeout: '0' }), ...(major >= 17 && { transaction_timeout: '0' }) };
+}
+
 /**
  * The language of error messages. Only a superuser may set lc_messages (PGC_SUSET), and the server refuses the session of any other role
  * that sets it. A session works without this setting, because no decision depends on the text of a message.

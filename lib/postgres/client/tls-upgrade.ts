@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { connect, type SecureContextOptions, type TLSSocket } from 'node:tls';
 
 /** The client's SSLRequest. A server answers with the byte S if it has TLS, and with N if it has none. */
-export const sslRequest = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
+const sslRequest = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
 
 /**
  * Returns the encrypted connection, or undefined if the server has no TLS. The certificate is not verified. Throws if the connection

@@ -4,6 +4,7 @@ import {
   calculateAgeMs,
   listChildren,
   findProcess,
+  isAlive,
   readCommandLine,
   hasWorkingDirectory,
   listServerProcesses,
@@ -42,6 +43,13 @@ export function measureRestoreCommandMs(postmaster: Postmaster): number | undefi
   const startup = findChildByTitle('startup', postmaster);
   const [command] = startup === undefined ? [] : listChildren(startup);
   return command === undefined ? undefined : calculateAgeMs(command);
+}
+
+/** Returns true if a running server certainly sends WAL to no standby. A role called `walsender` can only make the result false. */
+export function lacksWalSenders(postmaster: Process): boolean {
+  const titles = listChildren(postmaster).map(readCommandLine);
+  // The senders also end with their postmaster, which says nothing about the standbys.
+  return titles.length > 0 && !titles.some((title) => title.includes(': walsender ')) && isAlive(postmaster);
 }
 
 /** Returns the archiver process, and its child processes, which run archive_command; undefined if there is no archiver. */

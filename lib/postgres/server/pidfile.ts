@@ -9,6 +9,8 @@ export type PidFile = {
   readonly startedAt: number | undefined;
   readonly port: number | undefined;
   readonly socketDirectory: string | undefined;
+  /** The first of listen_addresses on which the server listens; undefined without TCP. */
+  readonly listenAddress?: string | undefined;
   readonly status: PostmasterStatus | undefined;
 };
 
@@ -26,9 +28,12 @@ export function parsePidFile(text: string): PidFile | undefined {
     startedAt: parseUnsignedInteger(lines[2]),
     port: parseUnsignedInteger(lines[3]),
     socketDirectory: lines[4]?.startsWith('/') ? lines[4] : undefined,
+    listenAddress: parseListenAddress(lines[5]),
     status: isPostmasterStatus(lines[7]) ? lines[7] : undefined,
   };
 }
+
+const parseListenAddress = (line = ''): string | undefined => /^[\w*.:%-]+$/.exec(line)?.[0];
 
 function parseUnsignedInteger(text: string | undefined): number | undefined {
   // Negative numbers are refused, because a negative pid marks a standalone backend and not a postmaster.

@@ -73,6 +73,8 @@ function strike(world: World, fault: Fault): void {
       return;
     case 'long recoveries':
       return prolongRecoveries(world, fault.takes);
+    case 'agent locked out':
+      return during(world, fault.ms, (on) => (node.lockedOut = on));
     case 'clean shutdown':
       return leave(world, node, fault.ms);
     case 'moved by an administrator':

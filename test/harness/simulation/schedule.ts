@@ -38,11 +38,11 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'agent killed' | 'power lost at a step'; readonly node: Target; readonly turns: number }
   | { readonly kind: 'full outage'; readonly ms: readonly number[] }
   | { readonly kind: 'moved by an administrator'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'long recoveries'; readonly takes: readonly (number | 'for ever')[] }
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
-  | { readonly kind: 'long recoveries'; readonly takes: readonly (number | 'for ever')[] }
-  | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'promotion fails' | 'agent locked out'; readonly node: Target; readonly ms: number }
 );
 
 export type FaultKind = Fault['kind'];
@@ -168,6 +168,14 @@ function drawLongRecoveries(random: Random, nodes: number, after: number): reado
   return [{ at: calmMs, kind: 'long recoveries', takes: Array.from({ length: nodes }, draw) }, late];
 }
 
+/** Every fifth schedule locks agents out, for long enough to meet the other faults: one agent, or all. */
+function drawLockouts(random: Random, nodes: number, until: number): readonly Fault[] {
+  if (!chance(random, 0.2)) return [];
+  const [at, ms] = [between(random, calmMs, until), between(random, 3000, 60_000)];
+  const targets = chance(random, 0.3) ? Array.from({ length: nodes }, (_, n) => n) : [aTarget(random, nodes)];
+  return targets.map((node) => ({ at, kind: 'agent locked out', node, ms }));
+}
+
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */
 function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
@@ -196,6 +204,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawRestart(random, nodes, at));
   faults.push(...drawHangs(random, seed, at));
   faults.push(...drawLongRecoveries(random, nodes, at));
+  faults.push(...drawLockouts(random, nodes, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
 }

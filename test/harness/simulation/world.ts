@@ -166,6 +166,8 @@ export type Node = {
   promotionFails: boolean;
   /** How long its next recovery takes: that of a start, of a crashed backend or of a promotion. Infinity: it stands still. */
   nextRecoveryMs?: number | undefined;
+  /** The server refuses the agent's login. */
+  lockedOut?: boolean;
   /** At its next boot a unit starts the server before the cluster does. */
   startsServer: boolean;
   attributesLate: boolean;

@@ -131,8 +131,13 @@ export const aSnapshotOfEachState: Readonly<Record<ServerState, Snapshot>> = {
   standby: aSnapshot({ postmaster, session: { answer: anAnswer() }, standbySignal: true }),
   primary: aSnapshot({ postmaster, session: { answer: aPrimary() } }),
   full: aSnapshot({ postmaster, session: failing('full') }),
+  locked: aSnapshot({
+    postmaster,
+    session: { failure: { kind: 'refused', message: 'it is refused', lockout: 'pg_hba.conf' } },
+    sendsNoWal: false,
+  }),
   hung: aSnapshot({ postmaster, session: failing('hung') }),
-  unreadable: aSnapshot({ postmaster, session: failing('refused') }),
+  unreadable: aSnapshot({ postmaster, session: failing('failed') }),
 };
 
 /** Plays steps on a snapshot. `story`: the steps as text. */

@@ -109,9 +109,12 @@ function advance(running: Running, reply: LoopReply): void {
   }
 }
 
-function outcomeOf({ world, node, action }: Running, { exit, because }: ActionResult): Outcome {
-  if (because !== undefined && exit !== 'success' && exit !== 'promoted')
+function outcomeOf({ world, node, action, call }: Running, { exit, because }: ActionResult): Outcome {
+  if (because !== undefined && exit !== 'success' && exit !== 'promoted') {
     tell(world, node.name, `${action} ends with ${exit}: ${because.code}`);
+    if (action === 'monitor' && !call.probe && because.code === 'LOGIN_REFUSED')
+      broken(world, rules.lockout, `on ${node.name}`);
+  }
   return because === undefined ? { exit } : { exit, code: because.code };
 }
 

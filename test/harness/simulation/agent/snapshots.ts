@@ -59,6 +59,7 @@ export function sessionOf(world: World, node: Node): StatusQueryResult | undefin
   const { server } = node;
   if (!server.up) return undefined;
   if (server.status !== 'ready') return { failure: { kind: 'starting', message: `it is ${server.status}` } };
+  if (node.lockedOut === true) return { failure: { kind: 'refused', message: 'rejected', lockout: 'pg_hba.conf' } };
   return { answer: answerOf(world, node) };
 }
 
@@ -75,6 +76,7 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
   return {
     postmaster: up ? { pid: 4711, status: server.status } : undefined,
     standbySignal: files.standbySignal,
+    ...inspectWalSenders(node),
     cleanShutdown: up ? undefined : cleanShutdown,
     shutdownAt: !up && cleanShutdown ? lsnAt(server.wal.length - 1) : undefined,
     lock: files.lock,
@@ -86,6 +88,12 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
     nowMs: epochMs + world.now + node.clockSkew,
     remainingMs,
   };
+}
+
+function inspectWalSenders({ lockedOut, server }: Node): Pick<Snapshot, 'sendsNoWal'> {
+  return lockedOut === true && server.up && server.status === 'ready'
+    ? { sendsNoWal: server.senders.length === 0 }
+    : {};
 }
 
 /** Each other member answers for itself, if it can be reached now. */

@@ -84,8 +84,8 @@ function listAwaited(world: World, { awaited }: Server): readonly Node[] {
  * Whether the agent has to leave a standby in synchronized_standby_slots. That holds while attributes are lost, commits wait for the same
  * proof, or the checkpointer lacks the present synchronous_standby_names.
  */
-function mustWait({ server, attributesLost }: Node): boolean {
-  return attributesLost || server.waiting.length > 0 || server.checked !== server.names;
+function mustWait({ server, attributesLost, lockedOut = false }: Node): boolean {
+  return attributesLost || lockedOut || server.waiting.length > 0 || server.checked !== server.names;
 }
 
 /**

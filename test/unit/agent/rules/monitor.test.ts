@@ -4,7 +4,6 @@ import type { Decision } from '../../../../agent/decision.ts';
 import {
   awaitMonitorSql,
   findMonitorSqlFailure,
-  monitorServerAtConnectionLimit,
   monitorPrimary,
   monitorSingleServer,
   monitorStandby,
@@ -245,23 +244,6 @@ describe('the monitor of a single server', () => {
     const late = { ...failing, remainingMs: 600 };
     expect(awaitMonitorSql(inRegion('standby', [], failing), single).then).toBe('look again');
     expect(awaitMonitorSql(inRegion('standby', [], late), single).because).toEqual({ code: 'MONITOR_SQL_FAILED', message: 'no table' });
-  });
-}); // prettier-ignore
-
-describe('a server without a free connection', () => {
-  const full = (given: Record<string, string>, changes: Partial<Snapshot> = {}, nodes: readonly ClusterNode[] = []) =>
-    monitorServerAtConnectionLimit(inRegion('full', nodes, changes), aCall(given));
-
-  it('keeps the role that its files show', () => {
-    expect(full({})).toEqual({ steps: [], then: 'promoted', because: { code: 'FULL', role: 'primary' } });
-    expect(full({}, { standbySignal: true })).toEqual({ steps: [], then: 'success', because: { code: 'FULL', role: 'running' } });
-    expect(full({ rep_mode: 'none' }).then).toBe('success');
-  });
-
-  it('is a rogue beside the promoted node only if it runs as a primary', () => {
-    const nodes = [aNode('db1', { score: '100' }), aNode('db2', {}, promoted)];
-    expect(summary(full({}, {}, nodes))).toEqual({ steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'], then: 'generic', code: 'ROGUE_PRIMARY' });
-    expect(summary(full({}, { standbySignal: true }, nodes)).then).toBe('success');
   });
 }); // prettier-ignore
 

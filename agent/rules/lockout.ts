@@ -1,0 +1,106 @@
+// Decides what the agent does with a server that works, but gives the agent no session: the login is refused, or all connections are in
+// use. The server keeps running, because its clients may not be affected, and the other nodes often have the same fault. The agent then
+// knows only the files, the processes and the CIB. docs/operations.md, "The agent cannot log in".
+import { exit, exitAfter, waitOrFail, type Decision, type RuleArguments } from '../decision.ts';
+import { isReplicated, listPeers, type AgentCall } from '../invocation.ts';
+import type { Reason } from '../reasons.ts';
+import type { Snapshot } from '../snapshot.ts';
+import type { Step } from '../steps.ts';
+import { readAttribute } from './attributes.ts';
+import { deletePublishedPosition } from './election/published-wal-end.ts';
+import { banRoguePrimary, findNoQuorumReason, findRogueReasonInCib } from './election/rogue-primary.ts';
+import { selectMonitorUser } from './monitor.ts';
+import { banThisNode } from './promotion-score.ts';
+import { recordRestartEnd, restartOnRequest } from './restart.ts';
+import { recordObstacle } from './settings/standby-obstacle.ts';
+import { listCertainlyAbsentPeers, needsRecordProof, recordCommitWait } from './sync/record-proof.ts';
+import { recordStandby } from './sync/standby-record.ts';
+import { awaitStandbys, removeSyncStandby, type StandbyRecordPlan } from './sync/standbys.ts';
+import { getSyncNames } from './sync/sync-names.ts';
+
+/** The server chooses the message, and the message goes into a node attribute. */
+const maxMessageLength = 400;
+
+const isPrimary = ({ snapshot, call }: RuleArguments): boolean => isReplicated(call) && !snapshot.standbySignal;
+
+function describeLockout({ snapshot, call }: RuleArguments): Reason {
+  const { session } = snapshot;
+  const failure = session !== undefined && 'failure' in session ? session.failure : undefined;
+  if (failure?.lockout === undefined)
+    return { code: 'FULL', role: isPrimary({ snapshot, call }) ? 'primary' : 'running' };
+  const message = failure.message.slice(0, maxMessageLength);
+  return { code: 'LOGIN_REFUSED', user: selectMonitorUser(call), cause: failure.lockout, message };
+}
+
+/** The rule for a start or a promotion, which cannot be checked without a session. */
+export function failWithoutSession(snapshot: Snapshot, call: AgentCall): Decision {
+  return exit('generic', describeLockout({ snapshot, call }));
+}
+
+/** The rule for a monitor of a working server that gives the agent no session. */
+export function monitorWithoutSession(snapshot: Snapshot, call: AgentCall): Decision {
+  const context = { snapshot, call };
+  const because = describeLockout(context);
+  if (!isReplicated(call)) return exit('success', because);
+  if (because.code === 'LOGIN_REFUSED' && isFirstProbe(context)) return exit('generic', because);
+  return isPrimary(context) ? monitorPrimary(because, context) : monitorStandby(because, context);
+}
+
+/** True if this agent has never run the region. A failed probe then makes `cfha migrate` restore the former agent, which can log in. */
+function isFirstProbe({ snapshot, call }: RuleArguments): boolean {
+  return (
+    call.probe && call.members.every((node) => readAttribute(snapshot, call, { node, key: 'timeline' }) === undefined)
+  );
+}
+
+/** A standby that cannot report its end of WAL leaves the election. At the connection limit it stays a candidate: a promotion waits. */
+function monitorStandby(because: Reason, context: RuleArguments): Decision {
+  const { snapshot, call } = context;
+  if (snapshot.cluster === undefined) return exit('success', because);
+  const isBanned = because.code === 'LOGIN_REFUSED' || call.probe;
+  const steps = [
+    ...recordObstacle(because, context),
+    ...(isBanned ? [...banThisNode(context), ...deletePublishedPosition(snapshot, call)] : []),
+    ...recordRestartEnd(context),
+  ];
+  return restartOnRequest(context, 'standby') ?? exitAfter('success', steps, because);
+}
+
+function monitorPrimary(because: Reason, context: RuleArguments): Decision {
+  if (context.snapshot.cluster === undefined) return exit(context.call.probe ? 'generic' : 'promoted', because);
+  return rejectRogue(context) ?? restartOnRequest(context, 'primary') ?? recordStandbys(because, context);
+}
+
+function rejectRogue(context: RuleArguments): Decision | undefined {
+  const noQuorum = findNoQuorumReason(context);
+  if (noQuorum !== undefined) return waitOrFail(() => noQuorum)(context.snapshot, context.call);
+  const rogue = findRogueReasonInCib(context);
+  return rogue && exitAfter('generic', banRoguePrimary(context), rogue);
+}
+
+/** Without pg_stat_replication, the primary can record a standby as out, but never as current. */
+function recordStandbys(because: Reason, context: RuleArguments): Decision {
+  const plan: StandbyRecordPlan =
+    context.call.parameters.rep_mode === 'sync'
+      ? releaseCommits(context)
+      : { steps: recordAbsentStandbys(because, context) };
+  const steps = [...recordObstacle(because, context), ...plan.steps, ...recordRestartEnd(context)];
+  return plan.again === undefined
+    ? exitAfter('promoted', steps, because)
+    : awaitStandbys('promoted', { ...plan, steps }, context);
+}
+
+/** Ends the wait of commits for one absent standby, with the usual proof. That proof needs only the CIB. */
+function releaseCommits(context: RuleArguments): StandbyRecordPlan {
+  const peer = listCertainlyAbsentPeers(context).find((name) => getSyncNames(context.snapshot).includes(name));
+  const update = peer === undefined ? { steps: [] } : removeSyncStandby(peer, 'DISCONNECT', context);
+  const recordsWait = needsRecordProof(context.call) && update.again === undefined;
+  return { ...update, steps: [...update.steps, ...(recordsWait ? recordCommitWait(update.waits, context) : [])] };
+}
+
+/** maximum_lag_on_failover needs the primary's end of WAL. A refused login may last for days, so no standby stays within the limit. */
+function recordAbsentStandbys({ code }: Reason, context: RuleArguments): readonly Step[] {
+  const isLagUnchecked = code === 'LOGIN_REFUSED' && context.call.parameters.maximum_lag_on_failover > 0;
+  const peers = isLagUnchecked ? listPeers(context.call) : listCertainlyAbsentPeers(context);
+  return peers.flatMap((peer) => recordStandby(peer, 'DISCONNECT', context));
+}
