@@ -51,6 +51,8 @@ export type ActionContext = {
    */
   readonly job?: true;
   readonly maxWaitMs?: number;
+  /** True for `cfha explain`, which leaves the node's disks unchanged. */
+  readonly readOnly?: true;
 };
 
 /** Returns the milliseconds until the agent's deadline; 0 after it. */

@@ -13,7 +13,7 @@ import { deductStartup, type AgentCall, type Environment } from './invocation.ts
 import type { Action } from './decide.ts';
 import { migrateLegacyRewindRecord } from './records/earlier-rewind.ts';
 import { readRejoinJobRecord, removeRejoinJobRecord, writeRejoinJobRecord } from './records/rejoin-job.ts';
-import { formatActionResult, formatStderrLine } from './stderr-summary.ts';
+import { convertErrorToResult, formatActionResult, formatStderrLine } from './stderr-summary.ts';
 import { isServerAlive } from './look/files.ts';
 import { selectQueries } from './look/required-queries.ts';
 import { writeRejoinProgress } from './act/rejoin-progress.ts';
@@ -31,12 +31,7 @@ import { withdrawStaleMeasurements } from '../lib/pacemaker/measurement-attribut
 
 /** Runs one action for Pacemaker and returns its exit code. The only argument is the name of the action. */
 export async function main(args: readonly string[]): Promise<number> {
-  const { exit, because } = await handleCall(args, monotonicMs()).catch((bug: unknown): ActionResult => {
-    return {
-      exit: 'generic',
-      because: { code: 'BUG', message: bug instanceof Error ? (bug.stack ?? bug.message) : String(bug) },
-    };
-  });
+  const { exit, because } = await handleCall(args, monotonicMs()).catch(convertErrorToResult);
   if (because !== undefined) process.stderr.write(cleanLines(formatActionResult({ exit, because })));
   return exitCodes[exit].code;
 }
@@ -97,9 +92,7 @@ async function runBackgroundRejoin(resource: string, started: number): Promise<A
   const record = readRejoinJobRecord(resource);
   if (record === undefined) return { exit: 'generic', because: { code: 'USAGE' } };
   const environment = { ...process.env, ...record.environment };
-  const end = await performAction('start', { environment, started, job: true }).catch((bug: unknown): ActionResult => {
-    return { exit: 'generic', because: { code: 'BUG', message: String(bug) } };
-  });
+  const end = await performAction('start', { environment, started, job: true }).catch(convertErrorToResult);
   if (end.exit === 'success') removeRejoinJobRecord(resource);
   else writeRejoinJobRecord(resource, { ...record, failed: end.because ?? { code: 'NOT_RUNNING', action: 'start' } });
   return end;

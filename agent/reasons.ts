@@ -182,6 +182,7 @@ export const reasons = {
     `${r.attribute} could not be written: ${r.message}`,
   UNKNOWN_ACTION: (r: { action: string }) => `unknown action "${r.action}"`,
   USAGE: () => 'usage: cfpgsql {start|stop|status|monitor|promote|demote|notify|meta-data|validate-all|methods}',
+  OS_ERROR: (r: { message: string }) => r.message,
   BUG: (r: { message: string }) => `internal error: ${r.message}`,
 };
 

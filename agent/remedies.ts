@@ -181,5 +181,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   DEADLINE: 'Raise the timeout of the operation if the step needs more time on this node.',
   STEP_FAILED: failedStepRemedy,
   NO_PROGRESS: failedStepRemedy,
+  OS_ERROR:
+    'The operating system has refused a call of the agent. Repair the cause in the message, such as a full or read-only file system (`df -h`, `df -i`, `dmesg`), then `cfha cleanup NODE`.',
   BUG: `The agent has a defect. ${defectReportAdvice} [Report a defect](install.md#report-a-defect) has the commands.`,
 };

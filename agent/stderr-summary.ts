@@ -1,7 +1,18 @@
 // Formats the last lines that an action writes to stderr, for Pacemaker's log and its exit reason.
 import { cleanLine } from '../lib/host/foreign-text.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
+import { describeSystemError, formatStack } from '../lib/host/system-error.ts';
 import { formatExitReason, formatReason } from './reasons.ts';
 import type { ActionResult } from './loop.ts';
+
+/** Returns the result of an action that has thrown an error. A fault of the host is no defect of the agent. */
+export function convertErrorToResult(error: unknown): ActionResult {
+  const message = error instanceof OperationalError ? error.message : describeSystemError(error);
+  return {
+    exit: 'generic',
+    because: message === undefined ? { code: 'BUG', message: formatStack(error) } : { code: 'OS_ERROR', message },
+  };
+}
 
 /**
  * Returns the result of an action as text for stderr. For a failure, the output has Pacemaker's exit reason, preceded by the complete

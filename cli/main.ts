@@ -1,7 +1,7 @@
 // cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
 import { basename } from 'node:path';
 import yargs from 'yargs';
-import { defectReportAdvice } from '../meta/defect-report.ts';
+import { formatUnhandledError } from '../lib/host/processes/snapshot-start.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { declareCommandLine } from './command-line.ts';
@@ -21,9 +21,8 @@ export async function main(): Promise<number> {
       process.exit(2);
     })
     .parseAsync()
-    .catch((bug: unknown) => {
-      const text = bug instanceof Error ? (bug.stack ?? bug.message) : String(bug);
-      process.stderr.write(cleanLines(`cfha: internal error: ${text}\n${defectReportAdvice}\n`));
+    .catch((error: unknown) => {
+      process.stderr.write(`cfha: ${formatUnhandledError(error)}`);
       exitWith(1);
     });
   return end;

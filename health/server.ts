@@ -19,6 +19,7 @@ import { buildBadRequestAnswer, parseHealthRequest, type HealthAnswer, type Heal
 import { maxHeaderSize, allowedMethods, refuseRequest } from './invalid-request.ts';
 import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
+import { describeSystemError } from '../lib/host/system-error.ts';
 
 // HAProxy sends HTTP/1.1 requests without a Host header, so the header is not required.
 const serverOptions = {
@@ -53,9 +54,7 @@ export function createHealthServer(
       enforceSendTimeout(socket, response, connections.end);
     };
     // After an internal error the status is 503, so that a load balancer sends no clients.
-    answerRequest(request, checkServer).then(send, (bug: unknown) =>
-      send(formatJsonAnswer({ status: 503, body: { ok: false, reason: 'BUG', says: cleanLine(String(bug)) } })),
-    );
+    answerRequest(request, checkServer).then(send, (error: unknown) => send(formatErrorAnswer(error)));
   });
   server.on('clientError', refuseRequest);
   server.on('connection', connections.admit);
@@ -157,4 +156,10 @@ function sendAnswer(
 ): void {
   response.writeHead(status, method === 'OPTIONS' ? { ...headers, 'content-length': '0', ...allowHeader } : headers);
   response.end(method === 'HEAD' || method === 'OPTIONS' ? undefined : text);
+}
+
+function formatErrorAnswer(error: unknown): TextAnswer {
+  const cause = describeSystemError(error);
+  const body = { ok: false, reason: cause === undefined ? 'BUG' : 'FAILED', says: cleanLine(cause ?? String(error)) };
+  return formatJsonAnswer({ status: 503, body });
 }

@@ -41,6 +41,7 @@ export type RegionCommandExitCode = 0 | 1 | 2 | 130;
 export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, uid: number): string {
   if (failure === 'not found')
     return 'Pacemaker is not installed on this host. Run cfha on a node of the region, as root';
+  if (failure?.startsWith('not started') === true) return `cibadmin was ${failure}`;
   if (uid !== 0)
     return 'only root may read the state of the cluster, so the state of the cluster is unknown. Run the same command with sudo, or as root';
   return 'the cluster does not answer on this node. To see why: systemctl status pacemaker. Or run cfha on another node';

@@ -1,5 +1,7 @@
 // cfha explain: prints the state that the resource agent finds on this node, and whether the node can be promoted. The command also
 // predicts the result of each of the agent's actions.
+import { accessSync, constants } from 'node:fs';
+import { isMissing } from '../lib/host/files/disk.ts';
 import { explainState, type Explanation } from '../agent/explain.ts';
 import { formatDecisionFacts } from './decision-facts.ts';
 import { takeSnapshot, type ActionCache } from '../agent/look/look.ts';
@@ -28,6 +30,7 @@ import { isPostgresAgent } from '../meta/agent-names.ts';
 import { formatReason } from '../agent/reasons.ts';
 import { readBlockingFencings } from './fencing/history.ts';
 import type { Problem } from '../meta/status-problems.ts';
+import { describeSystemError } from '../lib/host/system-error.ts';
 
 type ExplainOptions = {
   readonly resource: string | undefined;
@@ -70,13 +73,21 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     isClusterRead: false,
     lastStepMs: monotonicMs(),
   };
-  const context = { action: 'monitor', call, user, exec, deadline: calculateDeadline(call, monotonicMs()) } as const;
-  const snapshot = await takeSnapshotWithStartChecks(context, memory);
+  const context = {
+    action: 'monitor',
+    call,
+    user,
+    exec,
+    deadline: calculateDeadline(call, monotonicMs()),
+    readOnly: true,
+  } as const;
+  const { snapshot, faults } = await takeSnapshotWithStartChecks(context, memory);
+  const explanation = explainState(snapshot, call);
   out(
     options.facts
       ? `${formatDecisionFacts(snapshot, call)}\n`
       : formatResult(
-          { ...explainState(snapshot, call), failedFencings: await readBlockingFencings(call.resource, exec) },
+          { ...explanation, found: [...faults, ...explanation.found], failedFencings: await readBlockingFencings(call.resource, exec) },
           options,
           env,
         ),
@@ -165,9 +176,27 @@ Result of each action now:
 ${next.join('')}${state === 'primary' ? primaryNote : ''}${failure === undefined ? '' : `\nLast failure in Pacemaker's log on this node:\n  ${failure}\n`}`;
 }
 
+/** `faults`: the errors of the operating system that an action would meet. */
+type NodeInspection = { readonly snapshot: Snapshot; readonly faults: readonly string[] };
+
 /** Returns the state of this node, including the checks of the data directory that the action `start` performs. */
-async function takeSnapshotWithStartChecks(context: ActionContext, memory: ActionCache): Promise<Snapshot> {
+async function takeSnapshotWithStartChecks(context: ActionContext, memory: ActionCache): Promise<NodeInspection> {
   const starting: ActionContext = { ...context, action: 'start' };
-  const seen = await takeSnapshot(context, memory);
-  return addStartFacts(starting, { ...seen, ...(await readRejoinFacts(starting, seen.postmaster !== undefined)) });
+  let snapshot = await takeSnapshot(context, memory);
+  try {
+    const rejoin = await readRejoinFacts(starting, snapshot.postmaster !== undefined);
+    snapshot = await addStartFacts(starting, { ...snapshot, ...rejoin });
+    expectWritableDirectories(context);
+    return { snapshot, faults: [] };
+  } catch (error) {
+    const fault = describeSystemError(error);
+    if (fault === undefined) throw error;
+    return { snapshot, faults: [fault] };
+  }
+}
+
+/** Throws if the kernel would refuse a write to one of the server's directories. Writes nothing. */
+function expectWritableDirectories({ call: { parameters: p } }: ActionContext): void {
+  for (const directory of [p.pgdata, `${p.pgdata}/pg_wal`, p.tmpdir])
+    if (!isMissing(directory)) accessSync(directory, constants.W_OK);
 }

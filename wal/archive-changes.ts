@@ -10,7 +10,8 @@ import { listArchive, type WalFile } from './archive-contents/listing.ts';
 import { readArchiveMark, readSystemIdentifier, writeArchiveMark, type ArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { readStandbyNotes, removeNoteFile, writeNoteFile } from './archive-contents/standby-notes.ts';
-import { getErrorCode, ExpectedError } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { ExpectedError } from './outcome.ts';
 import {
   formatWalPosition,
   lowestWalPosition,

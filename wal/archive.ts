@@ -16,7 +16,8 @@ import {
 } from './disk.ts';
 import { readArchiveMark, readSystemIdentifier } from './archive-contents/mark.ts';
 import { queueInheritedSegments } from './inherited-segments.ts';
-import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
 export type ArchiveCommandArguments = {
   /** The path of the file, PostgreSQL's %p. */

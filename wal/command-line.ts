@@ -1,6 +1,6 @@
 // Reads the command lines of cfha wal archive and cfha wal restore.
 import { parseArgs } from 'node:util';
-import { getErrorCode } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
 
 /** A parsed call of `cfha wal archive %p %f` or `cfha wal restore %f %p`. */
 export type WalFileCommand = {

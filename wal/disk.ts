@@ -1,7 +1,8 @@
 // Reads and writes files for cfha wal archive and restore. The file system is a parameter, so that tests can make any call fail.
 import fs from 'node:fs';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { formatError, getErrorCode } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { formatError } from './outcome.ts';
 
 export type FileSystem = Pick<
   typeof fs,

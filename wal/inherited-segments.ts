@@ -6,7 +6,8 @@ import { buildSegmentName, type EarlierTimeline } from '../lib/postgres/wal/time
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
 import { parseAncestors } from './archive-contents/lineage.ts';
 import { readFileSize, type FileSystem } from './disk.ts';
-import { formatError, getErrorCode } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { formatError } from './outcome.ts';
 
 /**
  * Finds segments of earlier timelines in pg_wal that the archive lacks, and marks them `.ready` so that PostgreSQL archives them.

@@ -6,7 +6,8 @@ import { parseWalName, type WalName } from '../lib/postgres/wal/wal-names.ts';
 import { copyBytes, readFirstBytes, cleanUp, unfinishedSuffix, type FileSystem } from './disk.ts';
 import { readArchiveMark } from './archive-contents/mark.ts';
 import { findReasonToWithhold, type RequestingServer } from './archive-contents/histories.ts';
-import { getErrorCode, ExpectedError, formatError, type WalOutcome } from './outcome.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 
 export type RestoreRequest = {
   /** The name of the requested file, PostgreSQL's %f. */

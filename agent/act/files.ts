@@ -13,6 +13,7 @@ import { makeStatsDirectory, runDirectory } from './stats-directory.ts';
 import { describeStep, type AgentFileName } from '../steps.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import { recordTmpdirOwner } from '../records/tmpdir-owner.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 
 /** Only the owner may read recovery.conf, because it may contain a password. */
 const selectFileMode = (file: AgentFileName): number => (file === 'recovery.conf' ? 0o600 : 0o644);
@@ -31,7 +32,7 @@ export function executeFileStep(step: FileStep, context: ActionContext): StepOut
     applyFileStep(step, context);
     return {};
   } catch (error) {
-    return buildFileFailure(step, error instanceof Error ? error.message : String(error));
+    return buildFileFailure(step, formatErrorMessage(error));
   }
 }
 

@@ -42,6 +42,7 @@ import {
 } from '../records/rewind.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import { describeStep } from '../steps.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 
 type RejoinStep = NamedStep<
   | 'recover server'
@@ -61,7 +62,7 @@ export async function executeRejoinStep(step: RejoinStep, context: ActionContext
     const what = (await performRejoinStep(step, context)).filter(Boolean).join('; ').replaceAll('\n', '; ');
     return what === '' ? {} : { remark: { code: 'REJOIN_NOTE', what } };
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = formatErrorMessage(error);
     return { failed: { code: 'REJOIN_FAILED', step: describeStep(step), message } };
   }
 }

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import type { User } from '../../lib/host/identity.ts';
+import { getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { isAlive, listProcessesInDirectory, sendSignal } from '../../lib/host/processes/processes.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
@@ -17,6 +17,8 @@ export type PrimaryConnectionContext = {
   readonly user: User;
   readonly exec: Exec;
   readonly deadline: number;
+  /** True if the caller must leave the node's disks unchanged. Root then keeps the temporary files in memory. */
+  readonly readOnly?: true;
 };
 
 /**
@@ -29,15 +31,14 @@ export async function withPrimaryClient<T>(
 ): Promise<T> {
   const { call, user, exec } = context;
   const p = call.parameters;
-  makeTmpdir(context);
+  const isInMemory = context.readOnly === true && getOwnIdentity().uid === 0;
+  if (!isInMemory) makeTmpdir(context);
+  const prefix = isInMemory ? '/run/cfha-ask-' : buildServiceFilePrefix(context);
   const replication = { ...buildPrimaryConnection(call), replication: 'true', dbname: 'replication' };
   const database = { ...buildPrimaryConnection(call), dbname: 'postgres' };
   const env = p.pglibs === '' ? {} : { LD_LIBRARY_PATH: p.pglibs };
   const services = { replication, database };
-  return withServiceClient(
-    { prefix: buildServiceFilePrefix(context), user, exec, services, passwords: p.password_auth, env },
-    ask,
-  );
+  return withServiceClient({ prefix, user, exec, services, passwords: p.password_auth, env }, ask);
 }
 
 function buildServiceFilePrefix({ call }: PrimaryConnectionContext): string {

@@ -1,5 +1,6 @@
 // Repeats the periodic task of a long-running cfha process.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatErrorMessage } from './system-error.ts';
 
 /**
  * Runs a task again and again until the signal is aborted. An error is logged only if it differs from the error of the previous run. The
@@ -13,7 +14,7 @@ export async function repeatTask(
   for (let last = ''; !signal.aborted;) {
     const problem = await task().then(
       () => '',
-      (error: unknown) => (signal.aborted ? '' : error instanceof Error ? error.message : String(error)),
+      (error: unknown) => (signal.aborted ? '' : formatErrorMessage(error)),
     );
     if (problem !== '' && problem !== last) log(problem);
     last = problem;

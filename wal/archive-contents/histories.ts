@@ -13,7 +13,7 @@ import { buildHistoryFileName, type TimelineHistory } from '../../lib/postgres/w
 import { pgControlBytes, parseControlPositions, type ControlPositions } from '../../lib/postgres/data/control-file.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import { readFirstBytes, type FileSystem } from '../disk.ts';
-import { getErrorCode } from '../outcome.ts';
+import { getErrorCode } from '../../lib/host/system-error.ts';
 import { parseAncestors } from './lineage.ts';
 
 /** The PostgreSQL server that requests a file from the archive. */

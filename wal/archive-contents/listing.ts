@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { parseWalName, type WalName } from '../../lib/postgres/wal/wal-names.ts';
 import { unfinishedSuffix } from '../disk.ts';
-import { getErrorCode } from '../outcome.ts';
+import { getErrorCode } from '../../lib/host/system-error.ts';
 import { readBackupHistoryFile, type BackupPurpose } from './backup-purpose.ts';
 
 export type WalFile = {

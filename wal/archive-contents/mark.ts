@@ -3,7 +3,8 @@
 import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
 import { readFirstBytes, replaceTextFile, type FileSystem } from '../disk.ts';
-import { getErrorCode, ExpectedError } from '../outcome.ts';
+import { getErrorCode } from '../../lib/host/system-error.ts';
+import { ExpectedError } from '../outcome.ts';
 
 export type ArchiveMark = {
   /** PostgreSQL's system identifier. */

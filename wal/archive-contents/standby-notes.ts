@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { nodeFileSystem, replaceTextFile } from '../disk.ts';
-import { getErrorCode } from '../outcome.ts';
+import { getErrorCode } from '../../lib/host/system-error.ts';
 
 /** `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970. */
 export type StandbyNote = { readonly node: string; readonly from: Lsn; readonly at: number };

@@ -22,6 +22,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { withErrorPath } from '../system-error.ts';
 import { readBoundedText, withRegularFile } from './bounded-read.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
@@ -35,19 +36,27 @@ export function readText(file: string): string | undefined {
   return 'text' in found ? found.text : undefined;
 }
 
+/** Calls `work` with the open file `path`, and closes the file. */
+function useHandle(path: string, handle: number, work: (handle: number) => void): void {
+  withErrorPath(path, () => {
+    try {
+      work(handle);
+    } finally {
+      closeSync(handle);
+    }
+  });
+}
+
 /** Writes a temporary file in the same directory, then renames it to `file`. `fill` writes the content and returns the mode. */
 function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle: number) => number): void {
   const part = `${file}.cfpgsql-new`;
   rmSync(part, { force: true });
-  const handle = openSync(part, 'wx', 0o600);
-  try {
+  useHandle(file, openSync(part, 'wx', 0o600), (handle) => {
     const mode = fill(handle);
     if (process.geteuid?.() === 0) fchownSync(handle, uid, gid);
     fchmodSync(handle, mode);
     fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  });
   renameSync(part, file);
   syncDirectory(dirname(file));
 }
@@ -138,12 +147,7 @@ export function deleteFile(file: string): void {
 
 /** Flushes a directory with fsync, so that the creation, renaming or removal of a file survives a crash. */
 export function syncDirectory(directory: string): void {
-  const handle = openSync(directory, 'r');
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  useHandle(directory, openSync(directory, 'r'), fsyncSync);
 }
 
 /** Creates a directory and its parents. An existing directory gets the owner and the mode. A gid of -1 leaves the group unchanged. */
@@ -158,13 +162,10 @@ export function makeDirectory(directory: string, as: FileOwner & { readonly mode
  */
 export function setOwnerAndMode(directory: string, { uid, gid, mode }: FileOwner & { readonly mode: number }): void {
   const place = realpathSync(directory);
-  const handle = openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  try {
+  useHandle(place, openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW), (handle) => {
     if (process.geteuid?.() === 0) fchownSync(handle, uid, gid);
     fchmodSync(handle, mode);
-  } finally {
-    closeSync(handle);
-  }
+  });
 }
 
 /** Returns true if the mode of the directory lets a user with these groups write. */

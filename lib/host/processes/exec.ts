@@ -31,7 +31,7 @@ export type Result = {
   /** The last part of the standard error, without control characters. */
   readonly stderr: string;
   /** Why there is no exit code. */
-  readonly failure?: 'timed out' | 'not found' | 'killed' | 'wrote too much output';
+  readonly failure?: 'timed out' | 'not found' | 'killed' | 'wrote too much output' | `not started: ${string}`;
 };
 
 /** Runs a command on one host. The promise resolves even if the program fails. */

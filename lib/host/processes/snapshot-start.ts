@@ -2,6 +2,7 @@
 
 import { defectReportAdvice } from '../../../meta/defect-report.ts';
 import { cleanLines } from '../foreign-text.ts';
+import { describeSystemError, formatStack } from '../system-error.ts';
 
 /**
  * Repairs the timers of Node.js after a start from a snapshot. The snapshot still has the expiry time of a timer from the build, although
@@ -13,23 +14,28 @@ function repairTimers(): void {
   setTimeout(() => undefined, 1);
 }
 
+/** Returns the message for an error that no code has handled. Only an error that is not the operating system's is a defect. */
+export function formatUnhandledError(error: unknown): string {
+  return cleanLines(
+    `${describeSystemError(error) ?? `internal error: ${formatStack(error)}\n${defectReportAdvice}`}\n`,
+  );
+}
+
 /**
  * Runs a program and passes its exit code to `ended`. If the event loop becomes empty before the program has finished, the process exits
  * with 1. Node's default would be 0, which would wrongly report to Pacemaker or to an administrator that the work is done.
  */
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();
-  const fail = (why: string): never => {
-    process.stderr.write(cleanLines(`internal error: ${why}\n${defectReportAdvice}\n`));
+  const fail = (error: unknown): never => {
+    process.stderr.write(formatUnhandledError(error));
     process.exit(1);
   };
   const abandoned = () => fail('the event loop is empty, but the work is not done');
   process.once('beforeExit', abandoned);
-  program().then(
-    (code) => {
-      process.off('beforeExit', abandoned);
-      ended(code);
-    },
-    (bug: unknown) => fail(bug instanceof Error ? (bug.stack ?? bug.message) : String(bug)),
-  );
+  process.on('uncaughtException', fail); // such as the error event of an output on a full disk
+  program().then((code) => {
+    process.off('beforeExit', abandoned);
+    ended(code);
+  }, fail);
 }

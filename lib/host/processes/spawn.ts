@@ -5,6 +5,7 @@ import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
+import { describeSystemError, getErrorCode } from '../system-error.ts';
 
 /** The size limit of the output in characters. Every expected output is much smaller, and unlimited output could fill the memory. */
 const defaultMaxOutputChars = 64 * 1024 * 1024;
@@ -49,7 +50,7 @@ function runCommand(
 ): Promise<Result> {
   refuseServerProgramAsRoot(command);
   const [program, ...args] = command.argv;
-  return new Promise((resolve) => {
+  return new Promise<Result>((resolve, reject) => {
     const options = {
       env: { PATH: programPath, LC_ALL: 'C', ...env, ...command.env },
       cwd: command.cwd ?? '/',
@@ -60,6 +61,8 @@ function runCommand(
       command.input === undefined
         ? spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
         : spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'pipe'] });
+    child.on('error', reject);
+    if (child.pid === undefined) return; // the error follows, and the pipes may be missing
     const out = { stdout: '', stderr: '' };
     const most = command.maxOutputChars ?? defaultMaxOutputChars;
     let timedOut = false;
@@ -86,7 +89,6 @@ function runCommand(
       clearTimeout(timer);
       resolve({ stdout: out.stdout, stderr: cleanOutputEnd(out.stderr), ...rest });
     };
-    child.on('error', () => end({ code: undefined, failure: 'not found' }));
     // The code waits for 'exit' and not for 'close', because a server that pg_ctl has started keeps the pipes open.
     child.on('exit', (code: number | null) => {
       callAfterOutputIsRead(() => {
@@ -102,7 +104,15 @@ function runCommand(
         );
       });
     });
-  });
+  }).catch(describeFailedStart);
+}
+
+/** A host without free memory, processes or file descriptors cannot start a program that is installed. */
+function describeFailedStart(error: unknown): Result {
+  const cause = describeSystemError(error);
+  if (cause === undefined) throw error;
+  const isMissing = ['ENOENT', 'EACCES'].includes(getErrorCode(error) ?? '');
+  return { code: undefined, failure: isMissing ? 'not found' : `not started: ${cause}`, stdout: '', stderr: '' };
 }
 
 const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string }, most: number): boolean =>

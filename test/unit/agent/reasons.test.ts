@@ -45,6 +45,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   DIRECTORY_NOT_MADE: [{ directory: path, cause: long }, path],
   UNANSWERED: [{ state: 'refuses', message: long }, 'refuses', 'could not receive'],
   LOGIN_REFUSED: [{ user, cause: 'pg_hba.conf', message: long }, user, '(pg_hba.conf)'],
+  OS_ERROR: [{ message: `the file system is read-only (EROFS, open ${path})` }, 'read-only', path],
   FULL: [{ role: 'primary' }, 'raise max_connections'],
   RUNS_AS_PRIMARY: [{}, 'runs as a primary', 'Stop it'],
   ROGUE_PRIMARY: [{ why: `${node} is the primary` }, `${node} is the primary`],

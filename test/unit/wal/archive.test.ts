@@ -151,7 +151,7 @@ describe.each(callsOfAll)('with the file system’s call %i', (n) => {
 it('a full file system is reported with the archive directory, although a failed write has no path', () => {
   const disk = { ...nodeFileSystem, writeSync: () => { throw Object.assign(fault('ENOSPC'), { syscall: 'write' }); } }; // prettier-ignore
   expect(archiveFile(request(), disk).says).toBe(
-    `${first}: the copy to ${at.directory} failed: the file system is full (ENOSPC, write)`,
+    `${first}: the copy to ${at.directory} failed: the file system is full (ENOSPC, write). Free space or inodes: df -h, df -i`,
   );
 });
 

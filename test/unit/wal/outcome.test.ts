@@ -38,8 +38,10 @@ it('an error is one line, with its cause and place', () => {
   expect(formatError(new ExpectedError('no'))).toBe('no');
   expect(formatError(new Error('a\nb'))).toBe('internal error: a b');
   const full = Object.assign(new Error('ENOSPC: x'), { code: 'ENOSPC', syscall: 'write' });
-  expect(formatError(full)).toBe('the file system is full (ENOSPC, write)');
-  expect(formatError(Object.assign(full, { path: '/a' }))).toBe('the file system is full (ENOSPC, write /a)');
+  expect(formatError(full)).toBe('the file system is full (ENOSPC, write). Free space or inodes: df -h, df -i');
+  expect(formatError(Object.assign(full, { path: '/a' }))).toBe(
+    'the file system is full (ENOSPC, write /a). Free space or inodes: df -h, df -i',
+  );
   expect(formatError(Object.assign(new Error('odd'), { code: 'EODD' }))).toBe('odd (EODD, )');
 });
 
