@@ -51,6 +51,7 @@ import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { collectArchiveFindings } from './restore/preflight.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
+import { listUnloggedNotes } from './preflight/unlogged.ts';
 
 /** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
@@ -181,7 +182,10 @@ function buildRegionRunSteps(run: BootstrapRunContext): RunSteps<Facts> {
   return {
     sideEffects,
     hostNames: context.spec.nodes.map(({ name }) => name),
-    collectFindings: (facts) => collectFindings(run, facts, probe),
+    collectFindings: async (facts) => [
+      ...(await collectFindings(run, facts, probe)),
+      ...(await listUnloggedNotes(context, hosts, facts)),
+    ],
     findObstacle: (facts) => findUnapprovedRestart(run, facts),
     listGoals,
     reportOutcome: (outcome) => reportOutcome(run, outcome),

@@ -20,6 +20,7 @@ import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
 import { watchReplayPosition } from './observation/replay-position.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from './switchover/pooler-pause.ts';
+import { warnAboutUnloggedTables } from './switchover/unlogged-query.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
@@ -79,14 +80,14 @@ const pausedPollIntervalMs = 100;
 
 /** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
 export async function performRegionCommand(
-  command: RegionCommand,
+  wanted: RegionCommand,
   options: RegionCommandOptions,
   terminal: Terminal,
 ): Promise<RegionCommandExitCode> {
   const world = { ...terminal, exec: createSpawnExec() };
   const printer = createPrinter(options.json, world);
   try {
-    const before = await readRegion(world.exec, options.resource);
+    const { command, before } = await prepareCommand(wanted, options, world.exec);
     const plan = command.plan(before);
     printer.plan(plan);
     if (!('plan' in plan)) return 'nothing' in plan ? 0 : 2;
@@ -100,6 +101,13 @@ export async function performRegionCommand(
     world.err(`cfha: ${error.message}\n`);
     return 1;
   }
+}
+
+/** Returns the command and the state of the region. The search for unlogged tables takes time, so the state is read again after it. */
+async function prepareCommand(command: RegionCommand, { resource }: RegionCommandOptions, exec: Exec) {
+  const before = await readRegion(exec, resource);
+  if (command.movesPrimary?.(before) !== true || !('plan' in command.plan(before))) return { command, before };
+  return { command: await warnAboutUnloggedTables(command, before, exec), before: await readRegion(exec, resource) };
 }
 
 /**

@@ -37,6 +37,8 @@ export type CommandProgress = {
   readonly nowMs: number;
   /** The last known LSN of the standby that the command awaits (`awaitsStandby`). */
   readonly replayed?: string | undefined;
+  /** True if the plan has warned that unlogged tables lose their rows. */
+  readonly emptiesUnlogged?: boolean;
   /** True after Ctrl-C. The command should then remove its temporary constraints and end. */
   readonly stopping: boolean;
 };
@@ -52,6 +54,8 @@ export function selectNextStep(command: RegionCommand, view: View, progress: Com
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
+  /** Returns true if the command replaces a running primary. Its plan then also names the unlogged tables that are emptied. */
+  readonly movesPrimary?: (view: View) => boolean;
   /** The node whose standby may replay WAL for a long time before it streams. */
   readonly awaitsStandby?: string;
   /** Returns true if the connection poolers must be paused during the next step. */

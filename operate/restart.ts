@@ -82,7 +82,7 @@ function planPrimaryRestart({ name }: NodeView): CommandPlan {
     plan: [
       `${name} writes a checkpoint while clients continue`,
       `PostgreSQL restarts on ${name}, which stays the primary`,
-      'if PostgreSQL does not start, Pacemaker promotes a standby',
+      'if PostgreSQL does not start, Pacemaker promotes a standby, on which unlogged tables are empty',
     ],
     wait: 'until PostgreSQL has restarted, usually a few seconds, and must reconnect',
   };

@@ -46,6 +46,7 @@ export function putIntoStandby(name: string): RegionCommand {
   return {
     plan: (view) => planStandby(view, findNode(view, name), name),
     next: (view, progress) => nextStandbyStep(view, progress, name),
+    movesPrimary: (view) => findNode(view, name) === findPrimaryNode(view),
   };
 }
 

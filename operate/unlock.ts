@@ -109,5 +109,5 @@ function rejoinsAutomatically(view: View): boolean {
 function describeLoss(view: View, name: string): string {
   return rejoinsAutomatically(view)
     ? `to see whether the agent has discarded diverged WAL, run on ${name}: cfha history`
-    : `no data is lost: the history of the primary includes all WAL of ${name} (for the LSNs, see the message UNLOCKED in pacemaker.log there)`;
+    : `no WAL is lost: the history of the primary includes all WAL of ${name} (for the LSNs, see the message UNLOCKED in pacemaker.log there)`;
 }

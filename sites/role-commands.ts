@@ -12,6 +12,7 @@ import { readGateState } from './gate/gate.ts';
 import { handOverPrimary, rejoinOtherSite, switchOverToSite, resumeAsPrimary } from './commands/switchover.ts';
 import { runAtSite, type ConfigOption } from './site-command.ts';
 import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
+import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 
 type RoleCommandTerminal = Terminal & { readonly root: boolean };
 
@@ -96,19 +97,24 @@ This site then accepts clients as the primary. Changes that only ${host} has are
   return (await askToContinue(yes, terminal, what)) ? runAtSite(options, terminal, { log: logName, work }) : 2;
 }
 
-export async function switchoverCommand(
+export function switchoverCommand(
   { yes, ...options }: ConfigOption & { yes: boolean },
   terminal: RoleCommandTerminal,
 ): Promise<number> {
   const what =
-    'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No data are lost.';
-  if (!(await askToContinue(yes, terminal, what))) return 2;
+    'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No WAL is lost.';
   // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and meanwhile `cfha sites watch` needs
   // the lock here to keep the port open to clients.
   const handsOver = 'The switchover continues: an interruption now would leave no site as the primary.';
-  const work: SiteWork = async (site) =>
-    (await terminal.runUninterrupted(handsOver, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
-    rejoinOtherSite(site);
+  const work: SiteWork = async (site) => {
+    const server = { data: site.spec.postgres.data, bindir: site.spec.postgres.programs, user: site.user.name };
+    for (const loss of await findUnloggedLossOnHost(site.exec, server)) terminal.err(`cfha: warning: ${loss}\n`);
+    if (!(await askToContinue(yes, terminal, what))) return 2;
+    return (
+      (await terminal.runUninterrupted(handsOver, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
+      rejoinOtherSite(site)
+    );
+  };
   return runAtSite(options, terminal, { log: logName, work });
 }
 

@@ -25,6 +25,7 @@ import {
 import { describeRestore, describeRestoreRollback, listRestoreSteps } from './restore.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
 import { runUpgradeScript } from './upgrade-data.ts';
+import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 
 export type ProcedureRequest = RollingOptions & {
   /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them; undefined for an update. */
@@ -166,7 +167,11 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
 const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure) =>
   (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
 
-function planRollingUpdate(region: ConnectedRegion, procedure: Procedure, request: ProcedureRequest): ProcedurePlan {
+async function planRollingUpdate(
+  region: ConnectedRegion,
+  procedure: Procedure,
+  request: ProcedureRequest,
+): Promise<ProcedurePlan> {
   refuseIf(request.settings !== undefined, '--set is for a major upgrade. Raise postgres.version in the region file');
   const steps = listRollingSteps(region, procedure, request);
   // An option that is added halfway would run its step on a node that is back in the cluster. That node may be the primary by now.
@@ -176,7 +181,16 @@ function planRollingUpdate(region: ConnectedRegion, procedure: Procedure, reques
     missed !== undefined,
     `it is too late to ${missed?.says ?? ''}. Continue with the options that started the update, then start another update`,
   );
-  return { procedure, steps, losses: [] };
+  const isPrimaryUnchanged = !procedure.finished.includes(`switchover:${procedure.successor}`);
+  return { procedure, steps, losses: isPrimaryUnchanged ? await describeUnloggedTables(region, procedure) : [] };
+}
+
+async function describeUnloggedTables(
+  { hosts }: ConnectedRegion,
+  { primary, from }: Procedure,
+): Promise<readonly string[]> {
+  const lines = await findUnloggedLossOnHost((command) => hosts.run(primary, command), { ...from, user: 'postgres' });
+  return lines.map((line) => `Warning: ${line}.`);
 }
 
 const replaceSettings = (procedure: Procedure, { settings }: ProcedureRequest): Procedure =>
@@ -201,7 +215,9 @@ async function planForward(
     ...{ procedure, steps: listDataReplacementSteps(region, procedure) },
     losses: [
       ...(isRestore ? await describeRestoreLosses(region, procedure) : []),
-      'Unlogged tables lose their rows, as they do in a switchover.',
+      ...(procedure.finished.length === 0
+        ? await describeUnloggedTables(region, procedure)
+        : ['Unlogged tables lose their rows.']),
       ...(await describeLogicalReplicationLosses(region, procedure)),
     ],
     next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,

@@ -492,6 +492,10 @@ export const preflightNotes = {
     `${r.former} in the region file has been renamed to ${r.present}`,
     'Rename the key. The former name is still read.',
   ],
+  UNLOGGED_EMPTIED: (r: { loss: string }): MessageText => [
+    `when the primary moves, or Pacemaker restarts it, ${r.loss}`,
+    'A restart in place, for a setting of PostgreSQL without --switchover, keeps the rows.',
+  ],
   ADOPT_SYNC: (_: object): MessageText => [
     'after the adoption, commits wait for a lost synchronous standby until its node is fenced, or confirms that the standby must not be promoted. The former resource agent, pgsql, did not wait for that',
     'To continue without waiting, set agent.parameters.go_alone: unproven. A network partition can then lose acknowledged commits.',

@@ -6,7 +6,7 @@ import { addRegionCommandOptions } from '../help.ts';
 export function addSwitchoverCommand(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
   return program.command(
     'switchover',
-    'Promote the standby without data loss, and make the primary its standby',
+    'Promote the standby with all WAL, and make the primary its standby',
     (command) =>
       addRegionCommandOptions(command)
         .option('to', {

@@ -30,6 +30,7 @@ const minLeadTimeMs = 5000;
 export function scheduleSwitchover(wanted: ScheduledSwitchover, program: string, obstacle?: string): RegionCommand {
   return {
     plan: (view) => planSchedule(view, wanted, obstacle),
+    movesPrimary: () => true,
     next: (view, progress) => nextScheduleStep(view, progress, { wanted, program }),
   };
 }

@@ -64,6 +64,7 @@ export function createSwitchoverCommand(
           );
     },
     next: (view, progress) => nextSwitchoverStep(view, progress, { to, until }),
+    movesPrimary: () => true,
     // The poolers stay paused until another primary has the virtual IP, or until a cancelled switchover leaves the old primary reachable.
     pausesPoolers: (view, { before, done }) => {
       const primary = findPrimaryNode(view)?.name;
@@ -251,7 +252,7 @@ function waitForFormerPrimary(view: View, progress: CommandProgress, pair: Switc
   const { old, target } = pair;
   if (findPrimaryNode(view)?.name !== target) return waitForAnyPrimary(view, progress, pair);
   const isDone = isStreaming(view, findNode(view, old)) || !demotesToStandby(view);
-  if (isDone && isPrimary(view, findNode(view, target))) return endWithLossReport(view, pair);
+  if (isDone && isPrimary(view, findNode(view, target))) return endWithLossReport(view, pair, progress);
   return progress.sinceMs < limitSeconds.standby * 1000
     ? { do: 'wait', for: `${old} streams as a standby`, seconds: limitSeconds.standby }
     : endCommand(1, `${target} is the primary, but ${old} does not stream`, 'see cfha status for the remedy');
@@ -291,18 +292,20 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
 
 /** `cfha switchover` prints these words after a lossless switchover, and the drills of `cfha verify` expect them. */
 export const losslessMessage = 'no data is lost';
+/** The same, if the region has unlogged tables with rows. */
+export const loggedDataMessage = 'unlogged tables are empty now, and all other tables are complete';
 
 /**
  * Ends a successful switchover, and reports whether data loss is ruled out. The old primary has published its last LSN in the attribute
  * `handover`. The new primary has published its LSN at the promotion in the attribute `baseline`. Both have 16 hexadecimal digits, so they
  * compare as strings.
  */
-function endWithLossReport(view: View, { old, target }: SwitchedNodes): CommandStep {
+function endWithLossReport(view: View, { old, target }: SwitchedNodes, progress: CommandProgress): CommandStep {
   const ended = getAttribute(view, findNode(view, old), 'handover');
   const position = getAttribute(view, findNode(view, target), 'baseline');
   const proven = ended !== undefined && position !== undefined && position > ended;
   const proof = proven
-    ? `${losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
+    ? `${progress.emptiesUnlogged === true ? loggedDataMessage : losslessMessage}: the WAL of ${old} ended with the record at ${ended}, and ${target} had WAL up to ${position} at its promotion`
     : `data loss cannot be ruled out: ${old} did not record the end of its WAL`;
   const record = { from: old, to: target, ended, position, proven };
   return { do: 'end', code: 0, says: [`${target} is the primary`, proof], record };

@@ -14,6 +14,8 @@ export function createTimedLog({ err }: Pick<Output, 'err'>): (line: string) => 
 
 type ConfirmationOptions = {
   readonly heading: string;
+  /** What a change of the primary would lose. */
+  readonly losses: readonly string[];
   /** The name that the administrator must type. */
   readonly name: string;
   readonly prompt: string;
@@ -24,12 +26,13 @@ type ConfirmationOptions = {
 /** Lists the drills, and returns true if the administrator types `name` or has passed --yes. */
 export async function confirmDrills(
   drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[],
-  { heading, name, prompt, yes }: ConfirmationOptions,
+  { heading, losses, name, prompt, yes }: ConfirmationOptions,
   { err, line }: DrillTerminal,
 ): Promise<boolean> {
   err(`${heading}\n`);
   for (const drill of drills)
     err(`  ${drill.name.padEnd(18)} breaks: ${drill.breaks}; clients wait: ${drill.clients}\n`);
+  for (const loss of losses) err(`cfha: warning: in each drill that moves or crashes the primary, ${loss}\n`);
   if (yes) return true;
   if (line === undefined) err('cfha: there is no terminal to confirm the drills: add --yes\n');
   return line !== undefined && (await line(prompt)).trim() === name;

@@ -23,6 +23,7 @@ import { dropDrillSchema } from '../client/writer.ts';
 import { readRegionFile, type VerifyExitCode } from '../static/command.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
+import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 
 export type DrillOptions = ReportPaths & {
   readonly file: string;
@@ -80,12 +81,14 @@ async function verifyWithDrills(
     context: createDrillContext(region, hosts, terminal),
     limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
-    confirm: ({ primary }) => {
+    confirm: async ({ primary, place }) => {
+      const server = { data: place.pgdata, bindir: place.bindir, user: place.pgdba };
+      const losses = await findUnloggedLossOnHost((command) => hosts.run(primary, command), server);
       const warning = findUntestedFencingWarning(selected);
       if (warning !== undefined) terminal.err(`cfha: warning: ${warning}\n`);
       const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
       const prompt = 'Type the name of the region to start: ';
-      return confirmDrills(selected, { heading, prompt, name: spec.region, yes: options.yes }, terminal);
+      return confirmDrills(selected, { heading, losses, prompt, name: spec.region, yes: options.yes }, terminal);
     },
     progress: (result) => terminal.err(formatDrillResult(result)),
   });

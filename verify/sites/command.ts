@@ -32,6 +32,7 @@ import { confirmDrills, createTimedLog, undoOnHosts, type DrillTerminal } from '
 import { dropDrillSchema } from '../client/writer.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
+import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 
 export type VerifyPairCommandOptions = ReportPaths & {
   readonly config: string | undefined;
@@ -85,8 +86,15 @@ async function runVerification(
   const findings = await verifyPair({
     ...{ spec, drills, fencing, runsOnSite, context: createDrillContext(hosts, targets, terminal) },
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
-    confirm: () =>
-      confirmDrills(drills, { heading, prompt: `Type ${host} to start: `, name: host, yes: options.yes }, terminal),
+    confirm: async () => {
+      const { data, programs: bindir, user } = spec.postgres;
+      const losses = await findUnloggedLossOnHost((command) => hosts.run(host, command), { data, bindir, user });
+      return confirmDrills(
+        drills,
+        { heading, losses, prompt: `Type ${host} to start: `, name: host, yes: options.yes },
+        terminal,
+      );
+    },
     progress: (result) => terminal.err(formatDrillResult(result)),
   });
   return printReport(findings, { options, spec, terminal });

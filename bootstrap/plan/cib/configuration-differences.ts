@@ -80,7 +80,7 @@ export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found:
   });
 }
 
-const postgresRestartText = 'PostgreSQL on every node';
+export const postgresRestartText = 'PostgreSQL on every node';
 
 /**
  * Whether `cfha adopt` can correct this difference while Pacemaker is in maintenance mode, without a restart of PostgreSQL. A changed

@@ -7,7 +7,7 @@ import { getConfigOption } from './config-option.ts';
 export function addSwitchoverCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
   return sites.command(
     'switchover',
-    'Make this standby the primary without data loss, and the primary its standby',
+    'Make this standby the primary with all WAL, and the primary its standby',
     (command) =>
       command
         .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })

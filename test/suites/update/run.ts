@@ -62,7 +62,7 @@ async function upgradeMajor(old: Stage): Promise<void> {
   await expectRefusal(/VIEW outdated.*checkpoints_timed/);
   await sql('drop view outdated; create unlogged table cache as select 1');
   const plan = await stage.must('admin', [stage.cfha, ...update, '--plan']);
-  expect(plan.includes('Unlogged tables lose their rows'), plan);
+  expect(plan.includes('these unlogged tables lose all their rows: public.cache in '), plan);
   await runKilledAtEveryStep(stage, update);
   expect((await sql('select count(*) from cache')) === '0', 'the unlogged table has rows');
   await expectState('17|1');

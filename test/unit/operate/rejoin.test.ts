@@ -155,7 +155,7 @@ describe('cfha unlock', () => {
     const view = withRejoin(withNode(locked, { ...refusedNode, attributes: { 'pg-evidence': 'unknown no answer in time' } }));
     expect(JSON.stringify(unlockNode('db2', undefined).plan(view)).includes('discard the rows')).toBe(!isProof);
     const { end } = play(unlockNode('db2', undefined), view, { act: () => withRejoin(aView()) });
-    expect(JSON.stringify(end).includes('no data is lost')).toBe(isProof);
+    expect(JSON.stringify(end).includes('no WAL is lost')).toBe(isProof);
   }); // prettier-ignore
 
   it('has nothing to do on a node that runs, and refuses foreign data', () => {

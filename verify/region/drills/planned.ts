@@ -2,7 +2,12 @@
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
-import { constraintId, losslessMessage, targetConstraintId } from '../../../operate/switchover/switchover.ts';
+import {
+  constraintId,
+  loggedDataMessage,
+  losslessMessage,
+  targetConstraintId,
+} from '../../../operate/switchover/switchover.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
@@ -14,7 +19,7 @@ export function buildSwitchoverStep(node: string): RegionStep {
     on: node,
     says: `cfha switchover --to ${node}`,
     script: `cfha switchover --to ${node} --yes 2>&1`,
-    expects: new RegExp(losslessMessage),
+    expects: new RegExp(`${losslessMessage}|${loggedDataMessage}`),
     seconds: 240,
     breaks: true,
   };

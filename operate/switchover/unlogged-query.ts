@@ -1,0 +1,76 @@
+// Finds, from any node, the unlogged tables that a change of the primary empties. A standby knows their names, and asks the primary for
+// the sizes of their files.
+import type { ActionContext } from '../../agent/context.ts';
+import { readOwnPidFile } from '../../agent/look/files.ts';
+import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
+import { withPrimaryClient } from '../../agent/look/primary-connection.ts';
+import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { query } from '../../lib/postgres/client/session.ts';
+import {
+  describeUnloggedLoss,
+  surveyUnloggedTables,
+  type AskDatabase,
+  type UnloggedTable,
+} from '../../lib/postgres/server/unlogged.ts';
+import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { createMonitorContext } from '../local-query.ts';
+import type { RegionCommand } from '../region-command.ts';
+
+const timeoutMs = 10_000;
+
+/** Returns the command with a plan that also names the unlogged tables. */
+export async function warnAboutUnloggedTables(
+  command: RegionCommand,
+  before: View,
+  exec: Exec,
+): Promise<RegionCommand> {
+  const lines = await findUnloggedLoss(before, exec);
+  return {
+    ...command,
+    plan: (view) => {
+      const plan = command.plan(view);
+      return 'plan' in plan ? { ...plan, plan: [...plan.plan, ...lines] } : plan;
+    },
+    next: (view, progress) => command.next(view, { ...progress, emptiesUnlogged: lines.length > 0 }),
+  };
+}
+
+async function findUnloggedLoss(view: View, exec: Exec): Promise<readonly string[]> {
+  const context = await createMonitorContext(view, exec);
+  if (context === undefined) return describeUnloggedLoss({ tables: [], failures: ['this node has no PostgreSQL'] });
+  const { tables, failures } = await surveyUnloggedTables(createLocalQuery(context));
+  const isMeasured = tables.every(({ bytes }) => bytes !== null);
+  return describeUnloggedLoss({ tables: isMeasured ? tables : await measureOnPrimary(tables, context), failures });
+}
+
+function createLocalQuery(context: ActionContext): AskDatabase {
+  const target = {
+    ...buildAgentConnectionTarget(context, readOwnPidFile(context)),
+    otherDatabase: undefined,
+    timeoutMs,
+  };
+  return async (database, sql) => {
+    const [answer = { rows: [] }] = await query({ ...target, database }, (rows) => [sql][rows.length]);
+    if ('failure' in answer) throw new OperationalError(answer.failure.message);
+    return String(Object.values(answer.rows[0] ?? {})[0]);
+  };
+}
+
+/** The replication role has pg_stat_file for rewinds. Without it, or without an answer, the sizes stay unknown and every table is named. */
+async function measureOnPrimary(
+  tables: readonly UnloggedTable[],
+  context: ActionContext,
+): Promise<readonly UnloggedTable[]> {
+  const paths = tables.map(({ path }) => quoteLiteral(path)).join(', ');
+  const input = `select has_function_privilege('pg_stat_file(text, boolean)', 'execute') and not pg_is_in_recovery() as able \\gset
+\\if :able
+select path, (pg_stat_file(path, true)).size from unnest(array[${paths}]) path;
+\\endif
+`;
+  const { stdout } = await withPrimaryClient({ ...context, readOnly: true }, (primary) =>
+    primary.run([context.call.parameters.psql, '-XAtqw', '-d', 'service=database'], { input, timeoutMs }),
+  );
+  const sizes = new Map([...stdout.matchAll(/^(.+)\|(\d+)$/gm)].map(([, path, bytes]) => [path, Number(bytes)]));
+  return tables.map((table) => ({ ...table, bytes: sizes.get(table.path) ?? null }));
+}
