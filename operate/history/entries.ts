@@ -4,7 +4,7 @@ import { reasons } from '../../agent/reasons.ts';
 import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
-import { isPromotionPlan, type LoggedEvent } from './signs.ts';
+import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
 
 /**
  * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line
@@ -22,7 +22,7 @@ export type Loss = { readonly bytes: number | undefined; readonly says: string }
 
 export type HistoryEntry = {
   /**
-   * `restart`: the same node was promoted again. `start`: the logs have no earlier primary. `refusal`: the agent has refused to start or
+   * `restart`: the same node was promoted again. `start`: the region was down, or the logs have no earlier primary. `refusal`: the agent has refused to start or
    * promote PostgreSQL.
    */
   readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
@@ -108,7 +108,19 @@ function buildPromotionEntry(promotion: Promotion, around: EventsAroundPromotion
   const by = findManualFailoverInitiator(around.during, beganMs) ?? trigger.by;
   const common = { atMs: beganMs, node, from: around.from, cause, by, phases };
   if (isSameNode(around.from, node)) return { kind: 'restart', ...common };
-  return { kind: isPlanned ? 'switchover' : 'failover', ...common, loss: findLoss(node, around.from, around) };
+  const loss = findLoss(node, around.from, around);
+  return { ...common, loss, ...(isPlanned ? classifyPlannedChange(node, around) : { kind: 'failover' }) };
+}
+
+/** A node that was shut down, and has not streamed since, has taken the role from no running primary. */
+function classifyPlannedChange(
+  node: string,
+  { during }: EventsAroundPromotion,
+): Pick<HistoryEntry, 'kind'> & { readonly cause?: string } {
+  const own = during.filter((event) => 'node' in event && isSameNode(event.node, node));
+  return findLastEventMs(own, 'shut down') > findLastEventMs(own, 'streaming')
+    ? { kind: 'start', cause: `the region was shut down, and started again on ${node}` }
+    : { kind: 'switchover' };
 }
 
 /** Returns the administrator who ran `cfha failover` after `endMs`, when the previous primary lost its role; undefined if there is none. */
@@ -205,7 +217,12 @@ function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | un
     (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxConfirmationAgeMs,
   );
   if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
-  return { beganMs: request.atMs, isPlanned: true, cause: request.plan, by: request.by };
+  return {
+    beganMs: request.atMs,
+    isPlanned: true,
+    cause: `an administrator requested the promotion of ${parsePlannedPrimary(request.plan) ?? ''}`,
+    by: request.by,
+  };
 }
 
 const roleLossKinds: readonly LoggedEvent['kind'][] = [
@@ -287,7 +304,11 @@ function findLoss(
 ): Loss | undefined {
   const [compared] = listMessages(later, from).flatMap((message) => parseLossFromRejoinMessage(message, from) ?? []);
   const promoting = listMessages([...during, ...later], node).find(({ code }) => code === 'PROMOTING');
-  return compared ?? parseLossFromPromotionMessage(promoting?.text, from);
+  const promised = parseLossFromPromotionMessage(promoting?.text, from);
+  if (compared === undefined) return promised;
+  return compared.bytes !== 0 && promised?.bytes === 0
+    ? { ...compared, says: `no acknowledged commit; ${compared.says}` }
+    : compared;
 }
 
 type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;

@@ -122,7 +122,11 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
  * Returns true if a line of a plan names the next primary. A plan is the list of changes that a command prints before it asks for
  * confirmation. The plans of `cfha switchover`, `failover` and `standby` have such a line.
  */
-export const isPromotionPlan = (line: string): boolean => /^\S+ (is promoted|becomes the primary)/.test(line);
+export const isPromotionPlan = (line: string): boolean => parsePlannedPrimary(line) !== undefined;
+
+/** Returns the next primary in such a line: the name of a node, or `a standby`. */
+export const parsePlannedPrimary = (line: string): string | undefined =>
+  /^(\S+|a standby) (?:is promoted|becomes the primary)/.exec(line)?.[1];
 
 /**
  * Returns an artificial log line with the time of the last commit before a promotion, which Pacemaker's log lacks. cfha-status.service

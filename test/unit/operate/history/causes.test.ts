@@ -3,7 +3,16 @@ import { findHistoryEntries } from '../../../../operate/history/entries.ts';
 import { parseLoggedEvents, type LoggedEvent } from '../../../../operate/history/signs.ts';
 
 const of = (
-  kind: 'promoted' | 'lost' | 'resigned' | 'found primary' | 'in standby' | 'stopping' | 'demoted',
+  kind:
+    | 'promoted'
+    | 'lost'
+    | 'resigned'
+    | 'found primary'
+    | 'in standby'
+    | 'stopping'
+    | 'demoted'
+    | 'shut down'
+    | 'streaming',
   seconds: number,
   node = 'db1',
 ): LoggedEvent => ({ kind, node, atMs: seconds * 1000 });
@@ -94,4 +103,37 @@ it.each([
   const line = { atMs: 20_000, program: 'pacemaker-attrd', node: 'db1', text };
   const signs = parseLoggedEvents([line], { resource: 'postgresql', vip: undefined }, [clone(0), clone(40_000)]);
   expect(findHistoryEntries(signs)).toHaveLength(count);
+});
+
+it('a shutdown of the region and the start of the other node is no switchover', () => {
+  const [standbyDown, primaryDown] = [of('shut down', 8000, 'db2'), of('shut down', 8900)];
+  expect(findLastEntry(standbyDown, primaryDown)).toMatchObject({
+    kind: 'start',
+    cause: 'the region was shut down, and started again on db2',
+  });
+  expect(findLastEntry(standbyDown, of('streaming', 8100, 'db2'), primaryDown)?.kind).toBe('switchover');
+});
+
+it.each([
+  [request.plan, 'db2'],
+  ['a standby becomes the primary with all WAL of db1', 'a standby'],
+])('the cause is the request, not the step "%s"', (plan, next) =>
+  expect(findLastEntry({ ...request, plan }, of('demoted', 8990))?.cause).toBe(
+    `an administrator requested the promotion of ${next}`,
+  ),
+);
+
+it.each([
+  ['with every commit that was acknowledged', 'no acknowledged commit; 144 bytes of WAL that only db1 had'],
+  ['the loss is unknown', '144 bytes of WAL that only db1 had'],
+])('the loss of a promotion "%s" is: %s', (text, says) => {
+  const promoting = { kind: 'message', node: 'db2', code: 'PROMOTING', text, atMs: 8_999_000 } as const;
+  const rewinding = {
+    ...promoting,
+    node: 'db1',
+    code: 'REWINDING',
+    text: '144 bytes of WAL exist only here',
+    atMs: 9_100_000,
+  };
+  expect(findLastEntry(of('lost', 8990), promoting, rewinding)?.loss).toEqual({ bytes: 144, says });
 });
