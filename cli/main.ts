@@ -7,6 +7,7 @@ import { findJobByScriptName } from '../sites/paths.ts';
 import { declareCommandLine } from './command-line.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
+import { formatUsageError } from './usage-error.ts';
 
 /** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
 export async function main(): Promise<number> {
@@ -36,17 +37,4 @@ export async function main(): Promise<number> {
 function resolveArguments(name: string, args: readonly string[]): readonly string[] {
   const job = findJobByScriptName(basename(name));
   return job === undefined ? args : ['sites', job, ...args];
-}
-
-/** Commands that have subcommands, such as `cfha wal`. */
-const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
-
-/** Returns the message for an invalid command line, with the `--help` command to run. */
-function formatUsageError(message: string, args: readonly string[]): string {
-  const names = args.slice(0, commandGroups.includes(args[0]) ? 2 : 1).filter((word) => !word.startsWith('-'));
-  const unknown = names.find((name) => message === `Unknown argument: ${name}`);
-  const isIncomplete = message.startsWith('Not enough non-option arguments');
-  const problem = unknown === undefined ? message : `there is no command ${unknown}`;
-  const help = ['cfha', ...names.filter((name) => name !== unknown), '--help'].join(' ');
-  return `cfha: ${isIncomplete ? 'an argument is missing' : problem}\nTry ${help}.\n`;
 }

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
 import { convertIssueToProblems, formatProblem } from '../config-file/yaml-file.ts';
-import { readText } from '../host/files/disk.ts';
+import { isMissing, readText } from '../host/files/disk.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { parseJson } from '../json.ts';
 
@@ -98,13 +98,16 @@ export type JobSettings = z.infer<typeof jobSettingsSchema>;
 export type BackupSettings = z.infer<typeof backupSchema>;
 export type MaintenanceSettings = z.infer<typeof maintenanceSchema>;
 
+function describeUnreadableSettings(file: string): string {
+  return isMissing(file)
+    ? `this command runs on a node, and this host has no ${file}. From a workstation: ssh NODE cfha … If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
+    : `${file} cannot be read, or is not valid JSON. Run the command as root; cfha bootstrap REGION.yaml writes it again`;
+}
+
 /** Returns the settings in a file. Throws `OperationalError` if the file is missing or invalid. */
 export function readJobSettings(file: string): JobSettings {
   const value = parseJson(readText(file));
-  if (value === undefined)
-    throw new OperationalError(
-      `${file} is missing or is not valid JSON. Add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`,
-    );
+  if (value === undefined) throw new OperationalError(describeUnreadableSettings(file));
   const { data, error } = jobSettingsSchema.safeParse(value);
   if (data !== undefined) return data;
   throw new OperationalError(

@@ -37,14 +37,15 @@ const verdictCssClasses = {
   'not played': 'broken-verdict',
 } as const;
 
+function describeRecovery(healthyMs: number | undefined, brokenMs: number | undefined): string {
+  if (healthyMs === undefined) return 'not in time';
+  return brokenMs === undefined ? 'yes: nothing was broken' : `after ${((healthyMs - brokenMs) / 1000).toFixed(0)} s`;
+}
+
 function formatMeasurements(
   { measure, primaryAfter, healthyMs, brokenMs, phases }: DrillMeasurements,
   before: string,
 ): string {
-  const recovery =
-    healthyMs === undefined || brokenMs === undefined
-      ? 'not in time'
-      : `after ${((healthyMs - brokenMs) / 1000).toFixed(0)} s`;
   return formatTable([
     [
       'longest gap',
@@ -55,7 +56,7 @@ function formatMeasurements(
       `${String(measure.acknowledged)} acknowledged, ${String(measure.failed)} failed, ${String(measure.uncertain)} uncertain (${String(measure.uncertainKept)} of them are in the table), <b>${measure.lost === undefined ? 'unknown' : String(measure.lost)} lost</b>, ${String(measure.duplicated)} duplicated`,
     ],
     ['primary', escapeMarkup(`${before} → ${primaryAfter ?? 'none'}`)],
-    ['healthy without an administrator', recovery],
+    ['healthy without an administrator', describeRecovery(healthyMs, brokenMs)],
   ]);
 }
 

@@ -4,9 +4,11 @@ import { formatElement, escapeMarkup } from '../../lib/markup.ts';
 
 const svgWidth = 960;
 const marginLeft = 70;
-const marginRight = 20;
-const plotArea = { top: 46, height: 90 };
+/** Leaves room for the label of the last marker. */
+const marginRight = 80;
+const plotArea = { top: 0, height: 90 };
 const nodeRowHeight = 16;
+const labelRowHeight = 12;
 
 /** Converts a time, in ms since 1970, to an x coordinate. */
 type TimeScale = (ms: number) => number;
@@ -63,30 +65,28 @@ function drawTimeAxis({ measure, beganMs, brokenMs }: DrillMeasurements, x: Time
   });
 }
 
-/** Draws a vertical line for the failure and for each phase. The labels are placed at different heights, so that they do not overlap. */
-function drawPhases(played: DrillMeasurements, x: TimeScale): readonly string[] {
-  const broken = played.brokenMs === undefined ? [] : [{ phase: 'broken', atMs: played.brokenMs, evidence: '' }];
-  const healthy = played.healthyMs === undefined ? [] : [{ phase: 'healthy', atMs: played.healthyMs, evidence: '' }];
-  return [...broken, ...played.phases, ...healthy].flatMap(({ phase, atMs, evidence }, n) => {
+type Marker = { readonly phase: string; readonly atMs: number; readonly evidence: string };
+
+function listMarkers({ brokenMs, phases, healthyMs }: DrillMeasurements): readonly Marker[] {
+  const mark = (phase: string, atMs: number | undefined) => (atMs === undefined ? [] : [{ phase, atMs, evidence: '' }]);
+  return [...mark('broken', brokenMs), ...phases, ...mark('healthy', healthyMs)].toSorted((a, b) => a.atMs - b.atMs);
+}
+
+/** Draws a line and a label for each marker, as stairs above the bars. Each later line starts one row lower, so it crosses no label. */
+function drawMarkers(markers: readonly Marker[], x: TimeScale): readonly string[] {
+  return markers.flatMap(({ phase, atMs, evidence }, n) => {
     const at = roundToTenth(x(atMs));
-    const title = formatElement('title', {}, escapeMarkup(`${phase} ${evidence}`));
+    const top = plotArea.top - (markers.length - n) * labelRowHeight;
+    const line = {
+      class: phase === 'broken' ? 'broken' : 'phase',
+      x1: at,
+      x2: at,
+      y1: top,
+      y2: plotArea.top + plotArea.height,
+    };
     return [
-      formatElement(
-        'line',
-        {
-          class: phase === 'broken' ? 'broken' : 'phase',
-          x1: at,
-          x2: at,
-          y1: 14 + (n % 3) * 11,
-          y2: plotArea.top + plotArea.height,
-        },
-        title,
-      ),
-      // Near the right edge of the chart, the label is drawn on the left side of its line.
-      drawText([at > svgWidth - 80 ? at - 3 : at + 3, 22 + (n % 3) * 11], phase, {
-        class: 'small',
-        'text-anchor': at > svgWidth - 80 ? 'end' : 'start',
-      }),
+      formatElement('line', line, formatElement('title', {}, escapeMarkup(`${phase} ${evidence}`))),
+      drawText([at + 3, top + 9], phase, { class: 'small' }),
     ];
   });
 }
@@ -125,12 +125,14 @@ export function drawTimeline(played: DrillMeasurements, nodes: readonly string[]
     ((Math.min(Math.max(ms, beganMs), end) - beganMs) / Math.max(1, end - beganMs)) *
       (svgWidth - marginLeft - marginRight);
   const height = plotArea.top + plotArea.height + 30 + nodes.length * nodeRowHeight;
+  const markers = listMarkers(played);
+  const above = (markers.length + 1) * labelRowHeight;
   const label = `writes per second: longest gap ${measure.longestGap.toFixed(1)} s`;
   return formatElement(
     'svg',
     {
       xmlns: 'http://www.w3.org/2000/svg',
-      viewBox: `0 0 ${String(svgWidth)} ${String(height)}`,
+      viewBox: [0, -above, svgWidth, above + height].join(' '),
       role: 'img',
       'aria-label': label,
     },
@@ -142,6 +144,6 @@ export function drawTimeline(played: DrillMeasurements, nodes: readonly string[]
     ...drawWriteBars(played, x),
     ...drawTimeAxis(played, x),
     ...drawWritableSpans(played, nodes, x),
-    ...drawPhases(played, x),
+    ...drawMarkers(markers, x),
   );
 }

@@ -1,0 +1,24 @@
+// The message for an invalid command line.
+
+/** Commands that have subcommands, such as `cfha wal`. */
+const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
+
+/** Returns the message for an invalid command line, with the `--help` command to run. */
+export function formatUsageError(message: string, args: readonly string[]): string {
+  const names = args.slice(0, commandGroups.includes(args[0]) ? 2 : 1).filter((word) => !word.startsWith('-'));
+  const meant = /^Did you mean (\S+)\?$/.exec(message)?.[1];
+  if (meant !== undefined) return formatSuggestion(meant, args);
+  const unknown = names.find((name) => message === `Unknown argument: ${name}`);
+  const isIncomplete = message.startsWith('Not enough non-option arguments');
+  const problem = unknown === undefined ? message : `there is no command ${unknown}`;
+  const help = ['cfha', ...names.filter((name) => name !== unknown), '--help'].join(' ');
+  return `cfha: ${isIncomplete ? 'an argument is missing' : problem}\nTry ${help}.\n`;
+}
+
+/** `meant`: the command that is nearest to the first word which names no group of commands. */
+function formatSuggestion(meant: string, args: readonly string[]): string {
+  const words = args.filter((word) => !word.startsWith('-'));
+  const depth = commandGroups.includes(words[0]) ? (words[1] === 'archive' ? 2 : 1) : 0;
+  const command = ['cfha', ...words.slice(0, depth), meant].join(' ');
+  return `cfha: there is no command ${words[depth] ?? ''}. Did you mean ${meant}?\nTry ${command} --help.\n`;
+}

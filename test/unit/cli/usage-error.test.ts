@@ -1,0 +1,16 @@
+import { expect, it } from '@jest/globals';
+import { formatUsageError } from '../../../cli/usage-error.ts';
+import { readJobSettings } from '../../../lib/jobs/settings.ts';
+
+it.each([
+  ['stauts region.yaml', 'status'],
+  ['wal stauts', 'wal status'],
+  ['sites archive stauts', 'sites archive status'],
+])('cfha %s leads to the help of cfha %s', (typed, meant) =>
+  expect(formatUsageError('Did you mean status?', typed.split(' '))).toBe(
+    `cfha: there is no command stauts. Did you mean status?\nTry cfha ${meant} --help.\n`,
+  ),
+);
+
+it('a job on a workstation leads to a node', () =>
+  expect(() => readJobSettings('/nowhere/jobs.json')).toThrow(/^this command runs on a node.* ssh NODE cfha /));
