@@ -52,6 +52,13 @@ export function lacksWalSenders(postmaster: Process): boolean {
   return titles.length > 0 && !titles.some((title) => title.includes(': walsender ')) && isAlive(postmaster);
 }
 
+/** Returns the children that still wait for the first message of their client. They get a title only after that message. */
+export function listSilentConnections(postmaster: Process): readonly Process[] {
+  const inherited = isAlive(postmaster) ? readCommandLine(postmaster) : '';
+  if (inherited === '' || inherited.startsWith('postgres: ')) return [];
+  return listChildren(postmaster).filter((child) => readCommandLine(child) === inherited);
+}
+
 /** Returns the archiver process, and its child processes, which run archive_command; undefined if there is no archiver. */
 export function findArchiver(postmaster: Postmaster): { archiver: Process; commands: readonly Process[] } | undefined {
   const archiver = findChildByTitle('archiver', postmaster);

@@ -11,7 +11,7 @@ import {
   sendSignal,
 } from '../../host/processes/processes.ts';
 import type { Process, ServerIdentity } from '../../host/processes/processes.ts';
-import { listLeftoverCommands } from './children.ts';
+import { listLeftoverCommands, listSilentConnections } from './children.ts';
 
 export type ShutdownSchedule = {
   /** The time from the start of the shutdown until the immediate shutdown (SIGQUIT), in ms. */
@@ -40,8 +40,23 @@ export async function shutDown(
   server: ServerIdentity,
   schedule: ShutdownSchedule,
 ): Promise<ShutdownResult> {
-  const timer = setInterval(() => killHangingCommands(server), 500);
+  let silent: readonly Process[] = [];
+  const timer = setInterval(() => {
+    killHangingCommands(server);
+    silent = endSilentConnections(postmaster, silent);
+  }, 500);
   return escalateSignals(postmaster, server, schedule).finally(() => clearInterval(timer));
+}
+
+/**
+ * Ends the connections that were already silent at the last look (`before`), and returns all silent ones. A client that connects while the
+ * server starts or stops gets a process that only refuses it. Before PostgreSQL 18 no shutdown signals such a "dead-end" process, and each
+ * waits for it. If the virtual IP leaves before the client's first message, that wait lasts for authentication_timeout.
+ */
+function endSilentConnections(postmaster: Process, before: readonly Process[]): readonly Process[] {
+  const silent = listSilentConnections(postmaster);
+  for (const child of before) if (silent.some(({ pid }) => pid === child.pid)) sendSignal(child, 'SIGTERM');
+  return silent;
 }
 
 /**
