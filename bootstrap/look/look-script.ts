@@ -144,7 +144,12 @@ function listExtensionVariables(spec: RegionSpec, { version }: NodeLayout) {
 
 function listConnectionVariables(spec: RegionSpec) {
   const socket = listAgentParameters(spec)['socketdir'] ?? '';
-  return { port: String(spec.postgres.port), socket, vip: spec.vip?.address ?? '' };
+  return {
+    port: String(spec.postgres.port),
+    socket,
+    vip: spec.vip?.address ?? '',
+    repuser: spec.postgres.replication.user,
+  };
 }
 
 /**

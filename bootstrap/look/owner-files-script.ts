@@ -87,5 +87,6 @@ if [ -n "$pid" ] && [ "$(readlink "/proc/$pid/exe")" = "$(readlink -f "$bindir/p
 fi
 ${findMissingExtensionsScript}# By default libpq would repeat a refused connection in clear text.
 if [ -e "$certificate" ]; then sslmode=require; else sslmode=prefer; fi
-[ -n "$vip" ] && [ -e "$bindir/pg_isready" ] && as_user "$user" env PGSSLMODE="$sslmode" "$bindir/pg_isready" -q -t 3 -h "$vip" -p "$port" && echo 'vip answers'
+# The server logs a role that pg_hba.conf refuses, but not a client that leaves when it is asked for its password.
+[ -n "$vip" ] && [ -e "$bindir/pg_isready" ] && as_user "$user" env PGSSLMODE="$sslmode" PGPASSFILE=/nonexistent "$bindir/pg_isready" -q -t 3 -h "$vip" -p "$port" -U "$repuser" -d postgres && echo 'vip answers'
 `;
