@@ -73,13 +73,13 @@ export function createServerChecker({
     createStateAndWriteCheck(session, { testWriteValidMs, testWriteSql: selectTestWriteSql(target.user) }),
     getMonotonicMs,
   );
-  const probePostmaster = shareConcurrentCalls(() => probePostmaster(target, maxCheckMs), getMonotonicMs);
+  const askPostmaster = shareConcurrentCalls(() => probePostmaster(target, maxCheckMs), getMonotonicMs);
   const readGate = shareConcurrentCalls(gate, getMonotonicMs);
   const readRecords = () => ({ record: record?.(), siteRecord: siteRecord?.() });
   const find = async (): Promise<HealthCheckResult> => {
     const [queried, postmaster, open] = await Promise.all([
       querySession(limitMs),
-      probePostmaster(limitMs),
+      askPostmaster(limitMs),
       valueOrUndefined(readGate(limitMs)),
     ]);
     const own = { gateOpen: open !== undefined && 'value' in open && open.value, ...readRecords() };

@@ -5,6 +5,7 @@ import { formatHtmlReport, type ReportPage } from './report/html.ts';
 import { formatJunitReport } from './report/junit.ts';
 import type { VerificationResult } from './verification-result.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
+import { formatErrorMessage } from '../lib/host/system-error.ts';
 
 export type ReportPaths = { readonly junit: string | undefined; readonly html: string | undefined };
 
@@ -26,7 +27,7 @@ function writeReport(file: string, text: string, err: Terminal['err']): boolean 
     writeFileSync(resolve(file), text);
     return true;
   } catch (error) {
-    err(`cfha: ${file} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
+    err(`cfha: ${file} cannot be written: ${formatErrorMessage(error)}\n`);
     return false;
   }
 }
@@ -37,7 +38,7 @@ export function writeNewReport(file: string, content: Buffer, err: Terminal['err
     writeFileSync(resolve(file), content, { flag: 'wx', mode: 0o600 });
     return true;
   } catch (error) {
-    err(`cfha: ${file} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
+    err(`cfha: ${file} cannot be written: ${formatErrorMessage(error)}\n`);
     return false;
   }
 }

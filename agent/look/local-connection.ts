@@ -7,8 +7,6 @@ import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { PidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { disableNewerTimeouts } from '../../lib/postgres/client/session-settings.ts';
-import type { SessionFailure } from '../../lib/postgres/client/failure.ts';
-import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 
 /**
@@ -36,25 +34,6 @@ export function buildAgentConnectionTarget(
     // One query gets at most half of the remaining time, so that a second query is possible.
     timeoutMs: Math.max(500, Math.min(10_000, timeLeftMs(context) / 2)),
   };
-}
-
-const loopbackByWildcard: Readonly<Record<string, string>> = { '*': '127.0.0.1', '0.0.0.0': '127.0.0.1', '::': '::1' };
-
-/**
- * Returns a lockout if only the Unix socket is unusable: it was removed or its permissions were changed, and the server still answers over
- * TCP. Returns any other failure unchanged.
- */
-export async function checkForLostSocket(
-  failure: SessionFailure,
-  { host, port, timeoutMs }: ConnectionTarget,
-  pidFile: PidFile | undefined,
-): Promise<SessionFailure> {
-  const address = pidFile?.status === 'ready' ? pidFile.listenAddress : undefined;
-  const isUnusable = /^connect (ENOENT|ENOTDIR|EACCES|ECONNREFUSED) \//.test(failure.message);
-  if (address === undefined || !isUnusable) return failure;
-  const answer = await probePostmaster({ host: loopbackByWildcard[address] ?? address, port }, timeoutMs);
-  const message = `the socket file ${host}/.s.PGSQL.${port} is missing or not accessible`;
-  return answer === 'answers' ? { kind: 'refused', message, lockout: 'socket' } : failure;
 }
 
 /**

@@ -9,7 +9,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { queryCibArgv, parseCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
 import { lacksWalSenders, measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
 import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
-import type { SessionFailure } from '../../lib/postgres/client/failure.ts';
+import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
 import {
   serverStatusSql,
   serverStatusWithSlotsSql,
@@ -31,8 +31,9 @@ import { queryPeerDataStatus, mergeWithCachedCib } from './peer-records.ts';
 import { isSlotSyncEnabled } from '../rules/sync/logical-wait.ts';
 import { needsFreshMembership, needsPeerRecords } from '../rules/sync/record-proof.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
-import { buildAgentConnectionTarget, checkForLostSocket } from './local-connection.ts';
+import { buildAgentConnectionTarget } from './local-connection.ts';
 import type { StatusQueryResult, Snapshot } from '../snapshot.ts';
+import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
 
 /**
  * The copy of the CIB that the agent caches during one action. The action reads the CIB once, and applies its own attribute writes to this
@@ -83,8 +84,6 @@ function inspectWalSenders(
   const isRefused = session !== undefined && 'failure' in session && isKeptOut(session.failure);
   return isRefused && postmaster !== undefined ? { sendsNoWal: lacksWalSenders(postmaster) } : {};
 }
-
-const isKeptOut = ({ kind, lockout }: SessionFailure): boolean => kind === 'full' || lockout !== undefined;
 
 /** Returns how long restore_command has been running, for the actions that wait for recovery. */
 function measureRestoreCommandWait({ action }: ActionContext, postmaster: Process | undefined): number | undefined {

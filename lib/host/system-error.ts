@@ -50,9 +50,11 @@ export function describeSystemError(error: unknown): string | undefined {
   return `${describeSystemCause(found)}. ${remedy}`;
 }
 
-/** Returns the message of any error for an administrator. */
+/** Returns the message of any error for an administrator. A network error and an error that wraps another keep their own words. */
 export function formatErrorMessage(error: unknown): string {
-  return describeSystemError(error) ?? (error instanceof Error ? error.message : String(error));
+  const found = findSystemError(error);
+  const isOfFile = found !== undefined && found === error && !('address' in found);
+  return (isOfFile ? describeSystemError(error) : undefined) ?? (error instanceof Error ? error.message : String(error));
 }
 
 /** Returns the stack of an error, for the report of a defect. */

@@ -15,6 +15,7 @@ import { findNode, parseRegionView, type NodeView, type View } from '../pacemake
 import { queryCibArgv } from '../pacemaker/cib/state.ts';
 import { startConfinedLauncher, type ConfinedLauncher } from './confined-program.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
+import { formatErrorMessage } from '../host/system-error.ts';
 
 /** The context that a running job receives: settings, cluster state, and functions for output. */
 export type Job = {
@@ -56,7 +57,7 @@ export const publishScript = `while read -r name value; do
 done`;
 
 export const describeError = (error: unknown): string =>
-  cleanLine(error instanceof Error ? error.message : String(error), 1000);
+  cleanLine(formatErrorMessage(error), 1000);
 
 /** Returns the exit code of `work`; 1 after an error, which is printed; 130 after an interruption. */
 export async function runJob(

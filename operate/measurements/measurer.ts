@@ -2,6 +2,7 @@
 import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import type { WatcherContext } from '../watcher/region.ts';
 import type { Entry, Topic } from './topic.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 
 export type MeasureContext = Pick<WatcherContext, 'exec' | 'log' | 'signal'> &
   Awaited<ReturnType<WatcherContext['readRegion']>>;
@@ -43,7 +44,7 @@ export function startMeasuring(
       entry = { value: await measure(context), role };
       dueMs = readClockMs() + intervalMs;
     } catch (error) {
-      entry = { failure: error instanceof Error ? error.message : String(error) };
+      entry = { failure: formatErrorMessage(error) };
       dueMs = readClockMs() + Math.min(intervalMs, retryMs);
     }
     startedMs = undefined;

@@ -16,6 +16,7 @@ import { printRefusal, runAtSite, type ConfigOption } from '../site-command.ts';
 import { planMigration, planRelease, stepNames, surveySchema, type MigrationPlan, type Surveys } from './plan.ts';
 import { stepsByName, type MigratingSite } from './steps.ts';
 import { surveySite } from './survey.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 
 type MigrationTerminal = Terminal & { readonly root: boolean };
 type MigrationOptions = ConfigOption & Readonly<Record<'release' | 'plan' | 'yes' | 'json', boolean>>;
@@ -134,7 +135,7 @@ async function takePlannedSteps({ steps, problems }: MigrationPlan, here: Migrat
       else await stepsByName[step](here);
     }
   } catch (error) {
-    here.log(['ERROR', error instanceof Error ? error.message : String(error)]);
+    here.log(['ERROR', formatErrorMessage(error)]);
     here.log(['ERROR', unfinishedText]);
     return 1;
   }

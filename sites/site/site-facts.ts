@@ -1,10 +1,9 @@
 // Collects the facts for a site's decisions: the state of PostgreSQL on both sites, and whether the gate (a packet filter) admits clients.
 // The facts also include the voters' reports on which site may be the primary.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { exists, readText } from '../../lib/host/files/disk.ts';
+import { exists, isMissing, readText } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
-import type { PidFile } from '../../lib/postgres/server/pidfile.ts';
 import { serverStatusSql, readServerStatus, type ServerStatus } from '../../lib/postgres/server/queries.ts';
 import { query, type QueryResult, type ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
@@ -20,6 +19,8 @@ import { isRegion, listSiteHosts, type SiteHost } from '../config/site-hosts.ts'
 import { findOwnHost, getOtherSiteSpec, type Site } from '../config/site.ts';
 import { readState } from './saved-state.ts';
 import { selectHealthCheckTls } from '../config/tls.ts';
+import { checkForLostSocket } from '../../lib/postgres/client/lost-socket.ts';
+import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
 
 type OwnServerState = { readonly server: ServerState; readonly says?: ServerStatus };
 
@@ -31,16 +32,17 @@ export async function lookAtOwnServer(site: Site): Promise<OwnServerState> {
   if (target === undefined || file.status === 'starting' || file.status === 'stopping') return { server: 'starting' };
   const answer = await queryServerStatus(target);
   if ('says' in answer) return { server: answer.says.inRecovery ? 'standby' : 'primary', says: answer.says };
-  return { server: classifyConnectionFailure(answer.kind, file.status) };
+  return { server: classifyConnectionFailure(await checkForLostSocket(answer, target, file), site) };
 }
 
-function classifyConnectionFailure(kind: string, status: PidFile['status']): ServerState {
-  // PostgreSQL refused the connection because max_connections is reached. That refusal shows that PostgreSQL works.
-  if (kind === 'full') return status === 'standby' ? 'standby' : 'primary';
-  return kind === 'starting' ? 'starting' : 'hung';
+/** A server that refuses this session may still serve its clients, so a primary keeps its role. A standby is of no use without its LSN. */
+function classifyConnectionFailure(failure: SessionFailure, { spec, user }: Site): ServerState {
+  if (!isKeptOut(failure)) return failure.kind === 'starting' ? 'starting' : 'hung';
+  if (asServiceUser(user, () => isMissing(`${spec.postgres.data}/standby.signal`))) return 'primary';
+  return failure.kind === 'full' ? 'standby' : 'hung';
 }
 
-type StatusAnswer = { says: ServerStatus } | { kind: string; message: string };
+type StatusAnswer = { says: ServerStatus } | SessionFailure;
 
 async function queryServerStatus(target: ConnectionTarget): Promise<StatusAnswer> {
   const [answer] = await query(target, (rows) => (rows.length === 0 ? serverStatusSql : undefined));

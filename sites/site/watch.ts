@@ -17,6 +17,7 @@ import { isFailureCountDue, calculateNextLookMs, type LookResult } from '../rule
 import { decideSiteSteps } from '../rules/situations.ts';
 import type { Site } from '../config/site.ts';
 import { readStateChangedMs, readWakeRequestedMs } from './saved-state.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
 
 /**
  * Collects the facts once, decides, and takes the steps. `counted`: whether a failed check of the other site counts toward
@@ -145,7 +146,7 @@ function createRetentionUpdater(site: Site): () => void {
       .then(
         (line) => line && log(line),
         (error: unknown) =>
-          log(['WARNING', `WAL for the other site: ${error instanceof Error ? error.message : String(error)}`]),
+          log(['WARNING', `WAL for the other site: ${formatErrorMessage(error)}`]),
       )
       .finally(() => (isRunning = false));
   };

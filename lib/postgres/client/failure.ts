@@ -17,6 +17,9 @@ export type SessionFailure = {
   readonly lockout?: LockoutCause;
 };
 
+/** True if the server works, but gives this client no session. */
+export const isKeptOut = ({ kind, lockout }: SessionFailure): boolean => kind === 'full' || lockout !== undefined;
+
 /** Returns the SQLSTATE of an error that the server has sent; undefined for any other error. */
 export function readSqlState(error: unknown): string | undefined {
   const code = readErrorCode(error);

@@ -21,6 +21,7 @@ export type Fault = { readonly at: number } & (
       readonly node: Target;
       readonly ms: number;
     }
+  | { readonly kind: 'agent locked out'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'clean shutdown'; readonly node: Target; readonly ms: number }
   | {
       readonly kind: 'cut off' | 'cluster network cut';
@@ -42,7 +43,7 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
-  | { readonly kind: 'promotion fails' | 'agent locked out'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
 );
 
 export type FaultKind = Fault['kind'];
