@@ -34,6 +34,10 @@ export function hasCandidateNode(context: RuleArguments): boolean {
   return listOnlineScores(context).includes(candidateScore);
 }
 
+export function isCandidate(node: string, { snapshot, call }: RuleArguments): boolean {
+  return readAttribute(snapshot, call, { node, key: 'score' }) === candidateScore;
+}
+
 /** Returns true if an online node has the score 100 (candidate) or 1000 (elected). */
 export function hasPromotableNode(context: RuleArguments): boolean {
   return hasCandidateNode(context) || listOnlineScores(context).includes(electedScore);

@@ -12,6 +12,7 @@ import { hasRogueData, lockRogueData } from './election/timeline-record.ts';
 import { concludePromotion } from './election/promotion-intent.ts';
 import { calculateFastShutdownSeconds, prepareStandbyStart } from './start.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
+import { withdrawAsyncCandidates } from './sync/standby-record.ts';
 
 /** Returns the step that deletes the attribute `receiver-status`, because the WAL receiver ends with the server. */
 export function deleteReceiverStatus(snapshot: Snapshot, call: AgentCall): readonly Step[] {
@@ -37,6 +38,7 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
     ...before,
     ...concludePromotion({ snapshot, call }).steps,
     ...lockRogueData({ snapshot, call }),
+    ...withdrawAsyncCandidates({ snapshot, call }),
     ...banThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...deleteReceiverStatus(snapshot, call),

@@ -4,7 +4,7 @@ import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setAttribute, readAttribute } from '../attributes.ts';
-import { banPeer, setStandbyScore } from '../promotion-score.ts';
+import { banPeer, isCandidate, setStandbyScore } from '../promotion-score.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 
 /** Returns the attribute `status` for a standby with this data status; undefined if the attribute must not change. */
@@ -82,4 +82,19 @@ export function disqualifyPeers({ snapshot, call }: RuleArguments): readonly Ste
     ...setAttribute(snapshot, call, { node: peer, key: 'syncPoint', value: undefined }),
     ...setAttribute(snapshot, call, { node: peer, key: 'promoting', value: undefined }),
   ]);
+}
+
+/**
+ * Returns the steps that withdraw the candidates of asynchronous mode, after rep_mode has changed to sync. Pacemaker would promote such a
+ * standby, and its agent would refuse. A restart resets the score, but Pacemaker restarts no instance whose last action was a demotion.
+ * The record changes too, because a monitor with the former parameters may still hold an election there.
+ */
+export function withdrawAsyncCandidates({ snapshot, call }: RuleArguments): readonly Step[] {
+  const isAsync = (node: string) => readAttribute(snapshot, call, { node, key: 'dataStatus' }) === 'STREAMING|ASYNC';
+  return listPeers(call)
+    .filter((node) => call.parameters.rep_mode === 'sync' && isAsync(node) && isCandidate(node, { snapshot, call }))
+    .flatMap((node) => [
+      ...setAttribute(snapshot, call, { node, key: 'dataStatus', value: 'DISCONNECT' }),
+      ...banPeer(node, { snapshot, call }),
+    ]);
 }
