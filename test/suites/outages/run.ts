@@ -5,8 +5,11 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from './campaign/campaign.ts';
 import { hungStorageCases } from './cases/hung-storage.ts';
 import { readinessCases } from './cases/readiness.ts';
+import { lockoutCases } from './cases/lockouts.ts';
+import { plannedChangeCases } from './cases/planned-changes.ts';
+import { realCauseCases } from './cases/real-causes.ts';
 
-const knownCases: readonly RegionCase[] = [...hungStorageCases, ...readinessCases];
+const knownCases: readonly RegionCase[] = [...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 

@@ -158,3 +158,18 @@ describe('the timeline of a drill', () => {
     expect(Math.max(...xs)).toBeLessThanOrEqual(960);
   });
 });
+
+describe('a drill in the HTML report', () => {
+  const pageWith = (changes: Partial<DrillMeasurements>) => pageOf(someFindings({ drills: [{ ...crash, played: { ...played, ...changes } }] }), 'dc1');
+
+  it('is late only if the region did not become healthy', () => {
+    expect(pageWith({ brokenMs: undefined })).not.toContain('not in time');
+    expect(pageWith({ healthyMs: undefined })).toContain('not in time');
+  });
+
+  it('has a row for each of many markers at one time', () => {
+    const phases = [1, 2, 3, 4, 5].flatMap(() => played.phases.slice(0, 1));
+    const labels = pageWith({ phases }).matchAll(new RegExp(`<text [^>]* y="([^"]+)"[^>]*>${phases[0]?.phase ?? ''}<`, 'g'));
+    expect(new Set([...labels].map(([, y]) => y)).size).toBe(5);
+  });
+});
