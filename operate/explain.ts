@@ -87,7 +87,11 @@ export async function explainCommand(options: ExplainOptions, env: Environment, 
     options.facts
       ? `${formatDecisionFacts(snapshot, call)}\n`
       : formatResult(
-          { ...explanation, found: [...faults, ...explanation.found], failedFencings: await readBlockingFencings(call.resource, exec) },
+          {
+            ...explanation,
+            found: [...faults, ...explanation.found],
+            failedFencings: await readBlockingFencings(call.resource, exec),
+          },
           options,
           env,
         ),

@@ -4,7 +4,7 @@
 import { exit, exitAfter, waitOrFail, type Decision, type RuleArguments } from '../decision.ts';
 import { isReplicated, listPeers, type AgentCall } from '../invocation.ts';
 import type { Reason } from '../reasons.ts';
-import type { Snapshot } from '../snapshot.ts';
+import { findPromotedNode, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { readAttribute } from './attributes.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
@@ -68,7 +68,12 @@ function monitorStandby(because: Reason, context: RuleArguments): Decision {
 
 function monitorPrimary(because: Reason, context: RuleArguments): Decision {
   if (context.snapshot.cluster === undefined) return exit(context.call.probe ? 'generic' : 'promoted', because);
-  return rejectRogue(context) ?? restartOnRequest(context, 'primary') ?? recordStandbys(because, context);
+  const rejection = rejectRogue(context);
+  if (rejection !== undefined) return rejection;
+  // The server's timeline is unknown, so only Pacemaker's word lets this node write about the others.
+  if (findPromotedNode(context.snapshot) !== context.call.node)
+    return exitAfter('promoted', recordObstacle(because, context), because);
+  return restartOnRequest(context, 'primary') ?? recordStandbys(because, context);
 }
 
 function rejectRogue(context: RuleArguments): Decision | undefined {

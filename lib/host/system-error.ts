@@ -54,7 +54,9 @@ export function describeSystemError(error: unknown): string | undefined {
 export function formatErrorMessage(error: unknown): string {
   const found = findSystemError(error);
   const isOfFile = found !== undefined && found === error && !('address' in found);
-  return (isOfFile ? describeSystemError(error) : undefined) ?? (error instanceof Error ? error.message : String(error));
+  return (
+    (isOfFile ? describeSystemError(error) : undefined) ?? (error instanceof Error ? error.message : String(error))
+  );
 }
 
 /** Returns the stack of an error, for the report of a defect. */

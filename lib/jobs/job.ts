@@ -56,8 +56,7 @@ export const publishScript = `while read -r name value; do
   case $name in cfha-*) timeout 20 crm_attribute --node="$1" --lifetime=forever --name="$name" --update="$value" || exit ;; esac
 done`;
 
-export const describeError = (error: unknown): string =>
-  cleanLine(formatErrorMessage(error), 1000);
+export const describeError = (error: unknown): string => cleanLine(formatErrorMessage(error), 1000);
 
 /** Returns the exit code of `work`; 1 after an error, which is printed; 130 after an interruption. */
 export async function runJob(

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { readText } from '../../lib/host/files/disk.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { probeWithSslRequest } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import type { Topic } from '../measurements/topic.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
@@ -28,7 +28,7 @@ async function measure({ view, node }: MeasureContext): Promise<Reach> {
       .filter(({ name }) => !isSameNode(name, node))
       .map(async ({ name }) => {
         const host = nodes.find((one) => isSameNode(one.name, name))?.address ?? name;
-        return [name, await probeWithSslRequest({ host, port }, probeLimitMs)] as const;
+        return [name, await probePostmaster({ host, port }, probeLimitMs)] as const;
       }),
   );
   return { port, silent: Object.fromEntries(answers.filter(([, answer]) => answer !== 'answers')) };

@@ -145,8 +145,7 @@ function createRetentionUpdater(site: Site): () => void {
     updateRetentionSlot(site)
       .then(
         (line) => line && log(line),
-        (error: unknown) =>
-          log(['WARNING', `WAL for the other site: ${formatErrorMessage(error)}`]),
+        (error: unknown) => log(['WARNING', `WAL for the other site: ${formatErrorMessage(error)}`]),
       )
       .finally(() => (isRunning = false));
   };

@@ -80,8 +80,8 @@ function describeRogueCauseInCib(context: RuleArguments): string | undefined {
   const { snapshot, call } = context;
   const isRecordedPrimary =
     findNode(snapshot, call.node)?.role === 'Promoted' || readDataStatus(call.node, context) === 'LATEST';
-  const hasRecord = readDataStatus(call.node, context) !== undefined;
-  if (hasRecord && !isRecordedPrimary) return 'no promotion of this node is recorded';
+  const isProbeWithRecord = call.probe && readDataStatus(call.node, context) !== undefined;
+  if (isProbeWithRecord && !isRecordedPrimary) return 'no promotion of this node is recorded';
   return promoted === undefined || isRecordedPrimary ? undefined : `${promoted} is the primary`;
 }
 

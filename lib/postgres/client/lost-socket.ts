@@ -22,4 +22,3 @@ export async function checkForLostSocket(
   const message = `the socket file ${host}/.s.PGSQL.${port} is missing or not accessible`;
   return answer === 'answers' ? { kind: 'refused', message, lockout: 'socket' } : failure;
 }
-

@@ -160,7 +160,8 @@ describe('the timeline of a drill', () => {
 });
 
 describe('a drill in the HTML report', () => {
-  const pageWith = (changes: Partial<DrillMeasurements>) => pageOf(someFindings({ drills: [{ ...crash, played: { ...played, ...changes } }] }), 'dc1');
+  const pageWith = (changes: Partial<DrillMeasurements>) =>
+    pageOf(someFindings({ drills: [{ ...crash, played: { ...played, ...changes } }] }), 'dc1');
 
   it('is late only if the region did not become healthy', () => {
     expect(pageWith({ brokenMs: undefined })).not.toContain('not in time');
@@ -169,7 +170,9 @@ describe('a drill in the HTML report', () => {
 
   it('has a row for each of many markers at one time', () => {
     const phases = [1, 2, 3, 4, 5].flatMap(() => played.phases.slice(0, 1));
-    const labels = pageWith({ phases }).matchAll(new RegExp(`<text [^>]* y="([^"]+)"[^>]*>${phases[0]?.phase ?? ''}<`, 'g'));
+    const labels = pageWith({ phases }).matchAll(
+      new RegExp(`<text [^>]* y="([^"]+)"[^>]*>${phases[0]?.phase ?? ''}<`, 'g'),
+    );
     expect(new Set([...labels].map(([, y]) => y)).size).toBe(5);
   });
 });

@@ -7,7 +7,11 @@ import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
 import { expect, untilFits } from '../../../harness/waiting.ts';
 
 const setLocalMethod = (stage: Stage, node: string, method: string) =>
-  shell(stage, node, `cd ${stage.paths.data}; sed -i -E 's/^(local all postgres) [^ ]+/\\1 ${method}/' pg_hba.conf; kill -HUP "$(head -n 1 postmaster.pid)"`);
+  shell(
+    stage,
+    node,
+    `cd ${stage.paths.data}; sed -i -E 's/^(local all postgres) [^ ]+/\\1 ${method}/' pg_hba.conf; kill -HUP "$(head -n 1 postmaster.pid)"`,
+  );
 
 /** Waits until the status on every node names the cause on `locked`, and returns the last status. */
 async function untilNamed(stage: Stage, locked: string, cause: string): Promise<string> {
@@ -46,7 +50,11 @@ async function loseStandby(stage: Stage): Promise<void> {
   await setLocalMethod(stage, primary, 'reject');
   await untilNamed(stage, primary, 'pg_hba.conf');
   await stage.must(primary, ['cfha', 'standby', stage.otherThan(primary), '--yes']);
-  const { acknowledged } = await untilFits('a commit', () => stage.client(2).report, (report) => report.acknowledged > 0);
+  const { acknowledged } = await untilFits(
+    'a commit',
+    () => stage.client(2).report,
+    (report) => report.acknowledged > 0,
+  );
   stage.say(`     ${acknowledged} commits without the standby`);
   await setLocalMethod(stage, primary, 'peer');
   await stage.must(primary, ['cfha', 'unstandby', stage.otherThan(primary), '--yes']);
@@ -55,7 +63,20 @@ async function loseStandby(stage: Stage): Promise<void> {
 const common = { level: 'full', ends: 'as it began' } as const;
 
 export const lockoutCases: readonly RegionCase[] = [
-  { ...common, name: 'lockout: pg_hba.conf asks both agents for a password, and no server stops', play: (stage) => whileUndisturbed(stage, 'pg_hba.conf', () => lockOutOfAll(stage)) },
-  { ...common, name: 'lockout: the directory of the socket is removed, and cfha restart brings it back', play: async (stage) => void (await whileWriting(stage, 'sockets', () => removeSockets(stage))) },
-  { ...common, name: 'lockout: commits do not wait for a synchronous standby that has stopped', labels: ['data-safety'], play: async (stage) => void (await whileWriting(stage, 'the standby stops', () => loseStandby(stage))) },
+  {
+    ...common,
+    name: 'lockout: pg_hba.conf asks both agents for a password, and no server stops',
+    play: (stage) => whileUndisturbed(stage, 'pg_hba.conf', () => lockOutOfAll(stage)),
+  },
+  {
+    ...common,
+    name: 'lockout: the directory of the socket is removed, and cfha restart brings it back',
+    play: async (stage) => void (await whileWriting(stage, 'sockets', () => removeSockets(stage))),
+  },
+  {
+    ...common,
+    name: 'lockout: commits do not wait for a synchronous standby that has stopped',
+    labels: ['data-safety'],
+    play: async (stage) => void (await whileWriting(stage, 'the standby stops', () => loseStandby(stage))),
+  },
 ];

@@ -33,7 +33,14 @@ time.sleep(600)`;
 
 async function stopAll(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
-  await stage.must(primary, ['systemd-run', '--unit=silent', 'python3', '-c', silentClientsProgram, `${stage.paths.data}/postmaster.pid`]);
+  await stage.must(primary, [
+    'systemd-run',
+    '--unit=silent',
+    'python3',
+    '-c',
+    silentClientsProgram,
+    `${stage.paths.data}/postmaster.pid`,
+  ]);
   const began = performance.now();
   await pcs(stage, primary, 'cluster', 'stop', '--all');
   stage.say(`     the stop took ${((performance.now() - began) / 1000).toFixed(1)} s`);
@@ -42,7 +49,8 @@ async function stopAll(stage: Stage): Promise<void> {
   await untilHealthy(stage, 240);
 }
 
-const withAsyncMode = (stage: Stage): Stage => withRegionFile(stage, 'async.yaml', stage.region.text.replace('mode: sync', 'mode: async'));
+const withAsyncMode = (stage: Stage): Stage =>
+  withRegionFile(stage, 'async.yaml', stage.region.text.replace('mode: sync', 'mode: async'));
 
 /** After a switchover the standby's last action is a demotion, and Pacemaker does not restart it for a changed parameter. */
 async function changeModes(stage: Stage): Promise<void> {
@@ -60,7 +68,11 @@ async function nameUnloggedTables(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
   const standby = stage.otherThan(primary);
   await sql(stage, primary, 'create database \\"a=b c\\"');
-  await shell(stage, primary, `cd /; PGDATABASE='a=b c' runuser -u postgres -- psql -c 'create unlogged table carts as select 1'`);
+  await shell(
+    stage,
+    primary,
+    `cd /; PGDATABASE='a=b c' runuser -u postgres -- psql -c 'create unlogged table carts as select 1'`,
+  );
   await sql(stage, primary, 'create unlogged table sessions as select 1; create unlogged table unused (n serial)');
   await stage.must(primary, ['cfha', 'restart', primary, '--yes']);
   expect((await sql(stage, primary, 'table sessions')).trim() === '1', 'a restart in place has emptied the table');
@@ -90,7 +102,20 @@ async function nameUnloggedTables(stage: Stage): Promise<void> {
 const common = { level: 'full', ends: 'as it began' } as const;
 
 export const plannedChangeCases: readonly RegionCase[] = [
-  { ...common, name: 'planned: pcs cluster stop --all under reconnecting and silent clients', play: (stage) => expectNoFailure(stage, 'stop --all', () => stopAll(stage)) },
-  { ...common, name: 'planned: from sync to async and back', play: (stage) => expectNoFailure(stage, 'two changes of the mode', () => changeModes(stage)) },
-  { ...common, name: 'planned: each command that moves the primary names the unlogged tables', labels: ['data-safety'], play: nameUnloggedTables },
+  {
+    ...common,
+    name: 'planned: pcs cluster stop --all under reconnecting and silent clients',
+    play: (stage) => expectNoFailure(stage, 'stop --all', () => stopAll(stage)),
+  },
+  {
+    ...common,
+    name: 'planned: from sync to async and back',
+    play: (stage) => expectNoFailure(stage, 'two changes of the mode', () => changeModes(stage)),
+  },
+  {
+    ...common,
+    name: 'planned: each command that moves the primary names the unlogged tables',
+    labels: ['data-safety'],
+    play: nameUnloggedTables,
+  },
 ];

@@ -32,20 +32,30 @@ async function startOnReadOnlyDisk(stage: Stage): Promise<void> {
 
 /** Writes a mark to the log of a server, and returns the log up to that mark. */
 async function readLogUntil(stage: Stage, node: string, mark: string): Promise<string> {
-  await sql(stage, node, `set log_min_error_statement = panic; set log_error_verbosity = terse; do 'begin raise log ''${mark}''; end'`);
+  await sql(
+    stage,
+    node,
+    `set log_min_error_statement = panic; set log_error_verbosity = terse; do 'begin raise log ''${mark}''; end'`,
+  );
   const read = () => shell(stage, node, `cd ${stage.paths.data}/log; ls -tr | xargs cat`);
   return untilFits('the mark in the log', read, (log) => log.includes(mark));
 }
 
 /** What an idle server logs by itself. */
-const ownLinePattern = /(checkpoint|restartpoint) (starting|complete)|recovery restart point|Last completed transaction/;
+const ownLinePattern =
+  /(checkpoint|restartpoint) (starting|complete)|recovery restart point|Last completed transaction/;
 
 async function runEveryProbe(stage: Stage): Promise<void> {
   for (const node of stage.nodes) {
     // A restart makes the services repeat their rare measurements too.
     await stage.must(node, ['systemctl', 'try-restart', 'cfha-*.service']);
-    await untilFits('a healthy status', () => stage.on(node, ['cfha', 'status']), ({ code }) => code === 0);
-    for (const command of ['explain', 'check writable', 'check failover', 'history']) await shell(stage, node, `cfha ${command}`);
+    await untilFits(
+      'a healthy status',
+      () => stage.on(node, ['cfha', 'status']),
+      ({ code }) => code === 0,
+    );
+    for (const command of ['explain', 'check writable', 'check failover', 'history'])
+      await shell(stage, node, `cfha ${command}`);
     for (const path of ['/primary', '/status', '/metrics']) await getPath(stage, node, path);
   }
   for (const command of [['status'], ['diagnose'], ['verify', '--static'], ['bootstrap']]) {
@@ -55,17 +65,32 @@ async function runEveryProbe(stage: Stage): Promise<void> {
 }
 
 async function expectQuietLogs(plain: Stage): Promise<void> {
-  const stage = withRegionFile(plain, 'quiet.yaml', `${withTls(plain).region.text}monitoring: { allow: [10.77.0.0/24] }\n`);
+  const stage = withRegionFile(
+    plain,
+    'quiet.yaml',
+    `${withTls(plain).region.text}monitoring: { allow: [10.77.0.0/24] }\n`,
+  );
   await expectBootstrap(stage, 0, '--restart');
   for (const node of stage.nodes) await readLogUntil(stage, node, 'probes begin');
   await runEveryProbe(stage);
   const logs = await Promise.all(stage.nodes.map((node) => readLogUntil(stage, node, 'probes end')));
-  const lines = logs.flatMap((log) => log.slice(log.indexOf('probes begin'), log.indexOf('probes end')).split('\n').slice(1, -1));
+  const lines = logs.flatMap((log) =>
+    log.slice(log.indexOf('probes begin'), log.indexOf('probes end')).split('\n').slice(1, -1),
+  );
   const noise = lines.filter((line) => !ownLinePattern.test(line));
   expect(noise.length === 0, `the servers have logged:\n${noise.join('\n')}`);
 }
 
 export const realCauseCases: readonly RegionCase[] = [
-  { name: 'cause: a read-only file system is named, and cfha explain changes nothing', level: 'sampled', ends: 'as it began', play: startOnReadOnlyDisk },
-  { name: 'cause: with TLS and monitoring, no probe writes to the log of PostgreSQL', level: 'full', play: expectQuietLogs },
+  {
+    name: 'cause: a read-only file system is named, and cfha explain changes nothing',
+    level: 'sampled',
+    ends: 'as it began',
+    play: startOnReadOnlyDisk,
+  },
+  {
+    name: 'cause: with TLS and monitoring, no probe writes to the log of PostgreSQL',
+    level: 'full',
+    play: expectQuietLogs,
+  },
 ];

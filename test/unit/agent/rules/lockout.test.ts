@@ -6,13 +6,19 @@ import { describeStep } from '../../../../agent/steps.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
 import { aCall, aNode, aPrimary, aSnapshotOfEachState, history, streaming } from '../pretend-region.ts';
 
-const primary = (name: string) => aNode(name, { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history }, { role: 'Promoted' });
-const standby = (name: string, values = {}, state = {}) => aNode(name, { score: '100', dataStatus: 'STREAMING|SYNC', ...values }, state);
+const primary = (name: string) =>
+  aNode(name, { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history }, { role: 'Promoted' });
+const standby = (name: string, values = {}, state = {}) =>
+  aNode(name, { score: '100', dataStatus: 'STREAMING|SYNC', ...values }, state);
 const sync = aCall({ rep_mode: 'sync' });
 const probe = aCall({}, { OCF_RESKEY_CRM_meta_interval: '0' });
 const out = ['set dataStatus of db2 to DISCONNECT', 'set score of db2 to -INFINITY'];
 
-function inRegion(state: 'locked' | 'full' | 'primary', nodes: readonly ClusterNode[], changes: Partial<Snapshot> = {}): Snapshot {
+function inRegion(
+  state: 'locked' | 'full' | 'primary',
+  nodes: readonly ClusterNode[],
+  changes: Partial<Snapshot> = {},
+): Snapshot {
   const cluster = { nodes: Object.fromEntries(nodes.map((node) => [node.name, node])), quorate: true, fencing: true };
   return { ...aSnapshotOfEachState[state], cluster, ...changes };
 }
@@ -25,8 +31,12 @@ function monitor(snapshot: Snapshot, call = aCall()) {
   return { then, code: because?.code, steps: all.filter((step) => !isRecord(step)), isRecorded: all.some(isRecord) };
 }
 
-describe.each([['locked', 'LOGIN_REFUSED'], ['full', 'FULL']] as const)('a %s server', (state, code) => {
-  const beside = (peer: ClusterNode, changes: Partial<Snapshot> = {}) => inRegion(state, [primary('db1'), peer], { syncNames: ['db2'], sendsNoWal: false, ...changes });
+describe.each([
+  ['locked', 'LOGIN_REFUSED'],
+  ['full', 'FULL'],
+] as const)('a %s server', (state, code) => {
+  const beside = (peer: ClusterNode, changes: Partial<Snapshot> = {}) =>
+    inRegion(state, [primary('db1'), peer], { syncNames: ['db2'], sendsNoWal: false, ...changes });
 
   it('stays the primary, and leaves a standby that may stream as it is', () =>
     expect(monitor(beside(standby('db2')), sync)).toEqual({ then: 'promoted', code, steps: [], isRecorded: true }));
@@ -36,18 +46,35 @@ describe.each([['locked', 'LOGIN_REFUSED'], ['full', 'FULL']] as const)('a %s se
 
   it('is a rogue beside the promoted node only if it runs as a primary', () => {
     const nodes = [standby('db1'), primary('db2')];
-    expect(monitor(inRegion(state, nodes))).toMatchObject({ then: 'generic', code: 'ROGUE_PRIMARY', steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'] });
-    expect(monitor(inRegion(state, nodes, { standbySignal: true }))).toMatchObject({ then: 'success', code, isRecorded: true });
+    expect(monitor(inRegion(state, nodes))).toMatchObject({
+      then: 'generic',
+      code: 'ROGUE_PRIMARY',
+      steps: ['set score of db1 to -INFINITY', 'write PGSQL.lock'],
+    });
+    expect(monitor(inRegion(state, nodes, { standbySignal: true }))).toMatchObject({
+      then: 'success',
+      code,
+      isRecorded: true,
+    });
   });
 
   it('goes alone only when the absent standby has its record', () => {
-    expect(monitor(beside(standby('db2'), { sendsNoWal: true }), sync)).toMatchObject({ steps: out, then: 'look again' });
+    expect(monitor(beside(standby('db2'), { sendsNoWal: true }), sync)).toMatchObject({
+      steps: out,
+      then: 'look again',
+    });
     const stopped = standby('db2', { dataStatus: 'DISCONNECT', score: '-INFINITY', status: 'STOP' });
     expect(monitor(beside(stopped), sync).steps).not.toContain('write rep_mode.conf');
-    expect(monitor(beside(stopped, { peerRecords: { db2: { db2: 'DISCONNECT' } } }), sync).steps).toEqual(['write rep_mode.conf', 'reload server']);
+    expect(monitor(beside(stopped, { peerRecords: { db2: { db2: 'DISCONNECT' } } }), sync).steps).toEqual([
+      'write rep_mode.conf',
+      'reload server',
+    ]);
   });
 
-  it.each([['member', false], ['down', true]])('with a lost standby that is expected as %s goes alone: %s', (expected, isAlone) => {
+  it.each([
+    ['member', false],
+    ['down', true],
+  ])('with a lost standby that is expected as %s goes alone: %s', (expected, isAlone) => {
     const lost = standby('db2', {}, { online: false, inMembership: false, expected });
     expect(monitor(beside(lost, { sendsNoWal: true }), sync).steps.includes('write rep_mode.conf')).toBe(isAlone);
   });
@@ -57,21 +84,32 @@ describe.each([['locked', 'LOGIN_REFUSED'], ['full', 'FULL']] as const)('a %s se
 });
 
 it('no standby stays promotable if the limit of its lag cannot be checked', () =>
-  expect(monitor(inRegion('locked', [primary('db1'), standby('db2')]), aCall({ maximum_lag_on_failover: '1000' })).steps).toEqual(out));
+  expect(
+    monitor(inRegion('locked', [primary('db1'), standby('db2')]), aCall({ maximum_lag_on_failover: '1000' })).steps,
+  ).toEqual(out));
 
 it('a locked standby leaves the election, and its primary does not make it a candidate', () => {
-  expect(monitor(inRegion('locked', [standby('db1', { xlogLoc: '01' })], { standbySignal: true })).steps).toEqual(['set score of db1 to -INFINITY', 'delete xlogLoc of db1']);
-  const session = { answer: aPrimary({ senders: [streaming('db2')] }) };
+  expect(monitor(inRegion('locked', [standby('db1', { xlogLoc: '01' })], { standbySignal: true })).steps).toEqual([
+    'set score of db1 to -INFINITY',
+    'delete xlogLoc of db1',
+  ]);
+  const session = { answer: aPrimary({ senders: [streaming] }) };
   const nodes = [primary('db1'), standby('db2', { obstacle: 'LOGIN_REFUSED: no' })];
   expect(monitor(inRegion('primary', nodes, { session })).steps).toContain('set score of db2 to -INFINITY');
 });
 
 it('a probe fails only in a region that this agent has never run, so that a migration returns', () => {
   expect(monitor(inRegion('locked', [primary('db1')]), probe).then).toBe('promoted');
-  expect(monitor(inRegion('locked', [aNode('db1', { dataStatus: 'LATEST' })]), probe)).toMatchObject({ then: 'generic', code: 'LOGIN_REFUSED' });
+  expect(monitor(inRegion('locked', [aNode('db1', { dataStatus: 'LATEST' })]), probe)).toMatchObject({
+    then: 'generic',
+    code: 'LOGIN_REFUSED',
+  });
 });
 
-it.each([['sync', out], ['async', []]])('a demotion in mode %s changes an asynchronous candidate by %j', (mode, expected) => {
+it.each([
+  ['sync', out],
+  ['async', []],
+])('a demotion in mode %s changes an asynchronous candidate by %j', (mode, expected) => {
   const snapshot = inRegion('primary', [primary('db1'), standby('db2', { dataStatus: 'STREAMING|ASYNC' })]);
   const steps = decide('demote', snapshot, aCall({ rep_mode: mode })).steps.map(describeStep);
   expect(steps.filter((step) => step.includes('db2'))).toEqual(expected);

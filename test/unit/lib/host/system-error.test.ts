@@ -20,8 +20,12 @@ it.each([
 ])('%s is no defect, in the agent or in a command', (code, errno, cause) => {
   const error = Object.assign(new Error(`${code}: its own words, open`), { code, errno, syscall: 'open', path });
   const { exit, because = { code: 'USAGE' } } = convertErrorToResult(error);
-  expect(formatActionResult({ exit, because })).toMatch(new RegExp(`ocf-exit-reason:\\[OS_ERROR\\] .*${cause}.*${path}`));
-  expect(formatUnhandledError(new Error('wrapped', { cause: error }))).toMatch(new RegExp(`^[^:]*${cause}.*${path}\\)\\. \\w.*\\n$`));
+  expect(formatActionResult({ exit, because })).toMatch(
+    new RegExp(`ocf-exit-reason:\\[OS_ERROR\\] .*${cause}.*${path}`),
+  );
+  expect(formatUnhandledError(new Error('wrapped', { cause: error }))).toMatch(
+    new RegExp(`^[^:]*${cause}.*${path}\\)\\. \\w.*\\n$`),
+  );
 });
 
 it('any other error is a defect', () => {
@@ -31,7 +35,11 @@ it('any other error is a defect', () => {
 });
 
 it('a failed write gets its path', () =>
-  expect(() => withErrorPath(path, () => writeFileSync('/dev/full', 'x'))).toThrow(expect.objectContaining({ code: 'ENOSPC', path })));
+  expect(() => withErrorPath(path, () => writeFileSync('/dev/full', 'x'))).toThrow(
+    expect.objectContaining({ code: 'ENOSPC', path }),
+  ));
 
 it('a program that the kernel does not start is not called missing', async () =>
-  expect((await createSpawnExec()({ argv: ['true', 'x'.repeat(3_000_000)] })).failure).toMatch(/^not started: .*E2BIG/));
+  expect((await createSpawnExec()({ argv: ['true', 'x'.repeat(3_000_000)] })).failure).toMatch(
+    /^not started: .*E2BIG/,
+  ));

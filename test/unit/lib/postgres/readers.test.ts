@@ -11,6 +11,7 @@ describe('postmaster.pid', () => {
   it('is read line by line', () => {
     expect(parsePidFile(whole)).toEqual({
       pid: 4711,
+      listenAddress: '*',
       dataDirectory: '/var/lib/pgsql/data',
       startedAt: 1790000000,
       port: 5432,

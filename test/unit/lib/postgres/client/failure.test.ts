@@ -20,7 +20,7 @@ describe('the failure of a session', () => {
     ['42501', 'timeout expired', 'failed'],
     ['P0001', 'Connection terminated unexpectedly', 'failed'],
   ])('is recognised by SQLSTATE %s in any language: %s', (code, message, kind) => {
-    expect(describeSessionFailure(fromServer(code, message))).toEqual({ kind, message });
+    expect(describeSessionFailure(fromServer(code, message))).toMatchObject({ kind, message });
   });
 
   it.each([
@@ -31,7 +31,7 @@ describe('the failure of a session', () => {
     [new Error('Query read timeout'), 'hung'],
     [new Error('Connection terminated unexpectedly'), 'hung'],
     [new InvalidServerDataError('the server sent more than 16 bytes'), 'failed'],
-    [new Error('SASL: SCRAM-SERVER-FIRST-MESSAGE: client password must be a string'), 'failed'],
+    [new Error('SASL: SCRAM-SERVER-FIRST-MESSAGE: client password must be a string'), 'refused'],
   ])('is recognised by the error of the system or of pg: %s', (error, kind) => {
     expect(describeSessionFailure(error).kind).toBe(kind);
     expect(readSqlState(error)).toBeUndefined();
@@ -43,3 +43,14 @@ describe('the failure of a session', () => {
     expect(message.length).toBeLessThanOrEqual(500);
   });
 });
+
+it.each([
+  ['58P01', 'dfmgr.c', 'could not access file "pg_x/gone"', 'settings'],
+  ['42501', 'aclchk.c', 'permission denied for function pg_control_system', 'privilege'],
+  ['58P01', 'relmapper.c', 'could not open file "global/pg_filenode.map"', undefined],
+  ['42501', 'md.c', 'konnte Datei »base/5/1259« nicht öffnen: Read-only file system', undefined],
+  ['XX001', 'bufmgr.c', 'invalid page', undefined],
+  ['57P03', 'postmaster.c', 'the database system is starting up', undefined],
+])('%s from %s (%s) is a lockout by: %s', (code, file, message, lockout) =>
+  expect(describeSessionFailure(Object.assign(fromServer(code, message), { file })).lockout).toBe(lockout),
+);
