@@ -1,44 +1,12 @@
 // Two servers and a third machine whose vote decides: a quorum device, its host prepared as the message says.
-import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { exposed, placesWith, secretsOf, watchCommandLines } from '../../../harness/bootstrap/secrets.ts';
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
+import { hacluster, prepareQuorumHost, splitOffThirdMachine, withQuorumDevice } from '../../../harness/region/kinds/quorum-device.ts';
 import { primaryOf } from '../../../harness/region/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
-import { addressOf } from '../../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { replaceNode } from './replacement.ts';
-
-const hacluster = randomBytes(18).toString('base64url');
-
-/** The stage with the first two machines as its nodes; the third one is outside of the region. */
-function pairOf(stage: Stage): Readonly<{ pair: Stage; third: string }> {
-  const [first, second, third = ''] = stage.nodes;
-  const text = stage.region.text
-    .replace(new RegExp(` {2}- \\{ name: ${third}.*\n`), '')
-    .replace(new RegExp(`, ${third}: [^ ]*`), '')
-    .replace(
-      'fencing:\n',
-      `packages: install
-quorum: { host: ${third}, address: ${addressOf(third)}, password: { file: hacluster.password } }
-fencing:\n`,
-    )
-    .replace('postgres:\n', 'postgres:\n  version: 15\n');
-  const path = join(stage.region.folder, 'quorum.yaml');
-  writeFileSync(path, text);
-  writeFileSync(join(stage.region.folder, 'hacluster.password'), `${hacluster}\n`, { mode: 0o600 });
-  const region = { ...stage.region, path, text };
-  const bootstrap = (...more: readonly string[]) => stage.on('admin', [stage.cfha, 'bootstrap', path, ...more]);
-  return { pair: { ...stage, nodes: [first, second], region, bootstrap }, third };
-}
-
-const install = `export DEBIAN_FRONTEND=noninteractive
-apt-get -q update; apt-get -q -y --no-install-recommends install corosync-qnetd`;
-
-/** What QUORUM_CLOSED says is to be done there; the package of Debian has set the device up. */
-const prepare = 'pcs qdevice enable net; pcs qdevice start net';
 
 /** How many votes the cluster has, and which are given, as Corosync says. */
 async function votes({ nodes: [first], must }: Stage): Promise<string> {
@@ -84,15 +52,14 @@ async function lives(pair: Stage, third: string): Promise<void> {
 
 async function play(stage: Stage): Promise<void> {
   await begin(stage, 'bare');
-  const { pair, third } = pairOf(stage);
+  const { pair, third } = withQuorumDevice(splitOffThirdMachine(stage));
   for (const node of stage.nodes) await offered(stage, node, ['corosync-qdevice', 'corosync-qnetd']);
   const closed = await pair.bootstrap();
   expect(
     closed.code === 2 && closed.stderr.includes('QUORUM_CLOSED'),
     `not refused:\n${closed.stdout}${closed.stderr}`,
   );
-  await stage.must(third, ['sh', '-euc', `${install}\n${prepare}`], { timeoutMs: 300_000 });
-  await stage.must(third, ['chpasswd'], { input: `hacluster:${hacluster}\n` });
+  await prepareQuorumHost(stage, third);
 
   const secrets = [...secretsOf(pair), hacluster];
   const watch = watchCommandLines(secrets);
