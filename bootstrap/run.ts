@@ -10,7 +10,14 @@ import {
   testSettings,
   measureClockOffsets,
 } from './look/preflight-scripts.ts';
-import { printDrift, reportOutcome, findUnreachedGoals, printPlan, type ExitCode } from './apply/run-result.ts';
+import {
+  printDrift,
+  reportOutcome,
+  findDriftedGoals,
+  findUnreachedGoals,
+  printPlan,
+  type ExitCode,
+} from './apply/run-result.ts';
 import type { Facts } from './look/facts.ts';
 import {
   listNodeDifferenceFindings,
@@ -210,7 +217,7 @@ export async function runPreflightAndGoals<F extends Facts>(
   const findings = classifyFindings([...before, ...(await steps.collectFindings(facts))], accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
-    return printDrift(run, findUnreachedGoals(steps.listGoals(context), facts), findings.blocking);
+    return printDrift(run, findDriftedGoals(steps.listGoals(context), facts), findings.blocking);
   }
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);

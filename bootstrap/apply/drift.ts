@@ -3,7 +3,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
-import { findUnreachedGoals } from './run-result.ts';
+import { findDriftedGoals } from './run-result.ts';
 import type { CfhaExecutable } from '../context.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { listGoals } from '../plan/plan.ts';
@@ -35,7 +35,7 @@ export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<r
   try {
     const seen = await createSideEffects(run, names).collectFacts();
     if ('lost' in seen) return undefined;
-    return findUnreachedGoals(listGoals(context), seen.facts)
+    return findDriftedGoals(listGoals(context), seen.facts)
       .filter(({ goal }) => given.executable !== undefined || goal.id !== 'nodes/executable')
       .flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
   } catch (error) {

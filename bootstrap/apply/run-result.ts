@@ -38,6 +38,11 @@ export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): Unre
     .filter(({ lacks }) => lacks.length > 0);
 }
 
+/** Returns the unreached goals that count as drift. */
+export function findDriftedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
+  return findUnreachedGoals(goals, facts).filter(({ goal }) => goal.isOffer?.(facts) !== true);
+}
+
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */
 export async function printPlan<F extends Facts>(
   { request, context, hosts }: BootstrapRunContext,

@@ -4,7 +4,7 @@
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
-import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
+import { listCorosyncTimeouts, listLinkTimers } from '../inventory/corosync-timeouts.ts';
 import { isSecretName } from '../../lib/host/log.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
@@ -33,7 +33,7 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
   const all: Variables = {
     ha_cluster_cluster_name: spec.region,
     ha_cluster_hacluster_password: { vault: 'vault_hacluster_password', means: 'password of the user hacluster' },
-    ha_cluster_transport: { type: 'knet' },
+    ha_cluster_transport: { type: 'knet', links: listLinkOptions(spec) },
     ha_cluster_totem: { options: toNameValueList(listTotemOptions(spec)) },
     ha_cluster_node_options: spec.nodes.map(buildNodeVariables),
     ...buildQuorumVariables(spec),
@@ -54,6 +54,11 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
 
 function listTotemOptions(spec: RegionSpec): Values {
   return Object.fromEntries(Object.entries(listCorosyncTimeouts(spec)).map(([name, ms]) => [name, String(ms)]));
+}
+
+function listLinkOptions(spec: RegionSpec): VariableValue {
+  const links = spec.nodes.some(({ second_address: second }) => second !== undefined) ? ['0', '1'] : ['0'];
+  return links.map((linknumber) => toNameValueList({ linknumber, ...listLinkTimers(spec) }));
 }
 
 function buildNodeVariables({ name, address, second_address: second }: Node): VariableValue {

@@ -1,5 +1,7 @@
 // Corosync's timeouts determine how long a node can fail to answer before Pacemaker fences it.
-import type { RegionSpec } from '../region-file/schema.ts';
+import { calculateStallTolerance, knetTickMs } from '../../lib/pacemaker/corosync-stall.ts';
+
+type Profile = 'safe' | 'normal' | 'fast';
 
 /** Corosync's timeouts in milliseconds. `consensus` is undefined if Corosync's default applies: 1.2 times the token timeout. */
 export type CorosyncTimeouts = { readonly token: number; readonly consensus?: number };
@@ -7,20 +9,12 @@ export type CorosyncTimeouts = { readonly token: number; readonly consensus?: nu
 /** The keys of the region file that determine Corosync's timeouts. */
 type TimeoutKeys = {
   readonly nodes: readonly unknown[];
-  readonly cluster: Pick<RegionSpec['cluster'], 'failover' | 'token'>;
+  readonly cluster: { readonly failover: Profile; readonly token?: number | undefined };
 };
 
 /** Corosync's default token timeout, in milliseconds. */
 export const defaultTokenMs = 3000;
 
-const tokenMsByFailoverMode: Readonly<Record<RegionSpec['cluster']['failover'], number>> = {
-  safe: defaultTokenMs,
-  normal: defaultTokenMs,
-  fast: 1000,
-};
-
-/** With two nodes, the consensus timeout as a fraction of the token timeout. */
-const consensusFraction = 0.2;
 /**
  * The shortest consensus timeout. The service `cfha watcher` skips Pacemaker's priority-fencing-delay if a lost node is powered off
  * already. For that, the service must get the power state from the fence device before Corosync reports the node as lost. Corosync does so
@@ -28,22 +22,80 @@ const consensusFraction = 0.2;
  */
 const minConsensusMs = 600;
 
+/** The timeouts of two nodes for each value of `cluster.failover`. The consensus timeout of `normal` covers a stall of 3 s. */
+const profiles: Readonly<Record<Profile, CorosyncTimeouts>> = {
+  safe: { token: defaultTokenMs },
+  normal: { token: defaultTokenMs, consensus: 1200 },
+  fast: { token: 1000, consensus: minConsensusMs },
+};
+
+/** With two nodes, the consensus timeout is at least this fraction of the token timeout. */
+const consensusFraction = 0.2;
+
+/** Corosync adds this time to the token timeout for each node after the second. */
+const tokenCoefficientMs = 650;
+
+/** With Corosync's defaults, a link needs three quarters of the token timeout to return after a stall. With these values it needs 0.4 s. */
+const pings = { pingInterval: knetTickMs, pongCount: 1 };
+
 /**
  * Returns the timeouts of a region. After the token is lost, Corosync waits for the consensus timeout before it forms a cluster without the
  * lost node. corosync.conf(5): "For two node clusters, a consensus larger than the join timeout but less than token is safe." Clusters of
  * more than two nodes need a consensus timeout above the token timeout.
  */
 export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncTimeouts {
-  const token = cluster.token ?? tokenMsByFailoverMode[cluster.failover];
-  if (nodes.length > 2 || cluster.failover === 'safe') return { token };
-  return { token, consensus: Math.max(Math.round(token * consensusFraction), minConsensusMs) };
+  const profile = profiles[cluster.failover];
+  const token = cluster.token ?? profile.token;
+  if (nodes.length > 2 || profile.consensus === undefined) return { token };
+  return { token, consensus: scaleConsensus(token, profile.consensus) };
+}
+
+const scaleConsensus = (token: number, leastMs: number): number =>
+  Math.max(Math.round(token * consensusFraction), leastMs);
+
+/** Whether Corosync has the timeouts that earlier releases of cfha set for these keys. */
+export function hasFormerTimeouts(
+  keys: TimeoutKeys,
+  { token = defaultTokenMs, consensus }: Partial<CorosyncTimeouts>,
+): boolean {
+  const wanted = listCorosyncTimeouts(keys);
+  return (
+    wanted.consensus !== undefined && token === wanted.token && consensus === scaleConsensus(token, minConsensusMs)
+  );
+}
+
+function calculateRunningTimeouts(keys: TimeoutKeys): Required<CorosyncTimeouts> {
+  const written = listCorosyncTimeouts(keys);
+  const token = written.token + (keys.nodes.length - 2) * tokenCoefficientMs;
+  return { token, consensus: written.consensus ?? 1.2 * token };
+}
+
+/**
+ * Returns the options of each link, by their names in pcs. corosync.conf puts `knet_` before each name. As by default, a link is down after
+ * half of the token timeout. The watcher then has time to query the fence device, and a second ring can take over.
+ */
+export function listLinkTimers(keys: TimeoutKeys): Readonly<Record<string, string>> {
+  return {
+    ping_interval: String(pings.pingInterval),
+    ping_timeout: String(Math.floor(calculateRunningTimeouts(keys).token / 2)),
+    pong_count: String(pings.pongCount),
+  };
+}
+
+/** Returns the seconds of the longest stall that a node survives, and the seconds after which a silent node is lost at the latest. */
+export function calculateStallTimes(keys: TimeoutKeys): Readonly<Record<'survived' | 'lost', number>> {
+  const running = calculateRunningTimeouts(keys);
+  return {
+    survived: calculateStallTolerance({ ...running, ...pings }),
+    lost: Math.round((running.token + running.consensus) / 100) / 10,
+  };
 }
 
 /**
  * Returns the values of `cluster.failover` and `cluster.token` that correspond to the timeouts in the corosync.conf of a two-node cluster.
  */
 export function deriveFailoverKeys({ token, consensus }: Partial<CorosyncTimeouts>): {
-  readonly failover: RegionSpec['cluster']['failover'];
+  readonly failover: Profile;
   readonly token?: number;
 } {
   const failover = consensus === undefined || consensus >= (token ?? defaultTokenMs) ? 'safe' : 'normal';

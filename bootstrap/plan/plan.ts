@@ -19,6 +19,7 @@ import { buildInstanceInitialisedGoal } from './goals/data/first-instance.ts';
 import * as postgres from './goals/data/standby-data.ts';
 import { buildSecondRingPresentGoals, buildQuorumDevicePresentGoals } from './goals/corosync/quorum.ts';
 import * as provision from './goals/storage-and-routes.ts';
+import { buildLinkTimersGoal } from './goals/corosync/link-timers.ts';
 import { buildSbdGoals } from './goals/corosync/sbd.ts';
 import * as server from './goals/server.ts';
 import { buildRegionHealthyGoal } from './goals/region.ts';
@@ -61,6 +62,7 @@ export function listGoals(context: RegionContext): Goal[] {
     cluster.buildNodesOnlineGoal,
     cluster.buildCorosyncTimeoutsGoal,
     buildSecondRingPresentGoals,
+    buildLinkTimersGoal,
     buildQuorumDevicePresentGoals,
     buildAgentAdoptedGoals,
     ...resources,

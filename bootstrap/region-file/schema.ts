@@ -128,7 +128,7 @@ export const regionFileSchema = mapping({
     mapping({
       failover: key(
         oneOf(['safe', 'normal', 'fast']).default('normal'),
-        'how long a node may be unresponsive before it is fenced ([profiles](tuning.md#profiles)): with two nodes 6.6 s (safe), 3.6 s (normal) or 1.6 s (fast); more nodes need longer',
+        'how long a node may stall without being fenced, and how soon a dead node is detected ([profiles](tuning.md#profiles))',
         'normal',
       ),
       token: key(

@@ -15,6 +15,10 @@ export type CorosyncConf = {
   readonly token?: number;
   /** The consensus timeout in milliseconds; undefined: 1.2 times the token timeout. */
   readonly consensus?: number;
+  /** The options of each section `interface`, by the number of its link. */
+  readonly links?: Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
+  /** Set if the transport is udp or udpu, which have no pings. */
+  readonly lacksKnet?: true;
 };
 
 type Section = { readonly name: string; readonly values: Record<string, string>; readonly inner: Section[] };
@@ -27,6 +31,7 @@ export function parseCorosyncConf(text: string): CorosyncConf {
     name: totem['cluster_name'] ?? '',
     ...readMilliseconds(totem, 'token'),
     ...readMilliseconds(totem, 'consensus'),
+    ...readLinks(findSection(root, ['totem'])),
     nodes: (findSection(root, ['nodelist'])?.inner ?? []).filter(({ name }) => name === 'node').map(readCorosyncNode),
     ...readQuorumOptions(findSection(root, ['quorum'])),
     ...readQuorumDevice(findSection(root, ['quorum', 'device', 'net'])),
@@ -40,6 +45,15 @@ export function parseCorosyncConf(text: string): CorosyncConf {
 function readQuorumOptions(quorum: Section | undefined) {
   const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = quorum?.values ?? {};
   return { twoNode: twoNode === '1', waitForAll: waitForAll === '1' };
+}
+
+function readLinks(totem: Section | undefined): Pick<CorosyncConf, 'links' | 'lacksKnet'> {
+  if (totem === undefined) return {};
+  if ((totem.values['transport'] ?? 'knet') !== 'knet') return { lacksKnet: true };
+  const links = totem.inner
+    .filter(({ name }) => name === 'interface')
+    .map(({ values }) => [values['linknumber'] ?? values['ringnumber'] ?? '0', values] as const);
+  return links.length === 0 ? {} : { links: Object.fromEntries(links) };
 }
 
 function readQuorumDevice(net: Section | undefined): Pick<CorosyncConf, 'device'> {

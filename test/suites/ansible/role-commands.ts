@@ -6,7 +6,7 @@ type Ordered = Readonly<{ id: string; action: string }>;
 export type RoleVariables = Readonly<{
   ha_cluster_cluster_name: string;
   ha_cluster_node_options: readonly Readonly<{ node_name: string; corosync_addresses: readonly string[] }>[];
-  ha_cluster_transport: Readonly<{ type: string }>;
+  ha_cluster_transport: Readonly<{ type: string; links: readonly (readonly Pair[])[] }>;
   ha_cluster_cluster_properties: Sets;
   ha_cluster_resource_defaults: Readonly<{ meta_attrs: Sets }>;
   ha_cluster_resource_primitives: readonly Readonly<{
@@ -70,5 +70,6 @@ export function corosyncCommand(given: RoleVariables, file: string): Words {
     ...all.map((address) => `addr=${address}`),
   ]);
   const { ha_cluster_cluster_name: name, ha_cluster_transport: transport } = given;
-  return ['pcs', 'cluster', 'setup', '--corosync_conf', file, '--overwrite', '--no-cluster-uuid', name, ...nodes, 'transport', transport.type];
+  const links = transport.links.flatMap((options) => ['link', ...join(options)]);
+  return ['pcs', 'cluster', 'setup', '--corosync_conf', file, '--overwrite', '--no-cluster-uuid', name, ...nodes, 'transport', transport.type, ...links];
 } // prettier-ignore

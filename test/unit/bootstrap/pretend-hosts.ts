@@ -18,7 +18,7 @@ import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/c
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
-import { edit, nodesOfSetup, withTotem, pairs } from './pretend-pcs.ts';
+import { edit, nodesOfSetup, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
 import { sourceEffects } from './pretend-sources.ts';
 
 /** The recorded region, with the default profile. */
@@ -251,6 +251,7 @@ export class PretendHosts implements SideEffects {
       for (const unit of units) this.unit(host, unit, words.includes('--now') ? `${verb} --now` : verb);
       return undefined;
     },
+    'link-timers': ({ host, args }) => void (host.corosync &&= withLinkTimers(host.corosync, args)),
     debian: ({ host }) => void (host.corosync = undefined),
     storage: ({ host }) => {
       if (host.storage?.state === 'foreign') return 'not blank';

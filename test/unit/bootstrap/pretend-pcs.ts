@@ -34,6 +34,11 @@ export function withTotem({ token, consensus, ...before }: CorosyncFacts, words:
   };
 }
 
+export function withLinkTimers(before: CorosyncFacts, [count, options = '']: readonly string[]): CorosyncFacts {
+  const timers = pairs(options.split(' '));
+  return { ...before, links: count === '2' ? { 0: timers, 1: timers } : { 0: timers } };
+}
+
 /** What pcs makes of a command in a configuration file. */
 export function edit(before: Configuration, words: readonly string[]): Configuration {
   const [kind = '', verb = '', third = '', fourth = ''] = words;

@@ -19,6 +19,7 @@ const everything = {
   postgres: { ...aFile.postgres, replication },
   quorum: { host: 'arbiter', address: '10.77.0.3', password: { file: 'quorum.password' } },
 };
+const timers = { knet_ping_interval: '200', knet_ping_timeout: '1500', knet_pong_count: '1' };
 const spec = aSpec(everything);
 const context = aContext(spec);
 const run = (hosts: PretendHosts, of = context) => reachGoals(listGoals(of), hosts.facts, hosts);
@@ -33,7 +34,8 @@ describe('a region with two rings, several addresses and a quorum device', () =>
       nodes: nodes.map(({ name, address, second_address: second }) => ({ name, address, second })),
       twoNode: false,
       waitForAll: false,
-      consensus: 600,
+      consensus: 1200,
+      links: { 0: timers, 1: timers },
       device: { host: 'arbiter', algorithm: 'ffsplit' },
     });
     expect(await run(whole)).toMatchObject({ ended: 'done', executed: 0 });

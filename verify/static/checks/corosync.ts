@@ -1,6 +1,7 @@
 // Checks of Corosync: its configuration file, its running values and its links.
+import { calculateStallTolerance, knetTickMs, type RunningTimers } from '../../../lib/pacemaker/corosync-stall.ts';
 import type { NodeFacts } from '../facts.ts';
-import { passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
+import { passIf, passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { equalNodesCitation, listValuesByNode } from './nodes.ts';
 
 function parseCorosyncValue(text: string, key: string): string | undefined {
@@ -26,6 +27,18 @@ function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): read
 function readTokenTimeout({ corosync }: NodeFacts): number | undefined {
   const value = corosync['runtime.config.totem.token'] ?? corosync['totem.token'];
   return value === undefined ? undefined : Number(value);
+}
+
+/** Returns the running timers of the first link; none if Corosync does not report them. */
+function readRunningTimers({ corosync }: NodeFacts): readonly RunningTimers[] {
+  const read = (key: string): number => Number(corosync[`runtime.config.totem.${key}`]);
+  const timers = {
+    token: read('token'),
+    consensus: read('consensus'),
+    pingInterval: read('interface.0.knet_ping_interval'),
+    pongCount: Number(corosync['totem.interface.0.knet_pong_count'] ?? 2),
+  };
+  return Object.values(timers).some(Number.isNaN) ? [] : [timers];
 }
 
 export const corosyncChecks: readonly Check[] = [
@@ -68,6 +81,23 @@ export const corosyncChecks: readonly Check[] = [
           );
     },
     remedy: 'pcs cluster config update totem token=3000',
+  },
+  {
+    code: 'COROSYNC_STALL',
+    severity: 'advice',
+    asks: 'nodes',
+    says: 'corosync’s links return quickly after a stall',
+    source:
+      'measured: with corosync’s default pings and a token timeout of 3 s, a cable that is out for 2 s loses a node',
+    judge: ({ nodes }) => {
+      const all = nodes.flatMap(readRunningTimers);
+      if (all.length === 0) return createUnknownVerdict('corosync-cmapctl reports no ping interval');
+      return passIf(
+        all.every(({ pingInterval }) => pingInterval <= knetTickMs),
+        `the timers cover a stall of ${String(Math.min(...all.map(calculateStallTolerance)))} s`,
+      );
+    },
+    remedy: 'cfha bootstrap REGION.yaml sets the timers while the cluster runs',
   },
   {
     code: 'COROSYNC_LINKS',

@@ -56,8 +56,9 @@ describe('cfha export --ha-cluster', () => {
 
   it('describes the nodes of Corosync, with the second ring', () => {
     const given = read(print(regions['two rings, more virtual IPs and a quorum device']));
+    const timers = 'ping_interval=200 ping_timeout=1500 pong_count=1';
     expect(corosyncCommand(given, '/f').slice(7).join(' ')).toBe(
-      'dc1 db1 addr=10.77.0.11 addr=10.78.0.11 db2 addr=10.77.0.12 addr=10.78.0.12 transport knet',
+      `dc1 db1 addr=10.77.0.11 addr=10.78.0.11 db2 addr=10.77.0.12 addr=10.78.0.12 transport knet link linknumber=0 ${timers} link linknumber=1 ${timers}`,
     );
   });
 

@@ -14,7 +14,7 @@ const specWith = (cluster: object, more: object = {}) => aSpec({ cluster, ...mor
 
 describe('Corosync’s timeouts', () => {
   it.each([
-    ['two nodes', {}, { token: 3000, consensus: 600 }],
+    ['two nodes', {}, { token: 3000, consensus: 1200 }],
     ['safe', { failover: 'safe' }, { token: 3000 }],
     ['fast', { failover: 'fast' }, { token: 1000, consensus: 600 }],
     ['a token timeout of its own', { token: 10_000 }, { token: 10_000, consensus: 2000 }],
@@ -25,7 +25,7 @@ describe('Corosync’s timeouts', () => {
     expect(listCorosyncTimeouts(three)).toEqual({ token: 3000 });
   }); // prettier-ignore
 
-  it.each([{}, { token: 10_000 }, { token: 3000, consensus: 600 }, { token: 8000, consensus: 1600 }])(
+  it.each([{}, { token: 10_000 }, { token: 3000, consensus: 1200 }, { token: 8000, consensus: 1600 }])(
     'of a running cluster, %p, become keys of the region file that change nothing',
     (found) => {
       const { token = 3000, ...consensus } = found;
@@ -43,6 +43,8 @@ describe('Corosync’s timeouts', () => {
     expect(hosts.story.filter((line) => !/cfha-watcher|CIB|push the changes/.test(line))).toEqual([
       'db1: change Corosync’s timeouts',
       'db1: apply the timeouts to Corosync’s links',
+      'db1: set the timers of Corosync’s links',
+      'db2: set the timers of Corosync’s links',
       'db1: change the copy: property set dc-deadtime=3s',
     ]);
     expect(fast.jobFiles.map(({ content }) => content).join()).toContain('watcher --resource=postgresql\n');

@@ -81,6 +81,7 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   COROSYNC_CONF_ALIKE: two({ corosyncConf: { hash: 'd', text: '' } }),
   COROSYNC_RUNNING: two({ corosync: { 'runtime.config.totem.token': '1000' } }),
   COROSYNC_TOKEN: two({ corosync: { 'runtime.config.totem.token': '500' } }),
+  COROSYNC_STALL: two({ corosync: { ...aNode('db1').corosync, 'runtime.config.totem.interface.0.knet_ping_interval': '750' } }),
   COROSYNC_LINKS: two({ links: [{ to: '2', ok: false, says: 'disconnected' }] }),
   UNITS: two({ units: { 'postgresql.service': 'inactive enabled' } }),
   GLIBC_ALIKE: two({ platform: aPlatform({ libraries: { glibc: '2.31', ICU: '72' } }) }),
