@@ -11,6 +11,7 @@ import type { Hosts } from '../hosts/connections.ts';
 import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
+import { describeHostLoss, survivesHostLoss } from './host-loss.ts';
 import type { PlannedGoal } from './printer.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
@@ -153,11 +154,13 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
     waits,
     outcome.objection,
   ];
+  if (context.adoption === undefined) request.printer.hint(describeHostLoss(spec, outcome.facts));
   request.printer.end('done', sentences.filter(Boolean).join('. '), {
     executed: outcome.executed,
     primary,
     standby: standbys[0] ?? '',
     waiting,
+    survives_host_loss: survivesHostLoss(spec, outcome.facts),
   });
   if (waiting.length > 0) return 3;
   if (outcome.executed > 0) suggestVerification(request, context);

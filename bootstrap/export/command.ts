@@ -13,16 +13,17 @@ import { listHaClusterVariables } from './ha-cluster-variables.ts';
 import { formatVariables } from './variables-file.ts';
 
 /**
- * Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or has `fencing.sbd`,
+ * Returns the exit code. 0: printed; 1: a node does not answer or has no PostgreSQL; 2: the region file is invalid, or uses sbd,
  * which cannot be exported.
  */
 export async function exportCommand({ file }: { readonly file: string }, output: Output): Promise<0 | 1 | 2> {
   const read = readRegionFileWithoutPasswords(file, output);
   if (read === undefined) return 2;
   const { spec } = read;
-  if (spec.fencing.sbd !== undefined) {
+  const sbdKey = (['sbd', 'watchdog'] as const).find((key) => spec.fencing[key] !== undefined);
+  if (sbdKey !== undefined) {
     output.err(
-      `cfha: ${file}: fencing.sbd cannot be exported, and the Ansible role would switch sbd off: use cfha bootstrap\n`,
+      `cfha: ${file}: fencing.${sbdKey} cannot be exported, and the Ansible role would switch sbd off: use cfha bootstrap\n`,
     );
     return 2;
   }

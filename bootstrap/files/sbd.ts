@@ -3,6 +3,7 @@
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
+import type { WatchdogLevel } from '../inventory/watchdog-level.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { calculateMessageWait, type SbdSpec } from '../region-file/schema/fencing.ts';
 import { blankDeviceFunction } from './storage.ts';
@@ -30,6 +31,25 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 `;
 }
 
+const watchdogLevelHeader = '# Written by cfha bootstrap from fencing.watchdog in the region file.';
+
+/** Returns sbd's settings for `fencing.watchdog`. The reset flushes nothing, because a disk that hangs would delay it. */
+export function formatDisklessSbdSettings(
+  { device, resetSeconds, startDelaySeconds }: WatchdogLevel,
+  node: string,
+): string {
+  return `${watchdogLevelHeader}
+SBD_OPTS="-n ${node}"
+SBD_WATCHDOG_DEV=${device}
+SBD_WATCHDOG_TIMEOUT=${String(resetSeconds)}
+SBD_PACEMAKER=yes
+SBD_STARTMODE=always
+SBD_DELAY_START=${String(startDelaySeconds)}
+SBD_TIMEOUT_ACTION=noflush,reboot
+SBD_SYNC_RESOURCE_STARTUP=yes
+`;
+}
+
 /**
  * The minimum size of a disk for sbd, in bytes. The size leaves a margin: sbd's header and message slots take 4 MB on a disk with sectors
  * of 4 kB.
@@ -37,6 +57,8 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 const smallestDiskBytes = String(8 * 1024 * 1024);
 
 const printSbdFactsProgram = `${blankDeviceFunction}[ -c "$watchdog" ] && echo 'sbd-watchdog yes'
+grep -qsxF "$level_header" "$sbd_settings" && echo 'sbd-use level'
+grep -qs '^SBD_DEVICE=.*/' "$sbd_settings" && echo 'sbd-use disks'
 for disk in $disks; do
   if [ ! -b "$disk" ]; then echo "sbd-disk $disk absent"
   elif header=$(timeout 20 sbd -d "$disk" dump 2>/dev/null); then
@@ -47,14 +69,16 @@ for disk in $disks; do
 done
 `;
 
-/**
- * Returns shell code for look-script.ts that prints whether the watchdog exists, and the header of each disk. The code is empty without
- * `fencing.sbd`.
- */
-export function formatSbdFactsScript({ fencing: { sbd } }: RegionSpec): string {
-  return sbd === undefined
-    ? ''
-    : formatAssignments({ watchdog: sbd.watchdog, disks: sbd.disks.join(' ') }) + printSbdFactsProgram;
+/** Returns shell code for look-script.ts that prints whether the watchdog exists, what sbd is set up for, and the header of each disk. */
+export function formatSbdFactsScript({ fencing: { sbd, watchdog } }: RegionSpec, layout: NodeLayout): string {
+  const devices =
+    sbd === undefined
+      ? { watchdog: watchdog?.device ?? '', disks: '' }
+      : { watchdog: sbd.watchdog, disks: sbd.disks.join(' ') };
+  return (
+    formatAssignments({ ...devices, level_header: watchdogLevelHeader, sbd_settings: sbdSettingsPath(layout) }) +
+    printSbdFactsProgram
+  );
 }
 
 const writeSbdHeaderProgram = `${blankDeviceFunction}blank "$1" ${smallestDiskBytes} || { echo "$1 is not blank: nothing was done" >&2; exit 1; }

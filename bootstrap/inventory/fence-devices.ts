@@ -80,8 +80,14 @@ export type FencingLevel = { readonly target: string; readonly index: string; re
 /** Returns the fencing levels of each node; none if each node has only one device. */
 export function listFencingLevels(spec: RegionSpec): readonly FencingLevel[] {
   const all = listFenceDevices(spec);
+  const hasSeveral = spec.nodes.some(({ name }) => all.filter(({ nodes }) => nodes.includes(name)).length > 1);
+  return hasSeveral ? listDeviceLevels(spec) : [];
+}
+
+/** Returns the levels of each node's devices, even for a single device. */
+export function listDeviceLevels(spec: RegionSpec): readonly FencingLevel[] {
+  const all = listFenceDevices(spec);
   const of = (node: string) => all.filter(({ nodes }) => nodes.includes(node));
-  if (spec.nodes.every(({ name }) => of(name).length < 2)) return [];
   return spec.nodes.flatMap(({ name }) =>
     [...new Set(of(name).map(({ level }) => level))]
       .toSorted((a, b) => a - b)

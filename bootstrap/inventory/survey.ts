@@ -80,7 +80,7 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
   const { firewall, quorum } = spec;
   const device = quorum === undefined ? [] : ['corosync-qdevice.service'];
   const more = firewall === undefined ? [] : [firewallPrograms[firewall.program].program];
-  const sbd = spec.fencing.sbd === undefined ? [] : ['sbd'];
+  const sbd = (spec.fencing.sbd ?? spec.fencing.watchdog) === undefined ? [] : ['sbd'];
   const always = spec.pair === undefined ? alwaysRequiredPrograms : pairPrograms;
   return [
     ...new Set([...always, ...listFenceAgents(spec), ...sbd, ...more, ...device, ...listStorageAndLogPrograms(spec)]),

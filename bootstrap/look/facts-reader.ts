@@ -63,6 +63,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     ...parseStorageAndRouteFacts(answer),
     ...parseLabelFacts(answer),
     ...parseSbdFacts(answer),
+    sbdUse: (['disks', 'level'] as const).find((use) => answer.all('sbd-use').includes(use)),
     logDirectory: answer.one('log-directory'),
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),

@@ -148,7 +148,9 @@ export type HostFacts = {
   readonly labels?: Readonly<Record<string, LabelFacts | undefined>>;
   /** The state of `storage.device`; undefined without `storage` in the region file. */
   readonly storage?: StorageFacts | undefined;
-  /** The watchdog and the disks of `fencing.sbd`; undefined without that key. */
+  /** What sbd's settings file is for. `level`: bootstrap has written it for `fencing.watchdog`. `disks`: it names shared disks. */
+  readonly sbdUse?: 'level' | 'disks' | undefined;
+  /** The devices of `fencing.sbd` or `fencing.watchdog`; undefined without these keys. */
   readonly sbd?: { readonly hasWatchdog: boolean; readonly disks: Readonly<Record<string, SbdDiskFacts | undefined>> };
   readonly routes?: readonly { readonly to: string; readonly via: string }[];
   /** The owner, group and mode of the directory for `postgres.log.group`, such as `postgres:adm 2750`; undefined if it is missing. */

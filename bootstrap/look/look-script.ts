@@ -179,5 +179,5 @@ export function formatHostFactsScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
 }

@@ -154,7 +154,7 @@ export const preflightErrors = {
   ],
   SBD_WATCHDOG: (r: HostDetails & { watchdog: string }): MessageText => [
     `${r.watchdog} does not exist, so sbd cannot reset this node when it hangs`,
-    'Give the machine a watchdog, and load its driver at boot (/etc/modules-load.d); or correct fencing.sbd.watchdog.',
+    'Give the machine a watchdog, and load its driver at boot (/etc/modules-load.d); or correct fencing.watchdog.device or fencing.sbd.watchdog.',
   ],
   SBD_DISK: (r: HostDetails & { disk: string; problem: string }): MessageText => [
     `${r.disk} ${r.problem}`,
@@ -516,7 +516,7 @@ export const preflightNotes = {
   ],
   WATCHDOG_NONE: (_: HostDetails): MessageText => [
     'this host has no watchdog',
-    'A fence device that cuts the power needs no watchdog. Only fencing.sbd needs one.',
+    'A fence device that cuts the power needs no watchdog. Only fencing.watchdog and fencing.sbd need one.',
   ],
   PROCESSORS_FEW: (_: HostDetails): MessageText => [
     'this host has one processor: under load the cluster’s monitors wait for it, and can time out',

@@ -21,6 +21,7 @@ import { buildSecondRingPresentGoals, buildQuorumDevicePresentGoals } from './go
 import * as provision from './goals/storage-and-routes.ts';
 import { buildLinkTimersGoal } from './goals/corosync/link-timers.ts';
 import { buildSbdGoals } from './goals/corosync/sbd.ts';
+import { buildWatchdogLevelGoals, buildWatchdogPreparedGoals } from './goals/corosync/watchdog.ts';
 import * as server from './goals/server.ts';
 import { buildRegionHealthyGoal } from './goals/region.ts';
 import { buildReplacementClonedGoal, buildReplacementJoinedGoal } from './goals/replacement.ts';
@@ -57,6 +58,7 @@ export function listGoals(context: RegionContext): Goal[] {
     cluster.buildDefaultClusterRemovedGoal,
     ...membership,
     buildSbdGoals,
+    buildWatchdogPreparedGoals,
     cluster.buildClusterStartedGoal,
     cluster.buildClusterEnabledGoal,
     cluster.buildNodesOnlineGoal,
@@ -70,6 +72,7 @@ export function listGoals(context: RegionContext): Goal[] {
     buildRegionHealthyGoal,
     ...(context.adoption === undefined ? [buildDatabasesPresentGoal] : []),
     server.buildNoPendingRestartGoal,
+    buildWatchdogLevelGoals,
     buildMonitoringRunningGoals,
     buildJobsInstalledGoal,
     buildBackupTakenGoals,

@@ -7,6 +7,7 @@ import { findAgentProblems } from './consistency/agent.ts';
 import { findAccessProblems } from './consistency/access.ts';
 import { findAddressProblems } from './consistency/addresses.ts';
 import { findFencingProblems, findPowerOnProblems, findSbdProblems } from './consistency/fencing.ts';
+import { findWatchdogProblems } from './consistency/watchdog.ts';
 import {
   toList,
   toMapping,
@@ -38,6 +39,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findFencingProblems(toMapping(top['fencing']), nodes),
     ...findPowerOnProblems(toMapping(top['fencing']), toMapping(top['cluster'])),
     ...findSbdProblems(top),
+    ...findWatchdogProblems(top),
     ...findResourceIdProblems(top),
     ...findSecretProblems(top),
     ...findSourceProblems(toMapping(top['postgres'])['source']),

@@ -11,6 +11,8 @@ export type CorosyncConf = {
    */
   readonly waitForAll: boolean;
   readonly device?: { readonly host: string; readonly algorithm: string };
+  /** The options timeout and sync_timeout of the quorum device, if one of them is set. */
+  readonly deviceTimeouts?: Readonly<Record<string, string>>;
   /** The token timeout in milliseconds; undefined: Corosync's default. */
   readonly token?: number;
   /** The consensus timeout in milliseconds; undefined: 1.2 times the token timeout. */
@@ -35,6 +37,7 @@ export function parseCorosyncConf(text: string): CorosyncConf {
     nodes: (findSection(root, ['nodelist'])?.inner ?? []).filter(({ name }) => name === 'node').map(readCorosyncNode),
     ...readQuorumOptions(findSection(root, ['quorum'])),
     ...readQuorumDevice(findSection(root, ['quorum', 'device', 'net'])),
+    ...readDeviceTimeouts(findSection(root, ['quorum', 'device'])),
   };
 }
 
@@ -60,6 +63,11 @@ function readQuorumDevice(net: Section | undefined): Pick<CorosyncConf, 'device'
   return net === undefined
     ? {}
     : { device: { host: net.values['host'] ?? '', algorithm: net.values['algorithm'] ?? '' } };
+}
+
+function readDeviceTimeouts(device: Section | undefined): Pick<CorosyncConf, 'deviceTimeouts'> {
+  const all = Object.entries(device?.values ?? {}).filter(([name]) => name.endsWith('timeout'));
+  return all.length === 0 ? {} : { deviceTimeouts: Object.fromEntries(all) };
 }
 
 function readMilliseconds(values: Readonly<Record<string, string>>, key: 'token' | 'consensus') {

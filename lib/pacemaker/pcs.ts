@@ -55,21 +55,23 @@ export const linkAddArgv = (nodes: readonly NodeAddress[]): Argv => [
   'add',
   ...nodes.map(({ name, address }) => `${name}=${address}`),
 ];
-export const quorumDeviceAddArgv = (host: string, algorithm: string): Argv => [
+export const quorumDeviceAddArgv = (host: string, algorithm: string, timeouts: Values = {}): Argv => [
   'pcs',
   'quorum',
   'device',
   'add',
+  ...formatOptions(timeouts),
   'model',
   'net',
   `host=${host}`,
   `algorithm=${algorithm}`,
 ];
-export const quorumDeviceUpdateArgv = (host: string, algorithm: string): Argv => [
+export const quorumDeviceUpdateArgv = (host: string, algorithm: string, timeouts: Values = {}): Argv => [
   'pcs',
   'quorum',
   'device',
   'update',
+  ...formatOptions(timeouts),
   'model',
   `host=${host}`,
   `algorithm=${algorithm}`,

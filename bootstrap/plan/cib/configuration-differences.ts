@@ -105,7 +105,10 @@ function describeRestart(resource: DesiredResource): string | undefined {
 /**
  * Compares one fencing level of a node with the region file. A level with the wrong devices is removed before the correct level is added.
  */
-function findFencingLevelDifferences({ target, index, devices }: FencingLevel, found: Configuration): CibDifference[] {
+export function findFencingLevelDifferences(
+  { target, index, devices }: FencingLevel,
+  found: Configuration,
+): CibDifference[] {
   const there = found.levels.find((level) => isSameNode(level.target, target) && level.index === index);
   if (there?.devices === devices) return [];
   return [
@@ -259,7 +262,7 @@ function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
  * `property`. For the parameters of a resource, `what` ends with a colon. Such parameters are compared as plain text, and a missing
  * parameter equals an empty parameter.
  */
-function findNvpairDifferences(
+export function findNvpairDifferences(
   what: string,
   [wanted, found]: readonly [Values, Values],
   buildCommand: (pcs: CibEditor, pairs: Values) => Argv,

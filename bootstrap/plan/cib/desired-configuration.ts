@@ -54,7 +54,8 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
     properties: {
       'stonith-enabled': 'true',
       'stonith-max-attempts': 'INFINITY',
-      'priority-fencing-delay': `${String(spec.fencing.delay)}s`,
+      // With a watchdog level only one partition has quorum, so there is no race that a delay could decide.
+      'priority-fencing-delay': `${String(spec.fencing.watchdog === undefined ? spec.fencing.delay : 0)}s`,
       ...listStartProperties(spec),
     },
     defaults: { 'resource-stickiness': String(spec.cluster.stickiness) },

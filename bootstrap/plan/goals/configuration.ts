@@ -77,7 +77,7 @@ function listCibCopyEditCommands(
   ];
 }
 
-function listCibUpdateCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
+export function listCibUpdateCommands(context: RegionContext, all: readonly CibDifference[]): Command[] {
   const { original, changed } = cibCopiesForApply;
   const run = (summary: string, argv: Argv): Command => ({ on: context.layout.first.name, summary, run: argv });
   return [

@@ -32,7 +32,7 @@ export function findSbdProblems(top: UntypedMapping): Problem[] {
   const disks = toList(toMapping(fencing['sbd'])['disks']);
   const fast = { path: 'cluster.failover', given: 'fast', expected: 'safe or normal: fast is not tested with sbd' };
   return [
-    ...['agent', 'options', 'password', 'hosts', 'devices', 'power_on']
+    ...['agent', 'options', 'password', 'hosts', 'devices', 'power_on', 'watchdog']
       .filter((key) => fencing[key] !== undefined)
       .map((key) => buildFencingProblem(key, 'a value', 'nothing, because the nodes fence by sbd')),
     ...(new Set(disks).size < disks.length

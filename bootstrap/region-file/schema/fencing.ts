@@ -67,6 +67,20 @@ export type SbdSpec = z.output<typeof sbdSchema>;
  */
 export const calculateMessageWait = ({ watchdog_timeout: timeout }: SbdSpec): number => 2 * timeout;
 
+const watchdogSchema = mapping({
+  // Other devices are refused, because sbd takes /dev/null as the wish to run without a watchdog.
+  device: key(
+    text('/dev/watchdog, or that path with a number', /^\/dev\/watchdog\d*$/).default('/dev/watchdog'),
+    'the watchdog device of each node',
+    '/dev/watchdog',
+  ),
+  timeout: key(
+    integer(10, 120).default(10),
+    'seconds after which the watchdog resets a node that hangs; cfha raises them above the time in which a node is [lost](tuning.md#profiles)',
+    '10',
+  ),
+});
+
 export const fencingSchema = mapping({
   agent: key(fenceAgentName.optional(), 'fence agent for the machines of the nodes', requiredWithoutDevicesText),
   options: key(fenceOptions, 'options of the agent, without password, action and machines', 'none'),
@@ -86,9 +100,14 @@ export const fencingSchema = mapping({
     '[fencing by shared disks and a watchdog](bootstrap.md#fencing-by-sbd), instead of the keys above',
     'a fence device cuts the power',
   ),
+  watchdog: key(
+    watchdogSchema.optional(),
+    'adds [a watchdog as the last fencing level](bootstrap.md#a-watchdog-as-the-last-level); needs three nodes, or `quorum`',
+    'a host that is lost together with its fence devices needs an administrator',
+  ),
   delay: key(
     integer(0, 120).default(5),
-    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other',
+    'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other; unused with `watchdog`',
     '5',
   ),
   power_on: key(

@@ -1,11 +1,13 @@
 // Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has `second_address` or `quorum`,
 // respectively.
+import { isDeepStrictEqual } from 'node:util';
 import { isSameAddress } from '../../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
+import { quorumDeviceTimeouts } from '../../../inventory/watchdog-level.ts';
 import type { RegionContext } from '../../../context.ts';
-import { getHostFacts, type Facts } from '../../../look/facts.ts';
+import { getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
 import type { Goal } from '../../goal.ts';
 import { listProblemsOnNodes, listNodeNames } from '../nodes.ts';
 
@@ -33,6 +35,10 @@ export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
 
 export const quorumDeviceUnit = 'corosync-qdevice.service';
 
+/** Whether the node has a quorum device with other timeouts than those for a watchdog. */
+export const hasSlowQuorumDevice = ({ corosync }: HostFacts): boolean =>
+  corosync?.device !== undefined && !isDeepStrictEqual({ ...corosync.deviceTimeouts }, quorumDeviceTimeouts);
+
 /** The goals that pcs is authenticated with the quorum device's host, and that the cluster uses the device. */
 export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: RegionContext): Goal[] {
   const { quorum } = spec;
@@ -41,12 +47,16 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
   const first = layout.first.name;
   const all = spec.nodes.map(({ name }) => name);
   const device = (facts: Facts) => getHostFacts(facts, first).corosync?.device;
+  const timeouts = spec.fencing.watchdog && quorumDeviceTimeouts;
+  const isTooSlow = (facts: Facts) =>
+    timeouts !== undefined && all.some((name) => hasSlowQuorumDevice(getHostFacts(facts, name)));
   const lacking = (facts: Facts): string[] => {
     const found = device(facts);
     if (found?.host !== host || found.algorithm !== algorithm)
       return [
         `${first}: corosync.conf has ${found === undefined ? 'no quorum device' : `${found.host} (${found.algorithm})`}`,
       ];
+    if (isTooSlow(facts)) return ['the timeouts of the quorum device do not suit the watchdog'];
     return listProblemsOnNodes(all, facts, ({ units }) =>
       units[quorumDeviceUnit]?.active === true ? [] : [`${quorumDeviceUnit} does not run`],
     );
@@ -73,9 +83,17 @@ export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: Regio
       commands: (facts) => {
         const found = device(facts);
         if (found === undefined)
-          return [{ on: first, summary: 'add the quorum device', run: pcs.quorumDeviceAddArgv(host, algorithm) }];
-        if (found.host !== host || found.algorithm !== algorithm)
-          return [{ on: first, summary: 'change the quorum device', run: pcs.quorumDeviceUpdateArgv(host, algorithm) }];
+          return [
+            { on: first, summary: 'add the quorum device', run: pcs.quorumDeviceAddArgv(host, algorithm, timeouts) },
+          ];
+        if (found.host !== host || found.algorithm !== algorithm || isTooSlow(facts))
+          return [
+            {
+              on: first,
+              summary: 'change the quorum device',
+              run: pcs.quorumDeviceUpdateArgv(host, algorithm, timeouts),
+            },
+          ];
         return all
           .filter((name) => getHostFacts(facts, name).units[quorumDeviceUnit]?.active !== true)
           .map((name) => ({

@@ -12,9 +12,12 @@ export function buildSbdGoals(context: RegionContext): Goal[] {
   return [buildDisksSharedGoal(context, sbd), buildServiceEnabledGoal(context, sbd)];
 }
 
-export function buildSbdSettingsFile({ layout }: RegionContext, sbd: SbdSpec, node: string): WantedFile {
+export const buildSbdSettingsFile = (context: RegionContext, sbd: SbdSpec, node: string): WantedFile =>
+  describeSbdFile(context, formatSbdSettings(sbd, node));
+
+export function describeSbdFile({ layout }: RegionContext, content: string): WantedFile {
   const file = { path: sbdSettingsPath(layout), mode: '0644', owner: 'root', description: 'the settings of sbd' };
-  return withSizeAndHash({ ...file, content: formatSbdSettings(sbd, node) });
+  return withSizeAndHash({ ...file, content });
 }
 
 /**

@@ -1,4 +1,4 @@
-// Findings about `fencing.sbd`: the watchdog, the shared disks, and changes that cfha does not make to an existing cluster.
+// Findings about sbd: the watchdog, the shared disks, and changes that cfha does not make to an existing cluster.
 import type { RegionContext } from '../../../context.ts';
 import { sbdUnit } from '../../../files/sbd.ts';
 import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
@@ -10,7 +10,9 @@ import { calculateMessageWait, type SbdSpec } from '../../../region-file/schema/
 
 export function listSbdFindings(context: RegionContext, host: string, found: HostFacts): Message[] {
   const { sbd } = context.spec.fencing;
-  if (sbd === undefined) return [];
+  if (sbd === undefined) return listWatchdogLevelFindings(context, host, found);
+  if (found.sbdUse === 'level')
+    return [{ code: 'SBD_LATE', host, change: 'fencing.watchdog must be removed in a run of its own' }];
   const change =
     context.replaced === host
       ? 'this machine would replace a node'
@@ -23,6 +25,13 @@ export function listSbdFindings(context: RegionContext, host: string, found: Hos
     }),
     ...(change === undefined ? [] : [{ code: 'SBD_LATE', host, change } as const]),
   ];
+}
+
+function listWatchdogLevelFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {
+  const { watchdog } = spec.fencing;
+  if (watchdog === undefined) return [];
+  if (found.sbdUse === 'disks') return [{ code: 'SBD_LATE', host, change: 'sbd is set up with shared disks' }];
+  return found.sbd?.hasWatchdog === true ? [] : [{ code: 'SBD_WATCHDOG', host, watchdog: watchdog.device }];
 }
 
 /**

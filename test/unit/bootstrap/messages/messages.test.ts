@@ -168,7 +168,7 @@ describe('the printer', () => {
     expect(
       await reportOutcome(run as unknown as BootstrapRunContext, { ended: 'done', facts, executed, waiting: [] }),
     ).toBe(0);
-    expect(lines.err).toBe(err);
+    expect(lines.err.split(/(?<=region file\.)\n/)).toEqual([expect.stringContaining('runs cfha confirm-off'), err]);
     expect(lines.out).toMatch(executed === 0 ? /already/ : /configured.*BACKUP_OLD.*To do: take one/);
   });
 

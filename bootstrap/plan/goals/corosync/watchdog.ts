@@ -1,0 +1,122 @@
+// The goals of `fencing.watchdog`. Pacemaker may rely on the watchdogs only while sbd runs on every node. So the level is added after the
+// last node has sbd, and is removed before the first node's sbd changes.
+import { emptyConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { isWatchdogFencingEnabled } from '../../../../lib/pacemaker/cib/values.ts';
+import type { RegionContext } from '../../../context.ts';
+import { formatDisklessSbdSettings, sbdUnit } from '../../../files/sbd.ts';
+import { executablePath } from '../../../inventory/paths.ts';
+import { findWatchdogLevel, type WatchdogLevel } from '../../../inventory/watchdog-level.ts';
+import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../../look/facts.ts';
+import { findWatchdogDifferences, findWatchdogRemains } from '../../cib/watchdog-differences.ts';
+import type { Command, Goal } from '../../goal.ts';
+import { isRegionCluster } from '../cluster.ts';
+import { listCibUpdateCommands } from '../configuration.ts';
+import { isFileUpToDate, listNodeNames, writeFileCommand } from '../nodes.ts';
+import { findPrimary } from '../region.ts';
+import { hasSlowQuorumDevice } from './quorum.ts';
+import { listSbdRestartCommands } from './sbd-restart.ts';
+import { describeSbdFile } from './sbd.ts';
+
+const getSbdState = ({ units }: HostFacts) => units[sbdUnit] ?? { active: false, enabled: false };
+const getConfiguration = (facts: Facts) => findClusterFacts(facts)?.configuration ?? emptyConfiguration;
+
+const runsCluster = (context: RegionContext, { corosync, units }: HostFacts): boolean =>
+  isRegionCluster(context, corosync) && units['corosync.service']?.active === true;
+
+/** The goal that sbd has the right settings at a node's next start. The goal precedes the start of the cluster. */
+export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
+  const level = findWatchdogLevel(context.spec);
+  if (level === undefined) return [];
+  const listCommands = (host: HostFacts, on: string): Command[] => {
+    const file = describeSbdFile(context, formatDisklessSbdSettings(level, on));
+    const { active, enabled } = getSbdState(host);
+    const turn = (verb: string): Command => ({ on, summary: `${verb} ${sbdUnit}`, run: ['systemctl', verb, sbdUnit] });
+    const enabling = enabled ? [] : [turn('enable')];
+    if (isFileUpToDate(file, host)) return enabling;
+    if (active) return [];
+    if (!runsCluster(context, host) && !hasSlowQuorumDevice(host)) return [writeFileCommand(on, file), ...enabling];
+    // Debian's package enables sbd, which would start with the package's settings after a reboot.
+    return enabled ? [turn('disable')] : [];
+  };
+  const commands = (facts: Facts) => listNodeNames(context).flatMap((on) => listCommands(getHostFacts(facts, on), on));
+  return [
+    {
+      id: 'fencing/watchdog-prepared',
+      title: 'sbd starts only with the settings of the region file',
+      lacks: (facts) => commands(facts).map(({ on, summary }) => `${on}: bootstrap must ${summary}`),
+      commands,
+    },
+  ];
+}
+
+/** The goals that add, change or remove the level. They need a healthy region. */
+export function buildWatchdogLevelGoals(context: RegionContext): Goal[] {
+  const level = findWatchdogLevel(context.spec);
+  return [buildDaemonsGoal(context, level), ...(level === undefined ? [] : [buildLevelGoal(context, level)])];
+}
+
+/** Returns the nodes whose sbd differs from the region file. Without the key, an sbd that an administrator has set up is left alone. */
+function listOutdatedNodes(context: RegionContext, facts: Facts): string[] {
+  const level = findWatchdogLevel(context.spec);
+  return listNodeNames(context).filter((name) => {
+    const host = getHostFacts(facts, name);
+    if (level === undefined) return host.sbdUse === 'level';
+    return (
+      !getSbdState(host).active ||
+      !isFileUpToDate(describeSbdFile(context, formatDisklessSbdSettings(level, name)), host)
+    );
+  });
+}
+
+/** Returns the running nodes that need a restart, with the primary last. */
+function listNodesToRestart(context: RegionContext, facts: Facts): string[] {
+  const primary = findPrimary(context, facts);
+  return listOutdatedNodes(context, facts)
+    .filter((name) => runsCluster(context, getHostFacts(facts, name)))
+    .toSorted((a, b) => Number(a === primary) - Number(b === primary));
+}
+
+const describeRestarts = (context: RegionContext, facts: Facts): string[] =>
+  listNodesToRestart(context, facts).map((name) => `the cluster on ${name}`);
+
+function buildDaemonsGoal(context: RegionContext, level: WatchdogLevel | undefined): Goal {
+  const listNodeCommands = (facts: Facts, on: string): Command[] => [
+    ...(on === findPrimary(context, facts)
+      ? [{ on, summary: 'switch over', run: [executablePath, 'switchover', '--yes'] } as const]
+      : []),
+    ...listSbdRestartCommands(context, on, level === undefined ? '' : formatDisklessSbdSettings(level, on)),
+  ];
+  return {
+    id: 'fencing/watchdog',
+    title: level === undefined ? 'no node is set up for fencing.watchdog' : `sbd feeds ${level.device} on all nodes`,
+    lacks: (facts) => listOutdatedNodes(context, facts).map((name) => `${name}: sbd differs from the region file`),
+    restarts: (facts) => describeRestarts(context, facts),
+    effects: (facts) =>
+      listNodesToRestart(context, facts).map((name) =>
+        name === findPrimary(context, facts)
+          ? `the primary moves from ${name} to a standby: clients are disconnected, and wait about two seconds`
+          : `${name} leaves the cluster for about a minute`,
+      ),
+    commands: (facts) => {
+      const found = getConfiguration(facts);
+      return [
+        ...(isWatchdogFencingEnabled(found.properties)
+          ? listCibUpdateCommands(context, findWatchdogRemains(context.spec, found))
+          : []),
+        ...listNodesToRestart(context, facts).flatMap((name) => listNodeCommands(facts, name)),
+      ];
+    },
+  };
+}
+
+function buildLevelGoal(context: RegionContext, level: WatchdogLevel): Goal {
+  const findDifferences = (facts: Facts) => findWatchdogDifferences(context.spec, level, getConfiguration(facts));
+  return {
+    id: 'fencing/watchdog-level',
+    title: `if its fence devices fail, a lost node counts as reset after ${String(level.waitSeconds)} s`,
+    lacks: (facts) => findDifferences(facts).flatMap(({ descriptions }) => descriptions),
+    // While the restarts wait for an administrator's consent, this goal must wait too.
+    restarts: (facts) => describeRestarts(context, facts),
+    commands: (facts) => listCibUpdateCommands(context, findDifferences(facts)),
+  };
+}

@@ -1,0 +1,89 @@
+import { describe, expect, it } from '@jest/globals';
+import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { findWatchdogLevel } from '../../../../bootstrap/inventory/watchdog-level.ts';
+import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
+import {
+  buildWatchdogLevelGoals,
+  buildWatchdogPreparedGoals,
+} from '../../../../bootstrap/plan/goals/corosync/watchdog.ts';
+import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import { findConsistencyProblems } from '../../../../bootstrap/region-file/consistency.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+
+const quorum = { host: 'arbiter', address: '10.77.0.3', password: { file: 'quorum.password' } };
+const fencing = { ...aFile.fencing, watchdog: {} };
+const [without, context] = [aContext(aSpec({ quorum })), aContext(aSpec({ quorum, fencing }))];
+
+async function buildRegion(
+  sbd: { active: boolean; enabled: boolean },
+  more: Partial<HostFacts> = {},
+): Promise<PretendHosts> {
+  const hosts = new PretendHosts(without);
+  await reachGoals(listGoals(without), hosts.facts, hosts);
+  for (const host of Object.values(hosts.hosts))
+    Object.assign(host, { units: { ...host.units, 'sbd.service': sbd } }, more);
+  hosts.story.length = 0;
+  return hosts;
+}
+
+describe('a region file with a watchdog level', () => {
+  const device = { name: 'watchdog', level: 8, agent: 'fence_ipmilan', nodes: ['db1', 'db2'] };
+  it.each<[string, object, string[]]>([
+    ['a quorum device', { quorum }, []],
+    ['two votes', {}, ['fencing.watchdog']],
+    ['the algorithm lms', { quorum: { ...quorum, algorithm: 'lms' } }, ['quorum.algorithm']],
+    ['a very long token timeout', { quorum, cluster: { token: 60_000 } }, ['cluster.token']],
+    [
+      'its name and level in a device',
+      { quorum, fencing: { watchdog: {}, devices: [device] } },
+      ['fencing.devices[0].name', 'fencing.devices[0].level'],
+    ],
+  ])('is checked: %s', (_, keys, paths) =>
+    expect(findConsistencyProblems({ ...aFile, fencing, ...keys }).map(({ path }) => path)).toEqual(paths),
+  );
+
+  it('is refused with /dev/null as the watchdog', () =>
+    expect(() => aSpec({ fencing: { ...fencing, watchdog: { device: '/dev/null' } } })).toThrow(/device/));
+
+  it('has a watchdog that outlasts each tolerated stall', () =>
+    expect(findWatchdogLevel(aSpec({ fencing, cluster: { token: 20_000 } }))).toMatchObject({
+      resetSeconds: 25,
+      waitSeconds: 50,
+    }));
+});
+
+describe('the watchdog level of a running region', () => {
+  it('is not relied on without --restart, and the package’s sbd is disabled meanwhile', async () => {
+    const hosts = await buildRegion({ active: false, enabled: true });
+    const waiting = buildWatchdogLevelGoals(context);
+    expect(await reachGoals([...buildWatchdogPreparedGoals(context), ...waiting], hosts.facts, hosts)).toMatchObject({
+      waiting,
+    });
+    expect(hosts.story).toEqual(['db1: disable sbd.service', 'db2: disable sbd.service']);
+  });
+
+  it.each([
+    ['without', without],
+    ['with', context],
+  ])('leaves the CIB before the first node restarts %s sbd', async (word, wanted) => {
+    const hosts = await buildRegion({ active: true, enabled: true }, { sbdUse: 'level' });
+    hosts.configure({ properties: { 'stonith-watchdog-timeout': '30' } });
+    const lines = buildWatchdogLevelGoals(wanted)[0]
+      ?.commands(hosts.facts)
+      .map(({ on, summary }) => `${on}: ${summary}`);
+    expect(lines?.filter((line) => !line.includes('CIB'))).toEqual([
+      'db1: change the copy: property set stonith-watchdog-timeout=',
+      'db1: push the changes to the cluster',
+      `db2: restart the cluster ${word} sbd`,
+      'db2: wait until PostgreSQL streams',
+      'db1: switch over',
+      `db1: restart the cluster ${word} sbd`,
+      'db1: wait until PostgreSQL streams',
+    ]);
+  });
+
+  it('is left alone if an administrator has built it', async () => {
+    const { facts } = await buildRegion({ active: true, enabled: true });
+    expect(buildWatchdogLevelGoals(without).flatMap(({ lacks }) => lacks(facts))).toEqual([]);
+  });
+});
