@@ -143,6 +143,7 @@ const networkFaults: readonly Fault[] = [
   ),
   fault(31, 'the fence device is unreachable', [
     drill('fence-unreachable'),
+    drill('host'),
     test('suites/sync/drills.ts', 'the fence device is unreachable'),
     check('FENCING_ANSWERS'),
   ]),

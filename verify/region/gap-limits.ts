@@ -3,7 +3,7 @@
 // those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
 import { isSbdDevice } from '../../lib/pacemaker/fence-device.ts';
-import { readFencingProperty } from '../static/cib-queries.ts';
+import { listFenceDevices, readFencingProperty } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 
 /** Seconds without an acknowledged write, for each kind of failure of the primary. */
@@ -55,5 +55,10 @@ function calculateSbdFencingSeconds(cib: CibFacts): number {
   const all = primitives
     .filter(isSbdDevice)
     .map(({ attributes }) => parseDurationSeconds(attributes['power_timeout']) ?? 30);
-  return Math.max(0, parseDurationSeconds(readFencingProperty(cib, 'watchdog-timeout')) ?? 0, ...all);
+  const waitSeconds = parseDurationSeconds(readFencingProperty(cib, 'watchdog-timeout')) ?? 0;
+  // The wait for a watchdog begins when the fence devices have failed.
+  const timeouts = listFenceDevices(cib).map(
+    ({ attributes }) => parseDurationSeconds(attributes['pcmk_reboot_timeout']) ?? 60,
+  );
+  return Math.max(waitSeconds > 0 ? timeouts.reduce((sum, seconds) => sum + seconds, waitSeconds) : 0, ...all);
 }

@@ -25,7 +25,10 @@ function formatCheck({ verdict, code, says, evidence }: JudgedCheck): string {
  */
 export function formatChecks(judged: readonly JudgedCheck[], all: boolean): string {
   const bad = judged.filter(({ verdict }) => verdict === 'broken');
-  const rest = all ? judged.filter(({ verdict }) => verdict !== 'broken') : [];
+  // HOST_LOSS is printed with either answer, because an administrator must know which one applies.
+  const rest = judged.filter(({ verdict, code }) =>
+    all ? verdict !== 'broken' : verdict === 'held' && code === 'HOST_LOSS',
+  );
   return [...rest.map(formatCheck), ...bad.flatMap(formatBrokenCheck), formatVerdictCounts(judged), ''].join('\n');
 }
 

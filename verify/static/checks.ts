@@ -3,6 +3,7 @@ import { accessChecks } from './checks/access.ts';
 import { constraintChecks } from './checks/constraints.ts';
 import { corosyncChecks } from './checks/corosync.ts';
 import { fencingChecks } from './checks/fencing.ts';
+import { hostLossCheck } from './checks/host-loss.ts';
 import { nodeChecks } from './checks/nodes.ts';
 import { platformChecks } from './checks/platform.ts';
 import { instanceChecks } from './checks/instance.ts';
@@ -16,6 +17,7 @@ import type { RequiredFacts, Check, JudgedCheck } from './check.ts';
 
 export const staticChecks: readonly Check[] = [
   ...fencingChecks,
+  hostLossCheck,
   ...quorumChecks,
   ...resourceChecks,
   ...instanceChecks,

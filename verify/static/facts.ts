@@ -87,6 +87,7 @@ export type NodeFacts = {
   readonly agent: string;
   readonly versions: Values;
   readonly corosyncConf: { readonly hash: string; readonly text: string };
+  readonly runsSbd?: boolean;
   /** The configuration values with which corosync runs, by their keys in corosync-cmapctl. */
   readonly corosync: Values;
   /** The state of Corosync's links to the other nodes. */

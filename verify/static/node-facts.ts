@@ -47,6 +47,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     copyObstacle: answer.one('copy-obstacle'),
     ipc: parseRemoveIpcFacts(answer.one('ipc')),
     environmentFiles: answer.all('environment'),
+    runsSbd: answer.one('sbd') === 'yes',
     walOnRoot: answer.one('wal-on-root') === 'yes',
     certificates: answer
       .all('certificate')

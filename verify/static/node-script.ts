@@ -77,6 +77,7 @@ echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 if systemctl is-active --quiet ${watcherName} 2>/dev/null; then
   case $(systemctl show -p ExecStart ${watcherName}) in *--report-only*) echo 'watcher report-only' ;; *) echo 'watcher full' ;; esac
 fi
+systemctl is-active --quiet sbd.service 2>/dev/null && echo 'sbd yes'
 echo "container $(systemd-detect-virt -c 2>/dev/null)"
 [ -e "$tmpdir/PGSQL.lock" ] && echo 'lock yes'
 ip -o addr show | sed -n 's/^[0-9]*: *\\([^ ]*\\) *inet6\\{0,1\\} \\([0-9a-f.:/]*\\).*/address \\1 \\2/p'

@@ -33,7 +33,7 @@ describe('the drills of a region', () => {
 
   it('test fencing before all drills that rely on it', () => {
     const names = regionDrills.map(({ name }) => name);
-    expect(new Set(names).size).toBe(18);
+    expect(new Set(names).size).toBe(19);
     for (const later of ['crash', 'freeze', 'power', 'partition', 'panic', 'disk'])
       expect(names.indexOf(later)).toBeGreaterThan(names.indexOf('fence'));
   });
@@ -135,6 +135,7 @@ describe('the drills of a region', () => {
     ['archive', { archive: { configured: false, restoreCommand: '' } }, 'no archive'],
     ['archive', { archive: { configured: true, restoreCommand: '' } }, 'no restore_command'],
     ['vip', { cib: { ...baseline.cib, view: { ...baseline.cib.view, vip: undefined } } }, 'no virtual IP'],
+    ['host', {}, 'no watchdog level'],
     ['power', { cib: { ...baseline.cib, primitives: [] } }, 'fence device'],
     ['fence-unreachable', { cib: { ...baseline.cib, primitives: [] } }, 'no fence device'],
   ] as const)('%s is refused in a region without its conditions', (name, changes, because) => {

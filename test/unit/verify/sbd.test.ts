@@ -1,8 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
+import { hostLossCheck } from '../../../verify/static/checks/host-loss.ts';
 import { regionDrills } from '../../../verify/region/drills/order.ts';
 import { calculateGapLimits } from '../../../verify/region/gap-limits.ts';
 import { judgeStaticChecks } from '../../../verify/static/checks.ts';
-import { aBaseline, facts, recorded } from './pretend-nodes.ts';
+import { aBaseline, aNode, facts, recorded } from './pretend-nodes.ts';
 
 describe('a region with fence_sbd', () => {
   const found = facts({}, recorded.replaceAll('fence_vmware_soap', 'fence_sbd'));
@@ -33,4 +34,24 @@ describe('a region with diskless sbd and no device', () => {
       .replace('</nodes>', nodes);
     expect(judgeStaticChecks(facts({}, cib)).find(({ code }) => code === 'FENCING_EVERY_NODE')?.verdict).toBe(verdict);
   });
+});
+
+describe('the check HOST_LOSS', () => {
+  const levels = ['db1', 'db2'].map(
+    (node) => `<fencing-level id="${node}" target="${node}" index="9" devices="watchdog"/>`,
+  );
+  const cib = recorded
+    .replace('name="stonith-enabled" value="true"', 'name="stonith-watchdog-timeout" value="20"')
+    .replace('</configuration>', `<fencing-topology>${levels.join('')}</fencing-topology>$&`);
+  const corosync = { 'quorum.device.model': 'net' };
+
+  it.each([
+    ['a watchdog level', cib, { runsSbd: true, corosync }, 'held'],
+    ['a level without sbd', cib, { corosync }, 'broken'],
+    ['a level without a third vote', cib, { runsSbd: true }, 'broken'],
+    ['sbd without a level', recorded, { runsSbd: true, corosync }, 'broken'],
+    ['shared disks', recorded.replaceAll('fence_vmware_soap', 'fence_sbd'), { runsSbd: true }, 'held'],
+  ])('judges %s', (_, xml, node, verdict) =>
+    expect(hostLossCheck.judge(facts({ nodes: [aNode('db1', node), aNode('db2', node)] }, xml)).verdict).toBe(verdict),
+  );
 });

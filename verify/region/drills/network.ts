@@ -37,6 +37,13 @@ const buildBlockRouteCommand = (address: string) => `ip route add unreachable ${
 const buildUnblockRouteCommand = (address: string) =>
   `ip route delete unreachable ${findEnclosingNetwork(address)} 2>/dev/null || true`;
 
+function refuseUnreachableDevice(s: RegionBaseline): string | undefined {
+  if (s.cib.view.watchdogFencing === true) return 'a watchdog fences without the device: the drill host tests that';
+  return listFenceDeviceAddresses(s).length === 0
+    ? 'no fence device is configured with an IP address, and the drill cannot block a host name'
+    : undefined;
+}
+
 /** Returns the path, as a shell expression, of the file that fills the WAL disk. */
 const buildFillerFilePath = ({ place }: RegionBaseline) =>
   `"$(readlink -f ${quoted(`${place.pgdata}/pg_wal`)})/cfha-verify.filler"`;
@@ -69,7 +76,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     source: 'faults 31 and 32 in docs/faults.md',
     faults: [31, 32],
     losesNode: true,
-    refuse: (s) => (listFenceDeviceAddresses(s).length === 0 ? 'no fence device is configured with an IP address, and the drill cannot block a host name' : undefined),
+    refuse: refuseUnreachableDevice,
     steps: (s) => [
       ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join('; ') })),
       buildPartitionStep(s, ['in', 'out']),

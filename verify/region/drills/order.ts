@@ -2,6 +2,7 @@
 // fencing.
 import type { RegionDrill } from '../drill.ts';
 import { serverFailureDrills } from './failures.ts';
+import { hostLossDrill } from './host.ts';
 import { nodeFailureDrills } from './machines.ts';
 import { networkDiskAndLoadDrills } from './network.ts';
 import { plannedDrills } from './planned.ts';
@@ -9,7 +10,7 @@ import { plannedDrills } from './planned.ts';
 // prettier-ignore
 const drillOrder = [
   'replication', 'archive', 'switchover', 'vip', 'standby', 'fence', 'stop', 'crash', 'agent', 'power', 'reboot',
-  'partition', 'fence-unreachable', 'freeze', 'restart', 'disk', 'load', 'panic',
+  'partition', 'fence-unreachable', 'host', 'freeze', 'restart', 'disk', 'load', 'panic',
 ] as const;
 
 const drillPositions: ReadonlyMap<string, number> = new Map(drillOrder.map((name, place) => [name, place]));
@@ -22,6 +23,7 @@ export const regionDrills: readonly RegionDrill[] = [
   ...serverFailureDrills,
   ...nodeFailureDrills,
   ...networkDiskAndLoadDrills,
+  hostLossDrill,
 ].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
 /** Returns the drills with these names, in the order in which they run; all drills if there are no names. */

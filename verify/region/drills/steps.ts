@@ -93,12 +93,16 @@ export function buildFenceCommand({ cib }: RegionBaseline, node: string, action:
   return buildFenceAgentCommand(found, plug, action);
 }
 
-/** Returns the IP addresses of the fence devices. Devices that are configured by host name are left out. */
-export function listFenceDeviceAddresses({ cib }: RegionBaseline): readonly string[] {
+/** Returns the address or host name of each fence device; an empty text for a device without one. */
+export function listFenceDeviceHosts({ cib }: RegionBaseline): readonly string[] {
   const hosts = listFenceDevices(cib).map(({ attributes: a }) => a['ip'] ?? a['ipaddr'] ?? '');
   // Some fence agents take an IPv6 address in brackets.
-  const all = hosts.map((host) => host.replace(/^\[(.*)\]$/, '$1'));
-  return [...new Set(all.filter((address) => findAddressFamily(address) !== undefined))];
+  return hosts.map((host) => host.replace(/^\[(.*)\]$/, '$1'));
+}
+
+/** Returns the IP addresses of the fence devices. Devices that are configured by host name are left out. */
+export function listFenceDeviceAddresses(baseline: RegionBaseline): readonly string[] {
+  return [...new Set(listFenceDeviceHosts(baseline).filter((address) => findAddressFamily(address) !== undefined))];
 }
 
 /** Returns a command that drops corosync's incoming packets, its outgoing packets, or both. */

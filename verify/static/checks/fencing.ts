@@ -122,6 +122,7 @@ export const fencingChecks: readonly Check[] = [
         return createInapplicableVerdict(
           `${String(cib.view.nodes.length)} nodes: only the partition with the majority can fence`,
         );
+      if (cib.view.watchdogFencing === true) return createInapplicableVerdict('the node without quorum resets itself');
       const delay = describeFencingDelay(cib);
       return passIf(
         delay !== undefined,

@@ -4,9 +4,10 @@ import type { NodeFacts, ServerFacts } from '../../../../verify/static/facts.ts'
 import { formatChecks } from '../../../../verify/report/static-text.ts';
 import { aNode, aPlatform, aServer, facts, recorded } from '../pretend-nodes.ts';
 
+/** Leaves out HOST_LOSS, which every region without a watchdog has: see sbd.test.ts. */
 function broken(of = facts()): readonly string[] {
   return judgeStaticChecks(of)
-    .filter(({ verdict }) => verdict === 'broken')
+    .filter(({ verdict, code }) => verdict === 'broken' && code !== 'HOST_LOSS')
     .map(({ code }) => code);
 }
 
@@ -142,7 +143,7 @@ describe('the static checks', () => {
       judgeStaticChecks(facts())
         .filter(({ verdict }) => verdict !== 'held')
         .map(({ code, verdict, evidence }) => [code, verdict, evidence]),
-    ).toEqual([]);
+    ).toEqual([['HOST_LOSS', 'broken', ['no: the region waits until an administrator runs cfha confirm-off']]]);
   });
 
   test.each(Object.entries(inCib))('%s finds a problem in a CIB alone', (code, [from, to]) => {
@@ -183,7 +184,7 @@ describe('the static checks', () => {
   });
 
   it('all fail in a test, and have unique codes', () => {
-    const provoked = [...Object.keys(inCib), ...Object.keys(onNodes), ...Object.keys(others)];
+    const provoked = [...Object.keys(inCib), ...Object.keys(onNodes), ...Object.keys(others), 'HOST_LOSS'];
     expect(provoked.toSorted()).toEqual(staticChecks.map(({ code }) => code).toSorted());
   });
 
@@ -200,6 +201,7 @@ describe('the static checks', () => {
   it('do not change the exit code if they only advise', () => {
     const judged = judgeStaticChecks(facts({ nodes: onNodes['CLOCKS_SYNCHRONISED'] ?? [] }));
     expect(judged.filter(({ verdict }) => verdict === 'broken').map(({ code }) => code)).toEqual([
+      'HOST_LOSS',
       'CLOCKS_SYNCHRONISED',
     ]);
     expect(judged.some(isFailedCheck)).toBe(false);

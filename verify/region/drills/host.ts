@@ -1,0 +1,85 @@
+// The drill in which the primary's host is lost together with its fence devices. The host is cut off, not switched off. That looks the
+// same to the other nodes, and also shows that the old primary ends before the new one begins.
+import { quoted } from '../../../lib/host/processes/shell.ts';
+import { listFenceDevices } from '../../static/cib-queries.ts';
+import type { RegionBaseline, RegionDrill, RegionStep } from '../drill.ts';
+import {
+  buildBlockCorosyncCommand,
+  buildFailoverWaitStep,
+  buildRebootWaitStep,
+  buildWriteWaitStep,
+  listFenceDeviceHosts,
+  unblockCorosyncCommand,
+} from './steps.ts';
+
+/** The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device. */
+const blockHostsScript = `set -e
+nft add table inet cfha_verify
+nft add chain inet cfha_verify devices '{ type filter hook output priority -300; }'
+nft add rule inet cfha_verify devices tcp sport 22 accept
+nft add rule inet cfha_verify devices tcp dport 5403 accept
+for host; do
+  addresses=$(getent ahosts "$host" | cut -d ' ' -f 1 | sort -u)
+  [ -n "$addresses" ] || { echo "$host has no address"; exit 1; }
+  for address in $addresses; do
+    case $address in *:*) family=ip6 ;; *) family=ip ;; esac
+    nft add rule inet cfha_verify devices "$family" daddr "$address" drop
+  done
+done`;
+
+const blockQuorumDeviceCommand = 'nft add rule inet cfha_verify out tcp dport 5403 drop';
+
+function buildBlockDevicesStep(s: RegionBaseline, on: string): RegionStep {
+  const hosts = listFenceDeviceHosts(s).filter((host) => host !== '');
+  const script = `set -- ${hosts.map(quoted).join(' ')}\n${blockHostsScript}`;
+  return { do: 'run', on, says: `packets from ${on} to the fence devices are dropped`, script };
+}
+
+/** A device whose monitor has failed during the drill would otherwise stay stopped. */
+const buildDeviceCleanupCommands = ({ cib }: RegionBaseline, node: string): string[] =>
+  listFenceDevices(cib).map(
+    ({ id }) =>
+      `timeout 30 crm_resource --cleanup --resource=${quoted(id)} --node=${quoted(node)} >/dev/null 2>&1 || true`,
+  );
+
+function refuseHostLoss(s: RegionBaseline): string | undefined {
+  if (s.cib.view.watchdogFencing !== true) return 'the region has no watchdog level: see the check HOST_LOSS';
+  const hosts = listFenceDeviceHosts(s);
+  const open = listFenceDevices(s.cib).find(({ agent }, i) => hosts[i] === '' && agent !== 'stonith:fence_watchdog');
+  return open && `the drill cannot block the fence device ${open.id}, which has no option ip`;
+}
+
+export const hostLossDrill: RegionDrill = {
+  name: 'host',
+  says: 'the primary’s host is lost together with its fence devices: the node resets itself, and only then is a standby promoted',
+  breaks: 'packets to the fence devices are dropped on all nodes, and then the primary’s cluster traffic',
+  clients: 'about forty seconds',
+  undone: 'the firewall rules are removed, and the node boots by itself',
+  source: 'fault 31 in docs/faults.md',
+  faults: [31],
+  losesNode: true,
+  refuse: refuseHostLoss,
+  steps: (s) => [
+    ...s.nodes.map((on) => buildBlockDevicesStep(s, on)),
+    {
+      do: 'run',
+      on: s.primary,
+      says: `${s.primary} is cut off from the cluster`,
+      breaks: true,
+      script: `set -e; ${buildBlockCorosyncCommand(['in', 'out'])}; ${blockQuorumDeviceCommand}`,
+    },
+    buildFailoverWaitStep(s, 120 + s.gapLimits.nodeLoss),
+    buildWriteWaitStep(),
+    { do: 'undo', says: 'the fence devices are reachable again' },
+    buildRebootWaitStep(s.primary),
+  ],
+  undo: (s) =>
+    s.nodes.map((on) => ({ on, script: [unblockCorosyncCommand, ...buildDeviceCleanupCommands(s, on)].join('; ') })),
+  expected: {
+    primary: 'moves',
+    rebooted: ({ primary }) => [primary],
+    loss: 'async',
+    gapSeconds: (s) => s.gapLimits.nodeLoss,
+  },
+  seconds: 300,
+};
