@@ -210,6 +210,38 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: commits wait for a synchronous standby that does not acknowledge them"
           description: "Run cfha status on a node of the region. The remedy: cfha explain COMMITS_WAIT"
           runbook: docs/messages.md#COMMITS_WAIT
+      - alert: CfhaProblemCommitFails
+        expr: "max by (region) (cfha_problem{code=\"COMMIT_FAILS\"}) > 0"
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a test commit on the primary has failed, or has waited for more than five seconds"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain COMMIT_FAILS"
+          runbook: docs/messages.md#COMMIT_FAILS
+      - alert: CfhaProblemConnectionsFull
+        expr: "max by (region) (cfha_problem{code=\"CONNECTIONS_FULL\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the primary refuses new clients, because all connections are in use"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain CONNECTIONS_FULL"
+          runbook: docs/messages.md#CONNECTIONS_FULL
+      - alert: CfhaProblemWriteUntested
+        expr: "max by (region) (cfha_problem{code=\"WRITE_UNTESTED\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: it is unknown whether clients can write, because this node could not make a test commit"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain WRITE_UNTESTED"
+          runbook: docs/messages.md#WRITE_UNTESTED
+      - alert: CfhaProblemStorageStalled
+        expr: "max by (region) (cfha_problem{code=\"STORAGE_STALLED\"}) > 0"
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a write to the data directory, `pg_wal` or a tablespace of the node does not complete"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain STORAGE_STALLED"
+          runbook: docs/messages.md#STORAGE_STALLED
       - alert: CfhaProblemVipElsewhere
         expr: "max by (region) (cfha_problem{code=\"VIP_ELSEWHERE\"}) > 0"
         for: 30s
@@ -322,12 +354,20 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: a fence device does not answer, so a lost node cannot be fenced and nothing is promoted"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_FAILED"
           runbook: docs/messages.md#FENCE_DEVICE_FAILED
+      - alert: CfhaProblemFenceDeviceUnusable
+        expr: "max by (region) (cfha_problem{code=\"FENCE_DEVICE_UNUSABLE\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: no other node can fence a node: its device is disabled, is banned from the other nodes, or does not know the node"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_DEVICE_UNUSABLE"
+          runbook: docs/messages.md#FENCE_DEVICE_UNUSABLE
       - alert: CfhaProblemFenceProofFailed
         expr: "max by (region) (cfha_problem{code=\"FENCE_PROOF_FAILED\"}) > 0"
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the daily test of fencing has failed: a fence device does not report a running node as on"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a node’s test of fencing has failed: a fence device does not report a running node as on"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCE_PROOF_FAILED"
           runbook: docs/messages.md#FENCE_PROOF_FAILED
       - alert: CfhaProblemFencingFailed
@@ -335,7 +375,7 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.region }} {{ $labels.instance }}: the last fencing has failed"
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the last fencing of a node has failed; while that node is lost, the cluster promotes nothing"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FENCING_FAILED"
           runbook: docs/messages.md#FENCING_FAILED
       - alert: CfhaProblemCertificateExpires
@@ -370,6 +410,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node cannot be cloned, although the parameter `rejoin` allows it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLONE_IMPOSSIBLE"
           runbook: docs/messages.md#CLONE_IMPOSSIBLE
+      - alert: CfhaProblemNotMeasured
+        expr: "max by (region) (cfha_problem{code=\"NOT_MEASURED\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a node has not measured something that a failover needs, so it is unknown whether a failover works"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NOT_MEASURED"
+          runbook: docs/messages.md#NOT_MEASURED
       - alert: CfhaProblemConstraintsLeft
         expr: "max by (region) (cfha_problem{code=\"CONSTRAINTS_LEFT\"}) > 0"
         for: 3600s

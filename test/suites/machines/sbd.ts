@@ -92,7 +92,7 @@ const expectFencedPrimary =
     expect((await readPair(stage)).primary !== primary, `${primary} is still the primary`);
   };
 
-const runOnPrimary = (script: string): Fault['disrupt'] =>
+export const runOnPrimary = (script: string): Fault['disrupt'] =>
   expectFencedPrimary((stage, { primary }) => runLater(stage, primary, script));
 
 const fenceByCommand = expectFencedPrimary(async (stage, { primary, standby }) => {

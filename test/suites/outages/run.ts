@@ -8,8 +8,10 @@ import { readinessCases } from './cases/readiness.ts';
 import { lockoutCases } from './cases/lockouts.ts';
 import { plannedChangeCases } from './cases/planned-changes.ts';
 import { realCauseCases } from './cases/real-causes.ts';
+import { stallCases } from './cases/stalls.ts';
+import { watchdogCases } from './cases/watchdog.ts';
 
-const knownCases: readonly RegionCase[] = [...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases];
+const knownCases: readonly RegionCase[] = [...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases, ...stallCases, ...watchdogCases];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 

@@ -1,7 +1,12 @@
 // Two servers and a third machine whose vote decides: a quorum device, its host prepared as the message says.
 import { exposed, placesWith, secretsOf, watchCommandLines } from '../../../harness/bootstrap/secrets.ts';
 import { offered } from '../../../harness/region/kinds/bare-servers.ts';
-import { hacluster, prepareQuorumHost, splitOffThirdMachine, withQuorumDevice } from '../../../harness/region/kinds/quorum-device.ts';
+import {
+  hacluster,
+  prepareQuorumHost,
+  splitOffThirdMachine,
+  withQuorumDevice,
+} from '../../../harness/region/kinds/quorum-device.ts';
 import { primaryOf } from '../../../harness/region/seen.ts';
 import { begin, untilHealthy, type Stage } from '../../../harness/region/stage.ts';
 import type { RegionCase } from '../../../harness/suite/on-testbed.ts';

@@ -1,5 +1,6 @@
 // Each profile survives the stall that docs/tuning.md promises, with all packets dropped.
 import { calculateStallTimes } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
+import { totemUpdateArgv } from '../../../../lib/pacemaker/pcs.ts';
 import type { Kind } from '../../../harness/region/region-file.ts';
 import { expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../../harness/region/stage.ts';
 import { shell } from '../../../harness/region/words.ts';
@@ -41,8 +42,10 @@ export const stallCases = (['normal', 'safe', 'fast'] as const).map((failover): 
   name: `stall: the profile ${failover} loses no node within its tolerance`,
   level: 'full',
   play: async (stage) => {
+    // The preflight refuses a new short token timeout on a busy machine.
+    if (failover === 'fast') await stage.must(stage.nodes[0], totemUpdateArgv({ token: '1000' }));
     const text = stage.region.text.replace('failover: normal', `failover: ${failover}`);
-    await expectBootstrap(withRegionFile(stage, 'profile.yaml', text), 0, '--accept', 'SCHEDULING_DELAYED');
+    await expectBootstrap(withRegionFile(stage, 'profile.yaml', text), 0);
     await surviveStalls(stage, failover);
   },
 }));
