@@ -1,30 +1,25 @@
-// What the storage guard does on a standby: it gathers the evidence about the primary's storage, and fences a stalled primary.
+// Fences a node whose storage hangs, and tells a fresh report of such a hang from an old one.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { WatcherContext } from '../watcher/region.ts';
-import { findReport, type StandbyEvidence, type StorageFacts } from './rules.ts';
+import { findReport, type Evidence, type StorageFacts } from './rules.ts';
 
 /** A report that has not changed for this time comes from a guard that no longer works. */
 const maxReportSilenceMs = 15_000;
 
-/** Returns a function that compares the primary's report with that of the previous call. */
-export function createReportFollower(
-  readClockMs = monotonicMs,
-): (facts: StorageFacts) => StandbyEvidence['primaryReport'] {
-  let before: { readonly primary: string | undefined; readonly seconds: number } = { primary: undefined, seconds: 0 };
-  let advancedMs = -Infinity;
-  return ({ view, reports }) => {
-    const node = findPrimaryNode(view);
-    const now = { primary: node?.name, seconds: findReport(reports, node)?.seconds ?? 0 };
-    const advances = now.primary === before.primary && now.seconds !== before.seconds;
-    before = now;
-    if (!advances) return readClockMs() - advancedMs < maxReportSilenceMs ? 'has advanced' : 'stands';
-    advancedMs = readClockMs();
-    return 'advances';
+/** Returns a function that compares the reports with those of its previous call. */
+export function createReportFollower(readClockMs = monotonicMs): (facts: StorageFacts) => Evidence['counting'] {
+  const seen = new Map<string, { readonly seconds: number; readonly changedMs: number }>();
+  const follow = (name: string, seconds = 0): readonly (readonly [string, 'now' | 'recently'])[] => {
+    const before = seen.get(name) ?? { seconds, changedMs: -Infinity };
+    seen.set(name, seconds === before.seconds ? before : { seconds, changedMs: readClockMs() });
+    if (seconds !== before.seconds) return [[name, 'now']];
+    return readClockMs() - before.changedMs < maxReportSilenceMs ? [[name, 'recently']] : [];
   };
+  return ({ view, reports }) =>
+    Object.fromEntries(view.nodes.flatMap((node) => follow(node.name, findReport(reports, node)?.seconds)));
 }
 
 /** The least time between two requests. Frequent logins could lock the fence device's account, and a fenced node needs time to leave. */
@@ -36,7 +31,7 @@ export function createFencer({ exec, log }: WatcherContext): (target: string, ci
   return async (target, { properties }) => {
     if (monotonicMs() < (dueMs.get(target) ?? 0)) return;
     const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = properties;
-    log(`the storage of the primary ${target} makes no progress, and this standby's storage works; fencing ${target}`);
+    log(`the storage of ${target} makes no progress, and this node's storage works; fencing ${target}`);
     const request = `--${action === 'reboot' ? 'reboot' : 'fence'}=${target}`;
     // With the tolerance, the request of a second standby does not fence the node again.
     const { code, stderr } = await exec({

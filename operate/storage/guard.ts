@@ -19,7 +19,7 @@ import { createFencer, createReportFollower } from './fencing.ts';
 import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
 import { followPrimaryWal } from './primary-wal.ts';
 import { formatReport, publishReportArgv, readStorageReports } from './report.ts';
-import { findStalledPrimary, shouldHoldMonitor, type StorageReport, type StorageReports } from './rules.ts';
+import { findNodeToFence, shouldHoldMonitor, type StorageReport, type StorageReports } from './rules.ts';
 
 type GuardOptions = { readonly resource: string | undefined; readonly limitSeconds: number };
 
@@ -44,7 +44,7 @@ const refreshMs = 15_000;
 const maxWalAnswerAgeMs = 3000;
 const holdValidSeconds = 10;
 /** The pause after a refused login, because the primary logs each one. */
-const refusedPauseMs = 3_600_000;
+const refusedPauseMs = 600_000;
 
 /** Runs until the signal is aborted. Returns the exit code: 1 if the guard could not start. */
 export async function runStorageGuard(context: WatcherContext, options: GuardOptions): Promise<0 | 1> {
@@ -137,7 +137,7 @@ function createJudge(guard: Guard): () => Promise<void> {
     guard.reports = reports;
     const facts = { ...guard.region, reports: listReports(guard) };
     const workingSeconds = guard.storage.readWorkingSeconds();
-    const target = findStalledPrimary({ ...facts, primaryReport: followReport(facts), workingSeconds });
+    const target = findNodeToFence({ ...facts, counting: followReport(facts), workingSeconds });
     if (target !== undefined && isCibFresh) await fence(target, facts.cib);
   };
 }

@@ -1,4 +1,4 @@
-// Decides when a standby fences a primary whose storage hangs, and when a hang must not fail a monitor. docs/storage.md. Pure.
+// Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/storage.md. Pure.
 import {
   findNode,
   findPrimaryNode,
@@ -95,27 +95,27 @@ export function findReasonNotToReplace(facts: StorageFacts, primary: NodeView): 
   return reasons.find(([holds]) => holds)?.[1];
 }
 
-export type StandbyEvidence = StorageFacts & {
+export type Evidence = StorageFacts & {
   readonly node: string;
-  /** Whether the primary's report has been seen to count on, just now or recently. A report that stands still proves nothing. */
-  readonly primaryReport: 'advances' | 'has advanced' | 'stands';
+  /** The nodes whose reports have been seen to count on, just now or recently. A report that stands still proves nothing. */
+  readonly counting: Readonly<Record<string, 'now' | 'recently'>>;
   /** How long this node's own storage has worked without a stall. */
   readonly workingSeconds: number;
 };
 
 /** Returns for how long the primary's storage is proven to have made no progress. */
-function measureStall({ reports, primaryReport }: StandbyEvidence, primary: NodeView, own: StorageReport): number {
+function measureStall({ reports, counting }: Evidence, primary: NodeView, own: StorageReport): number {
   const report = findReport(reports, primary);
   // A guard that reports knows better than the WAL, because it also counts the other writes of a slow disk.
-  if (report === undefined || primaryReport === 'stands') return own.primaryWalSeconds;
-  return report.state === 'stalled' && primaryReport === 'advances' ? report.seconds : 0;
+  if (report === undefined || counting[primary.name] === undefined) return own.primaryWalSeconds;
+  return report.state === 'stalled' && counting[primary.name] === 'now' ? report.seconds : 0;
 }
 
 /**
  * Returns the primary if this node must fence it now. Only the time counts in which this node's storage has worked. So after a common stall
  * the primary has the whole limit to recover too.
  */
-export function findStalledPrimary(evidence: StandbyEvidence): string | undefined {
+function findStalledPrimary(evidence: Evidence): string | undefined {
   const { view, reports, node, workingSeconds } = evidence;
   const primary = findPrimaryNode(view);
   const own = findReport(
@@ -125,6 +125,32 @@ export function findStalledPrimary(evidence: StandbyEvidence): string | undefine
   if (primary === undefined || own === undefined || own.limitSeconds === 0) return undefined;
   const isDue = Math.min(measureStall(evidence, primary, own), workingSeconds) >= own.limitSeconds;
   return isDue && findReasonNotToReplace(evidence, primary) === undefined ? primary.name : undefined;
+}
+
+/** By this time wal_sender_timeout has usually dropped a stalled standby, even with PostgreSQL's default of 60 s. */
+const dropSeconds = 75;
+
+/** Returns a stalled standby that this primary's commits still depend on, as with wal_sender_timeout = 0. */
+function findBlockingStandby(
+  { view, reports, counting, workingSeconds }: Evidence,
+  primary: NodeView,
+): string | undefined {
+  const own = findReport(reports, primary);
+  if (own?.state !== 'works' || own.limitSeconds === 0 || !view.quorate || !view.stonith) return undefined;
+  const isOverdue = (node: NodeView): boolean => {
+    const report = findReport(reports, node);
+    const seconds = report?.state === 'stalled' && counting[node.name] === 'now' ? report.seconds : 0;
+    return Math.min(seconds, workingSeconds) >= Math.max(own.limitSeconds, dropSeconds);
+  };
+  return view.nodes.find((node) => isSynchronous(view, node) && !isUnmanaged(view, node) && isOverdue(node))?.name;
+}
+
+/** Returns the node that this node must fence now. */
+export function findNodeToFence(evidence: Evidence): string | undefined {
+  const primary = findPrimaryNode(evidence.view);
+  return primary !== undefined && primary === findNode(evidence.view, evidence.node)
+    ? findBlockingStandby(evidence, primary)
+    : findStalledPrimary(evidence);
 }
 
 /**

@@ -157,7 +157,7 @@ function drawHangs(random: Random, seed: number, until: number): readonly Fault[
   if (seed % 11 !== 6) return [];
   const at = between(random, calmMs, until);
   const targets = pick<readonly Target[]>(random, [['the primary'], ['a standby'], ['the primary', 'a standby']]);
-  return targets.map((node) => ({ at, kind: 'storage hangs', node, ms: between(random, 5000, 60_000) }));
+  return targets.map((node) => ({ at, kind: 'storage hangs', node, ms: between(random, 5000, 90_000) }));
 }
 
 /** In every seventh schedule, the next recovery of each node takes long. That shows only after one of the other faults. */

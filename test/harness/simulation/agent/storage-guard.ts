@@ -1,6 +1,6 @@
 // The storage guards, with their real rules. A disk that hangs flushes no WAL until the hang ends, or until its node boots again.
 import {
-  findStalledPrimary,
+  findNodeToFence,
   noticeSeconds,
   shouldHoldMonitor,
   type StorageFacts,
@@ -59,6 +59,7 @@ function guard(world: World, node: Node, hung: Node): void {
 }
 
 function findTarget(world: World, node: Node): string | undefined {
+  const counting = Object.fromEntries(world.nodes.map(({ name }) => [name, 'now'] as const));
   const workingSeconds = (world.now - (node.hang?.until ?? 0)) / 1000;
-  return findStalledPrimary({ ...buildFacts(world, node), node: node.name, primaryReport: 'advances', workingSeconds });
+  return findNodeToFence({ ...buildFacts(world, node), node: node.name, counting, workingSeconds });
 }

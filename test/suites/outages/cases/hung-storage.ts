@@ -124,12 +124,13 @@ async function slowDownPrimary({ stage, primary }: Scene): Promise<void> {
   }
 }
 
+async function configure(stage: Stage, node: string, change: string): Promise<void> {
+  await sql(stage, node, `alter system ${change}`);
+  await sql(stage, node, 'select pg_reload_conf()');
+}
+
 async function delayCommits({ stage, primary, standby }: Scene): Promise<void> {
-  const configure = async (change: string): Promise<void> => {
-    await sql(stage, primary, `alter system ${change}`);
-    await sql(stage, primary, 'select pg_reload_conf()');
-  };
-  await configure('set wal_sender_timeout = 0');
+  await configure(stage, primary, 'set wal_sender_timeout = 0');
   const receiver = (await sql(stage, standby, 'select pid from pg_stat_wal_receiver')).trim();
   await shell(stage, standby, `kill -STOP ${receiver}`);
   try {
@@ -145,7 +146,7 @@ async function delayCommits({ stage, primary, standby }: Scene): Promise<void> {
     expect((await count()) === before, 'test commits pile up');
   } finally {
     await shell(stage, standby, `kill -CONT ${receiver}`);
-    await configure('reset wal_sender_timeout');
+    await configure(stage, primary, 'reset wal_sender_timeout');
   }
 }
 
@@ -168,6 +169,23 @@ function freezeStandby({ stage, primary, standby }: Scene): Promise<void> {
     await untilAllSay(stage, new RegExp(`the storage of ${standby} hangs[^]*To do: +repair the disk`));
     await untilStatus(stage, primary, /^Writable: +yes/m);
   });
+}
+
+async function freezeUndroppedStandby({ stage, primary, standby }: Scene): Promise<void> {
+  await configure(stage, primary, 'set wal_sender_timeout = 0');
+  const before = countFencings(stage);
+  await expectNoLoss(stage, 'the fencing', async () => {
+    await diskOf(stage, standby).freeze();
+    await untilFits(
+      'a fencing',
+      () => countFencings(stage),
+      (count) => count > before,
+    );
+    await untilStatus(stage, primary, /^Writable: +yes/m);
+  });
+  await configure(stage, primary, 'reset wal_sender_timeout');
+  await waitForPower(stage);
+  expect((await untilHealthy(stage, 400)).promoted.includes(primary), 'the primary has changed');
 }
 
 const withoutFailover = (fault: (scene: Scene) => Promise<void>) => async (scene: Scene) => {
@@ -196,6 +214,7 @@ const plays: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   'no failover during a pause': withoutFailover(freezeDuringPause),
   'a standby with a frozen disk is named, and commits go on': withoutFailover(freezeStandby),
   'a status without a test commit does not say yes': refuseClients,
+  'a frozen standby that PostgreSQL never drops is fenced': freezeUndroppedStandby,
 };
 
 export const hungStorageCases: readonly RegionCase[] = Object.entries(plays).map(([name, play]) => ({

@@ -6,9 +6,9 @@ import { createReportFollower } from '../../../../operate/storage/fencing.ts';
 import { findPrimaryStall } from '../../../../operate/storage/problems.ts';
 import { formatReport, readStorageReports } from '../../../../operate/storage/report.ts';
 import {
-  findStalledPrimary,
+  findNodeToFence,
   shouldHoldMonitor,
-  type StandbyEvidence,
+  type Evidence,
   type StorageReport,
 } from '../../../../operate/storage/rules.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
@@ -17,9 +17,9 @@ const works: StorageReport = { state: 'works', seconds: 0, detail: '', limitSeco
 const stalled = (seconds: number): StorageReport => ({ ...works, state: 'stalled', seconds, detail: '/data' });
 const seesWal = { ...works, primaryWalSeconds: 30 };
 
-const evidence: StandbyEvidence = {
+const evidence: Evidence = {
   ...{ view: aView(), node: 'db2', reports: { db1: stalled(30), db2: works } },
-  ...{ primaryReport: 'advances', workingSeconds: 1000 },
+  ...{ counting: { db1: 'now' }, workingSeconds: 1000 },
 };
 const inRegion = (changes: Partial<View>) => ({ view: aView(changes) });
 const withStandby = (changes: Partial<NodeView>) => inRegion({ nodes: [primary('db1'), standby('db2', changes)] });
@@ -30,22 +30,22 @@ const quorum = inRegion({
 });
 
 describe('a primary whose storage hangs', () => {
-  it.each<[string, Partial<StandbyEvidence>]>([
+  it.each<[string, Partial<Evidence>]>([
     ['at the limit', {}],
     [
       'during a demotion',
       inRegion({ nodes: [primary('db1', { pendingOperation: 'demote', monitored: false }), standby('db2')] }),
     ],
-    ['by its WAL, if its guard hangs too', { reports: { db1: works, db2: seesWal }, primaryReport: 'stands' }],
+    ['by its WAL, if its guard hangs too', { reports: { db1: works, db2: seesWal }, counting: {} }],
     ['if enough voters work', { ...quorum, reports: { ...evidence.reports, db3: works } }],
-  ])('is fenced %s', (_, changes) => expect(findStalledPrimary({ ...evidence, ...changes })).toBe('db1'));
+  ])('is fenced %s', (_, changes) => expect(findNodeToFence({ ...evidence, ...changes })).toBe('db1'));
 
-  it.each<[string, Partial<StandbyEvidence>]>([
+  it.each<[string, Partial<Evidence>]>([
     ['before the limit', { reports: { db1: stalled(29), db2: works } }],
     ['without a limit', { reports: { db1: stalled(99), db2: { ...works, limitSeconds: 0 } } }],
     ['while other writes complete', { reports: { db1: { ...stalled(99), state: 'slow' }, db2: seesWal } }],
-    ['on an old report', { primaryReport: 'stands' }],
-    ['between two reports', { primaryReport: 'has advanced' }],
+    ['on an old report', { counting: {} }],
+    ['between two reports', { counting: { db1: 'recently' } }],
     ['if both hang', { reports: { db1: stalled(99), db2: stalled(4) } }],
     ['soon after the standby has recovered', { workingSeconds: 29 }],
     ['by itself', { node: 'db1' }],
@@ -58,7 +58,7 @@ describe('a primary whose storage hangs', () => {
     ['for a disconnected standby', withStandby({ attributes: { 'pg-data-status': 'DISCONNECT' } })],
     ['for a standby that stops', withStandby({ pendingOperation: 'stop' })],
     ['if the election would wait for a voter', { ...quorum, reports: { ...evidence.reports, db3: stalled(9) } }],
-  ])('is not fenced %s', (_, changes) => expect(findStalledPrimary({ ...evidence, ...changes })).toBeUndefined());
+  ])('is not fenced %s', (_, changes) => expect(findNodeToFence({ ...evidence, ...changes })).toBeUndefined());
 
   it('proves its hang only by a report that counts on', () => {
     let nowMs = 0;
@@ -67,7 +67,7 @@ describe('a primary whose storage hangs', () => {
       nowMs += 10_000;
       return follow({ view: aView(), reports: { db1: stalled(seconds) } });
     });
-    expect(seen).toEqual(['stands', 'advances', 'has advanced', 'stands']);
+    expect(seen).toEqual([{}, { db1: 'now' }, { db1: 'recently' }, {}]);
   });
 
   it.each([
@@ -105,4 +105,17 @@ it.each<[CommitResult, number, RegExp]>([
   const status = judgeRegion(aView(), { local: undefined, fencing: [], now: new Date(0), commit });
   expect(status.write).toMatch(says);
   expect(status.code).toBe(code);
+});
+
+it.each<[string, Partial<Evidence>, string | undefined]>([
+  ['commits still depend on it', {}, 'db2'],
+  ['PostgreSQL may still drop it', { reports: { db1: works, db2: stalled(74) } }, undefined],
+  ['no commit depends on it', inRegion({}), undefined],
+  ['the primary has hung too', { workingSeconds: 74 }, undefined],
+  ['the region is paused', { view: { ...quorum.view, maintenance: true } }, undefined],
+])('fences a stalled standby as needed if %s', (_, changes, target) => {
+  const reports = { db1: works, db2: stalled(75) };
+  expect(findNodeToFence({ ...evidence, ...quorum, node: 'db1', reports, counting: { db2: 'now' }, ...changes })).toBe(
+    target,
+  );
 });
