@@ -15,6 +15,7 @@ import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
 import { readRegion } from '../command-run.ts';
+import { superviseStorageGuard } from '../storage/guard-process.ts';
 import { createRegionReader } from '../watcher/region.ts';
 import { createMeasurers } from './measurers.ts';
 import { publishMeasurements } from './publisher.ts';
@@ -42,6 +43,11 @@ export async function runMeasurements(resource: string | undefined, { out, err }
   void waitForStopSignal().then(() => stopped.abort());
   await Promise.all([
     publishMeasurements(context, createMeasurers(), measurerDirectory),
+    repeatTask(
+      () => superviseStorageGuard(context, 0),
+      () => 3000,
+      context,
+    ),
     repeatTask(supervise, () => 5000, context),
   ]);
   return 0;

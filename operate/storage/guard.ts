@@ -61,7 +61,7 @@ export async function runStorageGuard(context: WatcherContext, options: GuardOpt
 /** The process keeps the effective identity of the service user, whose directories it tests. */
 async function guardStorage(given: WatcherContext, { resource, limitSeconds }: GuardOptions): Promise<void> {
   const exec: Exec = (command) => given.exec({ ...command, as: { uid: 0, gid: 0 } });
-  const context = { ...given, exec, readRegion: createRegionReader(resource, exec) };
+  const context = { ...given, exec, readRegion: createRegionReader(resource, exec, { anyAgent: limitSeconds === 0 }) };
   const region = await context.readRegion();
   const { pgdba } = readAgentParameters(region.view);
   const user = await findUser(pgdba, exec);
