@@ -179,6 +179,7 @@ const storageFaults: readonly Fault[] = [
   ),
   fault(41, 'fsync takes 5 s', [
     simulationTest('slow disk'),
+    test('suites/outages/cases/hung-storage.ts', 'no failover for a slow disk'),
     test('suites/saturation/run.ts', 'the disk accepts no writes for 20 s'),
   ]),
   fault(42, 'the standby’s disk is full', [
