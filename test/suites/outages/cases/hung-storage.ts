@@ -156,7 +156,7 @@ async function whileFrozen(stage: Stage, node: string, work: () => Promise<unkno
 }
 
 async function freezeDuringPause({ stage, primary, standby }: Scene): Promise<void> {
-  await shell(stage, primary, 'cfha pause --yes');
+  await shell(stage, primary, 'cfha pause --for 30m --why test --yes');
   await whileFrozen(stage, primary, () =>
     Promise.all([untilAllSay(stage, /^To do: +repair .* paused/m), sleep(beyondLimitMs)]),
   );
