@@ -107,13 +107,12 @@ async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Fa
 /** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */
 export async function reportOutcome(run: BootstrapRunContext, outcome: GoalLoopOutcome): Promise<ExitCode> {
   const { request, context, log } = run;
-  const primary = outcome.ended === 'done' && outcome.executed > 0 ? findPrimary(context, outcome.facts) : undefined;
-  const objection =
-    primary === undefined || context.adoption === 'release' ? undefined : await readStatusObjection(run, primary);
   log.write('end', { outcome: outcome.ended });
-  return outcome.ended === 'done'
-    ? reportSuccess(request, context, { ...outcome, objection })
-    : reportUnfinished(request, context.spec, outcome);
+  if (outcome.ended !== 'done') return reportUnfinished(request, context.spec, outcome);
+  const node = findPrimary(context, outcome.facts) ?? context.spec.nodes[0].name;
+  const isJudged = outcome.executed > 0 && context.adoption !== 'release';
+  const objection = isJudged ? await readStatusObjection(run, node) : undefined;
+  return reportSuccess(request, context, { ...outcome, objection });
 }
 
 function describeSuccess({ executed, objection }: Success, { adoption }: RegionContext): string {

@@ -10,8 +10,9 @@ type Facts = Pick<FactsOutsideCib, 'measurements'>;
 const describeDisk = ({ name }: NodeView, { paths }: Shortage): string => `on ${name}, the disk of ${paths.join(', ')}`;
 const describeRest = ({ of, freePercent }: Shortage): string => `${freePercent} % free ${of}`;
 
-function adviseRoom({ name }: NodeView, { mount, of }: Shortage): string {
-  return `free ${of} in ${mount} on ${name}, or enlarge that disk (never delete files in pg_wal)`;
+function adviseRoom({ name }: NodeView, { mount, of, holdsData }: Shortage): string {
+  const caution = holdsData === true ? ' (never delete files in pg_wal)' : '';
+  return `free ${of} in ${mount} on ${name}, or enlarge that disk${caution}`;
 }
 
 function describeProblem(node: NodeView, shortage: Shortage): Problem {

@@ -6,6 +6,7 @@ const shortageSchema = z.object({
   mount: z.string(),
   /** The directories on this file system that a failover needs. */
   paths: z.array(z.string()),
+  holdsData: z.boolean().optional(),
   state: z.enum(['low', 'full', 'read-only']),
   of: z.enum(['space', 'inodes']),
   freePercent: z.number(),
@@ -79,7 +80,12 @@ export function findShortages(rooms: readonly DirectoryRoom[], mountinfo: string
     const mount = mounts.findLast(({ point }) => point === '/' || `${room.path}/`.startsWith(`${point}/`));
     const verdict = mount && judgeRoom(room, mount);
     if (mount === undefined || verdict === undefined) continue;
-    const known = byDevice.get(mount.device) ?? { ...verdict, mount: mount.point, paths: [] };
+    const known = byDevice.get(mount.device) ?? {
+      ...verdict,
+      mount: mount.point,
+      holdsData: room.holdsData,
+      paths: [],
+    };
     const isListed = known.paths.some((path) => `${room.path}/`.startsWith(`${path}/`));
     byDevice.set(mount.device, isListed ? known : { ...known, paths: [...known.paths, room.path].slice(0, 8) });
   }

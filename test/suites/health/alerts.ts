@@ -54,6 +54,7 @@ const states: Readonly<Record<string, Findings>> = {
   ],
   CfhaBackupDamaged: [{ ...db1, ...inRegion({ backups: [{ job: 'check', succeeded_at: 0, failed: true }] }) }, db2],
   CfhaRestoreUnproven: [{ ...db1, ...inRegion({ backups: [{ job: 'proof', succeeded_at: 0, failed: true }] }) }, db2],
+  CfhaDiskNearlyFull: [{ ...db1, ...inRegion({ disksNearlyFull: 1 }) }, db2],
   CfhaSettingsDrift: [{ ...db1, ...inRegion({ drift: 1 }) }, db2],
   // The time of these evaluations starts at 1970.
   CfhaCertificateExpires: [{ ...db1, ...inRegion({ certificateExpiry: 29 * 86_400 }) }, db2],

@@ -5,7 +5,7 @@ import type { Stage } from '../../harness/region/stage.ts';
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { data, shell } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import { expect, waitUntil } from '../../harness/waiting.ts';
+import { expect, untilFits, waitUntil } from '../../harness/waiting.ts';
 
 const keys =
   'backup: { from: standby }\nscan: {}\nmaintenance: { tables: [queue], interval: 5, max_commit_ms: 5000 }\n';
@@ -14,8 +14,11 @@ const runUnit = (stage: Stage, node: string, unit: string) =>
   shell(stage, node, `systemctl start ${unit} || { journalctl -o cat -u ${unit} >&2; exit 1; }`);
 
 async function expectStatus(stage: Stage, node: string, [wanted, says]: readonly [number, RegExp]): Promise<void> {
-  const { code, stdout } = await stage.on(node, ['cfha', 'status']);
-  expect(code === wanted && says.test(stdout), `exit code ${code}\n${stdout}`);
+  const { stdout } = await untilFits(
+    `cfha status exits with ${wanted}`,
+    () => stage.on(node, ['cfha', 'status']),
+    (found) => found.code === wanted && says.test(found.stdout),
+  );
   stage.say(stdout);
 }
 

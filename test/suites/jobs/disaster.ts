@@ -8,7 +8,7 @@ import { expectBootstrap, withRegionFile, type Stage } from '../../harness/regio
 import { untilMoreRows } from '../../harness/region/survived.ts';
 import { shell } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 const mountOf = (disk: string): string => `mount: { from: /dev/${disk}, type: ext4 }`;
 
@@ -44,7 +44,7 @@ async function fillDatabase(stage: Stage, primary: string): Promise<void> {
 async function proveInService(stage: Stage, primary: string): Promise<void> {
   for (const node of [primary, stage.otherThan(primary)])
     await shell(stage, node, 'systemctl start cfha-backup || { journalctl -o cat -u cfha-backup >&2; exit 1; }');
-  const status = await stage.must(primary, ['cfha', 'status']);
+  const status = await untilStatusIsGreen(stage, primary);
   expect(/last taken 2.*last proved 2/.test(status), status);
 }
 
@@ -109,7 +109,8 @@ async function bringBack(plain: Stage, lost: Lost): Promise<void> {
     expect(/^\/srv\/early \S+\/main\.tablespaces\/\d+$/.test(found), `the tablespaces of ${node} are in ${found}`);
   }
   await expectOutput(stage, 0, /nothing was executed/);
-  await shell(stage, await untilPrimary(stage), 'cfha backup check; cfha backup prove; cfha status');
+  await shell(stage, await untilPrimary(stage), 'cfha backup check; cfha backup prove');
+  await untilStatusIsGreen(stage, await untilPrimary(stage));
 }
 
 const checksumsScript = `mkdir -p /mnt/original; mount /dev/archive /mnt/original; cd /mnt/original
@@ -156,3 +157,13 @@ export const disasterCase: RegionCase = {
       await makeCopy(plain, lost);
     }),
 };
+
+async function untilStatusIsGreen(stage: Stage, node: string): Promise<string> {
+  return (
+    await untilFits(
+      'cfha status exits with 0',
+      () => stage.on(node, ['cfha', 'status']),
+      ({ code }) => code === 0,
+    )
+  ).stdout;
+}

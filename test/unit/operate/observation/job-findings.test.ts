@@ -16,7 +16,7 @@ const withAttributes = (...nodes: readonly Record<string, string>[]) =>
 
 it.each([
   ['no key backup', [{}, {}], []],
-  ['a timer of yesterday', [since(35), since(35)], []],
+  ['a timer of yesterday', [since(35), since(35)], ['BACKUP_OLD']],
   ['a timer that never took a backup, and a new node', [since(37), since(1)], ['BACKUP_OLD']],
   ['backups, but never a proof', [since(217), succeeded('backup', 1)], ['RESTORE_UNPROVEN']],
   ['a backup and a proof', [{ ...since(999), ...succeeded('proof', 215) }, succeeded('backup', 35)], []],
