@@ -56,7 +56,7 @@ function findServerFault(view: View, { servers, state, silent = {} }: FactsOutsi
 
 function judgeClusterState(view: View, { local, now }: FactsOutsideCib): Writability {
   const primary = findPrimaryNode(view);
-  if (primary === undefined) return notWritable('PRIMARY_MISSING', 'no: there is no primary');
+  if (primary === undefined) return notWritable('PRIMARY_MISSING', describeMissingPrimary(view));
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
   if (getAttribute(view, primary, 'status') !== 'PRI')
     return notWritable('PRIMARY_NOT_READY', `not yet: ${primary.name} is being promoted, or does not answer`);
@@ -127,4 +127,8 @@ function formatRecordedWait(value: string, now: Date): string {
   const [, node, since, why] = /^(\S+) since (\d{9,11}): (.*)$/.exec(value) ?? [];
   if (node === undefined) return value;
   return `${node}, for ${Math.max(0, Math.round(now.getTime() / 1000 - Number(since)))} s: ${why ?? ''}`;
+}
+
+function describeMissingPrimary({ quorate }: View): string {
+  return quorate ? 'no: there is no primary' : 'unknown: this node has no quorum, and sees no primary';
 }
