@@ -8,23 +8,23 @@ import { wsdl } from '../../harness/testbed/vcenter/wsdl.ts';
 /** A vCenter of two machines, which records the requested power operations. */
 function pretendVcenter(): Vcenter & { done: string[] } {
   const done: string[] = [];
-  const machine = (n: number, on: boolean) => ({
+  const machine = (n: number, power: 'on' | 'off') => ({
     id: `vm-10${n}`,
     name: `dc1-db${n}-vm`,
     uuid: `4237-${n}`,
     path: `/dc1/vm/dc1-db${n}-vm`,
     node: `db${n}`,
-    on,
+    power,
   });
   return {
     done,
-    machines: () => [machine(1, true), machine(2, false)],
+    machines: () => [machine(1, 'on'), machine(2, 'off')],
     isOpen: (caller) => caller.session === 'open',
     note: () => undefined,
     login: (_caller, given) => (given.password === 'right&proper' ? 'open' : undefined),
     logout: () => true,
-    power: (_caller, { node, on }, turn) => {
-      if (on === (turn === 'on')) return undefined;
+    power: (_caller, { node, power }, turn) => {
+      if (power === turn) return undefined;
       done.push(`${turn} ${node}`);
       return 'task-1';
     },

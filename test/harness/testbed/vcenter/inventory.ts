@@ -3,8 +3,10 @@ import { createHash } from 'node:crypto';
 import { definitionOf, nodesOf, vmName } from '../definition.ts';
 import { nodeNumber, type Layout } from '../layout.ts';
 import { isOn } from '../node.ts';
+import { isSuspended } from './suspension.ts';
 
-export type Machine = Readonly<{ id: string; name: string; uuid: string; path: string; node: string; on: boolean }>;
+export type Power = 'on' | 'off' | 'suspended';
+export type Machine = Readonly<{ id: string; name: string; uuid: string; path: string; node: string; power: Power }>;
 
 /** All machines, with the power they have now. */
 export function machinesOf(layout: Layout): readonly Machine[] {
@@ -18,7 +20,7 @@ export function machinesOf(layout: Layout): readonly Machine[] {
       uuid: uuidOf(name),
       path: `/${definition.vmPrefix}/vm/${name}`,
       node,
-      on: isOn(layout, node),
+      power: isSuspended(layout, node) ? 'suspended' : isOn(layout, node) ? 'on' : 'off',
     };
   });
 }

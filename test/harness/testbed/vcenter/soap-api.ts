@@ -1,5 +1,5 @@
 // The vCenter over SOAP, as fence_vmware_soap asks it.
-import type { Machine } from './inventory.ts';
+import type { Machine, Power } from './inventory.ts';
 import { answerXml, escapeXml, faultXml, readCall, referenceXml, type Call } from './soap.ts';
 import type { Caller, Fault, Vcenter } from './vcenter.ts';
 
@@ -53,6 +53,7 @@ const insideSession: Readonly<Record<string, (asked: Asked) => Returned>> = {
     found(vcenter.machines().find((m) => m.path === call.fields['inventoryPath'])),
   PowerOnVM_Task: (asked) => power(asked, 'on'),
   PowerOffVM_Task: (asked) => power(asked, 'off'),
+  SuspendVM_Task: (asked) => power(asked, 'suspended'),
 };
 
 const serviceContent = [
@@ -78,6 +79,8 @@ function login({ vcenter, caller, call }: Asked): Returned {
   return { xml: `<returnval>${content}</returnval>`, session };
 }
 
+const powerStates = { on: 'poweredOn', off: 'poweredOff', suspended: 'suspended' } as const;
+
 function machineXml(machine: Machine): string {
   const property = (name: string, type: string, value: string) =>
     `<propSet><name>${name}</name><val xsi:type="${type}">${escapeXml(value)}</val></propSet>`;
@@ -86,7 +89,7 @@ function machineXml(machine: Machine): string {
     referenceXml('obj', { type: 'VirtualMachine', id: machine.id }),
     property('config.uuid', 'xsd:string', machine.uuid),
     property('name', 'xsd:string', machine.name),
-    property('summary.runtime.powerState', 'VirtualMachinePowerState', machine.on ? 'poweredOn' : 'poweredOff'),
+    property('summary.runtime.powerState', 'VirtualMachinePowerState', powerStates[machine.power]),
     '</objects>',
   ].join('');
 }
@@ -95,13 +98,13 @@ function found(machine: Machine | undefined): Returned {
   return { xml: machine ? referenceXml('returnval', { type: 'VirtualMachine', id: machine.id }) : '' };
 }
 
-function power({ vcenter, caller, call }: Asked, turn: 'on' | 'off'): Returned {
+function power({ vcenter, caller, call }: Asked, turn: Power): Returned {
   const machine = vcenter.machines().find((m) => m.id === call.fields['_this']);
   if (!machine) return notFound;
   const task = vcenter.power(caller, machine, turn);
   if (task !== undefined) return { xml: referenceXml('returnval', { type: 'Task', id: task }) };
   return {
     fault: 'InvalidPowerState',
-    message: `The attempted operation cannot be performed in the current state (Powered ${turn}).`,
+    message: `The attempted operation cannot be performed in the current state (${machine.power === 'suspended' ? 'Suspended' : `Powered ${machine.power}`}).`,
   };
 }

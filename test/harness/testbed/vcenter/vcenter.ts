@@ -7,7 +7,8 @@ import { boot } from '../lifecycle.ts';
 import { whileLocked } from '../host/lock.ts';
 import { powerOff } from '../node.ts';
 import { noteOperation } from './fence-log.ts';
-import { machinesOf, type Machine } from './inventory.ts';
+import { machinesOf, type Machine, type Power } from './inventory.ts';
+import { isSuspended, resume, suspend } from './suspension.ts';
 
 const user = 'cfha';
 
@@ -52,9 +53,9 @@ export function openVcenter(layout: Layout) {
     return session;
   }
 
-  function power(caller: Caller, machine: Machine, turn: 'on' | 'off'): string | undefined {
-    const operation = turn === 'on' ? 'PowerOnVM_Task' : 'PowerOffVM_Task';
-    const possible = machine.on === (turn === 'off');
+  function power(caller: Caller, machine: Machine, turn: Power): string | undefined {
+    const operation = { on: 'PowerOnVM_Task', off: 'PowerOffVM_Task', suspended: 'SuspendVM_Task' }[turn];
+    const possible = turn === 'suspended' ? machine.power === 'on' : machine.power !== turn;
     note(caller, operation, { machine, result: possible ? 'ok' : 'InvalidPowerState' });
     if (!possible) return undefined;
     carryOut(layout, machine, turn).then(
@@ -79,12 +80,14 @@ export function openVcenter(layout: Layout) {
 // before it counts as lost, and its Pacemaker treats the fencing as ineffective.
 const firmwareSeconds = 6;
 
-async function carryOut(layout: Layout, machine: Machine, turn: 'on' | 'off'): Promise<void> {
+async function carryOut(layout: Layout, machine: Machine, turn: Power): Promise<void> {
   const generation = diskGeneration(layout, machine.node);
   await whileLocked(layout.lock, async () => {
     // asked before a `load`, done after it: would hit a machine that is not the one that was meant
     if (diskGeneration(layout, machine.node) !== generation) throw new Error('another disk was loaded meanwhile');
-    await (turn === 'on' ? boot(layout, machine.node, firmwareSeconds) : powerOff(layout, machine.node));
+    if (turn !== 'on') await (turn === 'off' ? powerOff : suspend)(layout, machine.node);
+    else if (isSuspended(layout, machine.node)) await resume(layout, machine.node);
+    else await boot(layout, machine.node, firmwareSeconds);
   });
 }
 

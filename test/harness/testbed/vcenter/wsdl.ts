@@ -73,6 +73,7 @@ const operations: readonly Operation[] = [
   ),
   operation('FindByInventoryPath', [field('inventoryPath', 'xsd:string')], field('returnval', reference, optional)),
   operation('PowerOnVM_Task', [field('host', reference, optional)], field('returnval', reference)),
+  operation('SuspendVM_Task', [], field('returnval', reference)),
   operation('PowerOffVM_Task', [], field('returnval', reference)),
 ];
 
