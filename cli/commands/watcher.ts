@@ -19,7 +19,7 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
         .option('report-only', {
           type: 'boolean',
           default: false,
-          describe: 'Only report a dead postmaster; kill no frozen server, and fence no node',
+          describe: 'Kill no frozen server, and fence no node before Pacemaker does',
         })
         .option('power-on', {
           type: 'boolean',

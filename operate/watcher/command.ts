@@ -18,7 +18,7 @@ import { watchPostmaster } from './postmaster.ts';
 import { watchFencings } from './power-on.ts';
 import { createRegionReader } from './region.ts';
 
-/** `reportOnly`: the watcher neither kills a frozen postmaster nor fences a node. `powerOn`: the watcher switches fenced machines on. */
+/** `reportOnly`: the watcher neither kills a frozen postmaster nor skips a fencing's delay. `powerOn`: the watcher switches fenced machines on. */
 export type WatcherOptions = {
   readonly resource: string | undefined;
   readonly reportOnly: boolean;
@@ -65,7 +65,7 @@ export async function runWatcher(
             context,
           ),
         ),
-    reportOnly ? undefined : repeat(() => watchPeer(context)),
+    repeat(() => watchPeer(context, !reportOnly)),
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
     publishMeasurements(context, createMeasurers(), watcherDirectory),
   ]);

@@ -1,6 +1,6 @@
 // Fences the primary's node without priority-fencing-delay if that node is powered off. That delay only decides which node wins when two
 // nodes try to fence each other. A node without power cannot fence, so the delay is needless. Pacemaker merges its own fencing request with
-// the watcher's request. See docs/decisions/0029.
+// the watcher's request. Also keeps a suspended machine from passing as fenced. See docs/decisions/0029.
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -8,10 +8,13 @@ import { followLines } from '../../lib/host/processes/long-running.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { watcherDirectory, watcherName } from '../../meta/watcher.ts';
-import { queryPower } from '../fencing/power-query.ts';
+import { findNode, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { listPowerQueries, queryPower, type PowerAnswer, type PowerQuery } from '../fencing/power-query.ts';
+import { fenceIfSurvived } from '../fencing/survivor.ts';
+import { endSuspension, hidesSuspension } from '../fencing/suspended-machine.ts';
 import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
-import { findFenceablePrimary, parseLinkChange } from './rules.ts';
+import { findFenceablePrimary, parseLinkChange, type LocalView } from './rules.ts';
 
 /**
  * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not fence it again,
@@ -19,31 +22,49 @@ import { findFenceablePrimary, parseLinkChange } from './rules.ts';
  */
 const toleranceSeconds = 10;
 /**
- * After a fence device has not answered, the watcher sends no power query for this time. Frequent logins with a wrong password would lock
+ * After a fence device has refused a query, the watcher sends no power query for this time. Frequent logins with a wrong password would lock
  * the account on the device.
  */
 const retryMs = 600_000;
+/** The limit for ending a suspension. A vCenter permits many sessions, so a long query does not hinder Pacemaker. */
+const suspensionSeconds = 60;
 
 /**
  * Follows Corosync's log, and fences the other node if it is the primary, unreachable and powered off. Corosync logs an unreachable node
  * after half of the token timeout. Such a line is no proof of a failure: it only makes the watcher query the node's power state.
+ * `skipsDelay`: false if the first fencing is always left to Pacemaker.
  */
-export async function watchPeer(context: WatcherContext): Promise<void> {
+export async function watchPeer(context: WatcherContext, skipsDelay: boolean): Promise<void> {
   // Without --merge, journalctl shows only lines with the current boot ID. In a container, the watcher's systemd sandbox has another boot
   // ID than Corosync, so no line would appear.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
-  let last: ReturnType<typeof parseLinkChange>;
+  const lostSince = new Map<string, number>();
   let dueMs = 0;
+  const report = (error: unknown): void => context.log(`the state of another node is unknown: ${String(error)}`);
+  const handlers = {
+    lost: (id: string): void => {
+      lostSince.set(id, timeOfDayMs());
+      if (monotonicMs() < dueMs) return;
+      dueMs = Infinity;
+      void examineLostNode(context, { id, skipsDelay, isStillLost: () => lostSince.has(id) })
+        .catch(report)
+        .then((answers) => (dueMs = answers?.some(isRefusal) === false ? 0 : monotonicMs() + retryMs));
+    },
+    back: (id: string): void => {
+      const lostMs = lostSince.get(id);
+      lostSince.delete(id);
+      if (lostMs !== undefined) void fenceIfSurvived(context, id, lostMs).catch(ignoreUnavailableCluster).catch(report);
+    },
+  };
   for await (const line of followLines(argv, context.signal)) {
     const change = parseLinkChange(line);
-    last = change ?? last;
-    if (change !== 'lost' || monotonicMs() < dueMs) continue;
-    dueMs = Infinity;
-    void fenceIfPoweredOff(context, () => last === 'lost')
-      .catch((error: unknown) => context.log(`the power state of the other node is unknown: ${String(error)}`))
-      .then((hasAnswered) => (dueMs = hasAnswered === true ? 0 : monotonicMs() + retryMs));
+    if (change !== undefined) handlers[change](/host: (\d+)/.exec(line)?.[1] ?? '');
   }
 }
+
+/** A query that has not reached the device, as during a short cut of this node's network, locks no account. */
+const isRefusal = ({ problem }: PowerAnswer): boolean =>
+  problem !== undefined && !/timed out|unreachable|no route/i.test(problem);
 
 /** Ignores the error that the cluster does not answer. Corosync also logs a lost link when it starts, before Pacemaker answers. */
 function ignoreUnavailableCluster(error: unknown): undefined {
@@ -51,28 +72,57 @@ function ignoreUnavailableCluster(error: unknown): undefined {
   return undefined;
 }
 
-/** Fences the primary's node if its fence devices prove that it is off. Returns false if a fence device has not answered. */
-async function fenceIfPoweredOff(context: WatcherContext, isStillLost: () => boolean): Promise<boolean> {
-  const { exec, log, readRegion } = context;
-  const region = await readRegion().catch(ignoreUnavailableCluster);
-  const target = region && findFenceablePrimary(region);
-  if (region === undefined || target === undefined) return true;
-  const queries = listPowerOffProofQueries(region.cib, target);
-  if (queries.length === 0) return true;
+/** `id`: the node's id in Corosync. */
+type Loss = { readonly id: string; readonly skipsDelay: boolean; readonly isStillLost: () => boolean };
+
+/** Returns the answers of the fence devices that were asked. */
+async function examineLostNode(context: WatcherContext, loss: Loss): Promise<readonly PowerAnswer[]> {
+  const region = await context.readRegion().catch(ignoreUnavailableCluster);
+  if (region === undefined) return [];
+  const target = loss.skipsDelay ? findFenceablePrimary(region) : undefined;
+  const queries = target === undefined ? [] : listPowerOffProofQueries(region.cib, target);
+  if (target !== undefined && queries.length > 0) return fenceIfPoweredOff(context, { target, queries }, loss);
+  const answers = await Promise.all(listSuspensionQueries(region, loss).map((query) => ask(query, context)));
+  for (const { problem } of answers)
+    if (problem !== undefined) context.log(`the primary's machine might be suspended: ${problem}`);
+  return answers;
+}
+
+function listSuspensionQueries({ view, node }: LocalView, { id }: Loss): readonly PowerQuery[] {
+  const primary = findPrimaryNode(view);
+  if (primary?.corosyncId !== id || primary === findNode(view, node) || view.maintenance || !view.stonith) return [];
+  return listPowerQueries(
+    view.fenceSetup.devices.filter((device) => hidesSuspension(device) && !device.disabled),
+    [primary.name],
+  );
+}
+
+function ask(query: PowerQuery, { exec }: WatcherContext): Promise<PowerAnswer> {
+  return hidesSuspension(query.device)
+    ? endSuspension(query, exec, { seconds: suspensionSeconds, directory: watcherDirectory })
+    : queryPower(query, exec, { seconds: readQueryTimeoutSeconds(), directory: watcherDirectory });
+}
+
+/** Fences the primary's node if its fence devices prove in time that it is off. */
+async function fenceIfPoweredOff(
+  context: WatcherContext,
+  { target, queries }: { readonly target: string; readonly queries: readonly PowerQuery[] },
+  { isStillLost }: Loss,
+): Promise<readonly PowerAnswer[]> {
+  const { exec, log } = context;
+  const deadlineMs = monotonicMs() + readQueryTimeoutSeconds() * 1000;
   const [history, ...powers] = await Promise.all([
     exec({ argv: fenceHistoryArgv, timeoutMs: 10_000 }),
-    ...queries.map((query) =>
-      queryPower(query, exec, { seconds: readQueryTimeoutSeconds(), directory: watcherDirectory }),
-    ),
+    ...queries.map((query) => ask(query, context)),
   ]);
   const isUnfenced = history.code === 0 && !hasRecentFencing(parseFenceHistory(history), target, timeOfDayMs());
-  if ([isUnfenced, isStillLost(), ...powers.map(({ power }) => power === 'off')].every(Boolean))
+  if (isUnfenced && isStillLost() && monotonicMs() < deadlineMs && powers.every(({ power }) => power === 'off'))
     await requestFencing(target, context);
   else
     log(
       `${target} was unreachable; the watcher leaves the fencing to Pacemaker: ${powers.map(({ power, problem }) => problem ?? `its machine is ${String(power)}`).join('; ')}`,
     );
-  return powers.every(({ power }) => power !== undefined);
+  return powers;
 }
 
 /**

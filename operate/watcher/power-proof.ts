@@ -1,10 +1,10 @@
 // Decides which answers of fence devices prove that a node is powered off. Also decides when the watcher may reboot such a node by fencing.
-import { descendants } from '../../lib/pacemaker/cib/element.ts';
-import { readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
+import type { Cib } from '../../lib/pacemaker/cib/sections.ts';
 import { listNodePlugs, usesDisk } from '../../lib/pacemaker/fence-device.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { listPowerQueries, type PowerQuery } from '../fencing/power-query.ts';
+import { readFenceSetup } from '../../lib/pacemaker/fencing/setup.ts';
 
 /**
  * Returns the queries that together prove that a node is off. Returns no queries if the node might have another source of power, or if the
@@ -13,14 +13,12 @@ import { listPowerQueries, type PowerQuery } from '../fencing/power-query.ts';
  */
 export function listPowerOffProofQueries(cib: Cib, node: string): readonly PowerQuery[] {
   const { 'stonith-action': former = 'reboot', 'fencing-action': action = former } = cib.properties;
-  const devices = descendants(cib.resources, 'primitive')
-    .map(readPrimitive)
-    .filter(({ agent }) => agent.startsWith('stonith:'));
+  const { devices } = readFenceSetup(cib, 0);
   const plugs = devices.flatMap((device) => listNodePlugs(device, node));
   // A plug is an outlet or a machine that a fence device switches. With fewer queries than plugs, an unchecked plug might still power the
   // node. The queries run at the same time, and a device may allow only one session.
   const queries = listPowerQueries(
-    devices.filter((device) => !usesDisk(device) && listNodePlugs(device, node).length === 1),
+    devices.filter((device) => !device.disabled && !usesDisk(device) && listNodePlugs(device, node).length === 1),
     [node],
   );
   return action === 'reboot' && queries.length === plugs.length ? queries : [];
