@@ -10,12 +10,13 @@ import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import { locateAgent, revealSecrets, type Device } from './device-files.ts';
 import { listPowerQueries, queryPower, type PowerQuery } from './power-query.ts';
 import { findTestDirectory, readAskedMs, saveFenceTestResult } from './test-files.ts';
-import { isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
+import { countFailures, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from './topics.ts';
 import { reportsState } from '../../lib/pacemaker/fence-device.ts';
 
 /** Pacemaker's default limit for a fencing. */
 const querySeconds = 60;
+const probeMs = 3000;
 
 export function createDeviceTester(): Measurer<DeviceTests> {
   const tests = new Map<string, LastTest>();
@@ -51,18 +52,28 @@ async function testIfDue(
   const circumstances = JSON.stringify([others, closedPort, hasFailed, ...(await inspectFiles(device))]);
   if (last !== undefined && !isTestDue(last, { nowMs: monotonicMs(), askedMs: readAskedMs(), circumstances }))
     return last;
-  const { longestMs, ...result } = await testDevice(listPowerQueries([device], others), exec, closedPort);
+  const queries = listPowerQueries([device], others);
+  const { longestMs, ...result } =
+    findLostPath(queries, last, closedPort) ?? (await testDevice(queries, exec, closedPort));
   saveFenceTestResult({ atMs: timeOfDayMs(), longestMs });
-  const failures = result.failure === undefined ? 0 : (last?.failures ?? 0) + 1;
-  return { result, circumstances, failures, endedMs: monotonicMs() };
+  const failures = countFailures(result, last);
+  return { result, circumstances, failures, wasReachable: closedPort === undefined, endedMs: monotonicMs() };
+}
+
+type TimedTest = DeviceTest & { readonly longestMs: number };
+
+/** A port that has just closed counts at once, because the agent would wait long. The retry runs the agent, which might use a proxy. */
+function findLostPath(
+  [query]: readonly PowerQuery[],
+  last: LastTest | undefined,
+  closedPort: string | undefined,
+): TimedTest | undefined {
+  if (query === undefined || closedPort === undefined || last?.wasReachable !== true) return undefined;
+  return { on: [], failure: { node: query.node, says: `at ${closedPort} is not reachable` }, longestMs: probeMs };
 }
 
 /** Runs the queries one after the other until one fails, so a wrong password costs one login. */
-export async function testDevice(
-  queries: readonly PowerQuery[],
-  exec: Exec,
-  closedPort?: string,
-): Promise<DeviceTest & { readonly longestMs: number }> {
+export async function testDevice(queries: readonly PowerQuery[], exec: Exec, closedPort?: string): Promise<TimedTest> {
   const options = { seconds: querySeconds, directory: findTestDirectory() };
   let longestMs = 0;
   for (const query of queries) {
@@ -82,13 +93,10 @@ async function inspectFiles(device: Device): Promise<readonly unknown[]> {
   return [await revealSecrets(device), await stat(locateAgent(device)).then(({ ctimeMs }) => ctimeMs, String)];
 }
 
-/**
- * Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process nor a login. It only
- * starts a test, because the agent might use a proxy.
- */
+/** Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process nor a login. */
 async function findClosedPort({ agent, attributes }: Device): Promise<string | undefined> {
   const { ipaddr, ip = ipaddr, ipport = agent.endsWith('_pve') ? '8006' : '443' } = attributes;
   if (ip === undefined || !/_(vmware_\w+|redfish|rhevm|cisco_ucs|pve)$/.test(agent)) return undefined;
-  const isOpen = await canConnect({ host: ip.replaceAll(/[[\]]/g, ''), port: Number(ipport) }, 3000);
+  const isOpen = await canConnect({ host: ip.replaceAll(/[[\]]/g, ''), port: Number(ipport) }, probeMs);
   return isOpen ? undefined : `${ip}:${ipport}`;
 }

@@ -4,11 +4,16 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fence-history.ts';
 import { parseLoggedAgentError } from '../../lib/pacemaker/fencing/agent-error.ts';
 import type { Measurer } from '../measurements/measurer.ts';
-import { findBlockingFencings, listFailedFencings, type FenceHistoryFacts } from '../status/fencing/failed-fencing.ts';
+import {
+  findBlockingFencings,
+  selectAttemptToExplain,
+  type FenceHistoryFacts,
+} from '../status/fencing/failed-fencing.ts';
 import { revealSecrets } from './device-files.ts';
 import { agentErrorTopic } from './topics.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import { readRegion } from '../command-run.ts';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
 
 const limitMs = 1500;
 /** An agent's output belongs to a failed fencing if it was logged at most this long before the fencing's end. */
@@ -18,8 +23,8 @@ export async function readFenceHistory(view: View, exec: Exec): Promise<FenceHis
   const history = await exec({ argv: fenceHistoryArgv, timeoutMs: limitMs });
   if (history.code !== 0) return { fencing: undefined };
   const fencing = parseFenceHistory(history);
-  const failure = listFailedFencings(fencing).at(-1);
-  return { fencing, fenceAgentError: failure && (await readAgentError(failure, view, exec)) };
+  const attempt = selectAttemptToExplain(fencing, new Date());
+  return { fencing, fenceAgentError: attempt && (await readAgentError(attempt, view, exec)) };
 }
 
 export async function readBlockingFencings(resource: string, exec: Exec): Promise<readonly Problem[]> {
@@ -27,7 +32,11 @@ export async function readBlockingFencings(resource: string, exec: Exec): Promis
   return findBlockingFencings(view, { ...(await readFenceHistory(view, exec)), now: new Date() });
 }
 
-async function readAgentError({ endedMs = 0 }: FenceEvent, view: View, exec: Exec): Promise<string | undefined> {
+async function readAgentError(
+  { endedMs = timeOfDayMs() }: FenceEvent,
+  view: View,
+  exec: Exec,
+): Promise<string | undefined> {
   const ended = Math.ceil(endedMs / 1000);
   const period = [`--since=@${ended - attemptSeconds}`, `--until=@${ended + 2}`];
   const { stdout } = await exec({

@@ -7,6 +7,7 @@ export type LastTest = {
   readonly endedMs: number;
   readonly circumstances: string;
   readonly failures: number;
+  readonly wasReachable?: boolean;
 };
 
 /** The same as the interval of Pacemaker's own monitor of a device. */
@@ -28,4 +29,8 @@ export function isTestDue(last: LastTest | undefined, { nowMs, askedMs, circumst
 /** A failure counts until a test succeeds. A success expires. */
 export function isCurrent({ failures, endedMs }: LastTest, nowMs: number): boolean {
   return failures > 0 || nowMs - endedMs <= maxTestAgeSeconds * 1000;
+}
+
+export function countFailures({ failure }: DeviceTest, last: LastTest | undefined): number {
+  return failure === undefined ? 0 : (last?.failures ?? 0) + 1;
 }

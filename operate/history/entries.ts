@@ -5,6 +5,8 @@ import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
+import { isPromotionPlan, type LoggedEvent } from './signs.ts';
+import { humanDelegate } from '../../lib/pacemaker/fence-history.ts';
 
 /**
  * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line
@@ -351,6 +353,7 @@ function findStandaloneFencings(
   const phases = new Set(changes.flatMap((entry) => entry.phases.map(({ atMs }) => atMs)));
   const fencings = events.filter((event) => event.kind === 'fenced');
   return fencings.flatMap((event, n) => {
+    if (event.by === humanDelegate) return [buildConfirmationEntry(event)];
     if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
     const { node, atMs, client, by: executor, ok } = event;
     const isAutomatic = /^pacemaker-controld\b/.test(client);
@@ -362,6 +365,10 @@ function findStandaloneFencings(
 }
 
 type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
+
+function buildConfirmationEntry({ atMs, node }: Fencing): HistoryEntry {
+  return { kind: 'fencing', atMs, node, cause: 'confirmed off; no device acted', by: 'an administrator', phases: [] };
+}
 
 /**
  * Returns the reason that Pacemaker has logged since the node's last successful fencing; undefined if there is none. Only the DC logs the

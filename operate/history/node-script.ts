@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
-import { parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
+import { humanDelegate, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
@@ -63,10 +63,20 @@ export function parseNodeRecords(output: string): NodeRecords | undefined {
   return {
     cib,
     lines: removeRepeatedLines([...parseSavedLines(saved), ...parseClusterLog(log, clock), ...parseJournal(journal)]),
-    fencings: parseFenceHistory({ code: 0, stdout: fencing }).flatMap(({ target, status, endedMs, client, origin }) =>
-      endedMs === undefined
-        ? []
-        : [{ kind: 'fenced', node: target, by: origin, client, ok: status === 'success', atMs: endedMs }],
+    fencings: parseFenceHistory({ code: 0, stdout: fencing }).flatMap(
+      ({ target, status, endedMs, client, origin, delegate }) =>
+        endedMs === undefined
+          ? []
+          : [
+              {
+                kind: 'fenced',
+                node: target,
+                by: delegate === humanDelegate ? delegate : origin,
+                client,
+                ok: status === 'success',
+                atMs: endedMs,
+              },
+            ],
     ),
   };
 }

@@ -61,7 +61,7 @@ const eventParsers: readonly (readonly [RegExp, EventParser])[] = [
     ([node = '', because = ''], { atMs }) => ({ kind: 'fencing', node, because, atMs }),
   ],
   [
-    /^Operation '(?:reboot|off)' targeting (\S+) by (\S+) for ([^@ ]+)@\S+: (\w+)/,
+    /^Operation '(?:reboot|off)' targeting (\S+) by (a human|\S+) for ([^@ ]+)@\S+: (\w+)/,
     ([node = '', by = '', client = '', result], { atMs }) => ({
       kind: 'fenced',
       node,

@@ -4,7 +4,7 @@ import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { adviseWait } from './advice/wait.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
-import { findBlockingFencings } from './fencing/failed-fencing.ts';
+import { findBlockingFencings, isConfirmedOff } from './fencing/failed-fencing.ts';
 
 /**
  * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary. `return`: a fenced node
@@ -52,7 +52,8 @@ function findOngoingFencing(view: View, { fencing: fencings = [] }: ChangeFacts)
   const lastOf = (name: string) => fencings.findLast(({ target }) => isSameNode(target, name));
   const lost = view.nodes.find(
     ({ name, lost: isLost }) =>
-      lastOf(name)?.status === 'pending' || (isLost === true && view.stonith && lastOf(name)?.status !== 'failed'),
+      (lastOf(name)?.status === 'pending' && !isConfirmedOff(view, name, fencings)) ||
+      (isLost === true && view.stonith && lastOf(name)?.status !== 'failed'),
   );
   if (lost === undefined) return undefined;
   const successor = view.nodes.find((node) => node !== lost && node.online && isRecordedEligible(view, node));

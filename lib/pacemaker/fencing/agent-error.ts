@@ -24,6 +24,7 @@ export function parseLoggedAgentError(log: string, secrets: readonly string[]): 
   const lines = [...log.matchAll(/\b(fence_\w+)\[(\d+)\] stderr: \[ (.*) \]$/gm)];
   const [, agent = '', pid] = lines.at(-1) ?? [];
   const stderr = lines.flatMap(([, , of, text]) => (of === pid ? [text] : [])).join('\n');
-  const error = summariseAgentError(stderr, secrets);
+  // Pacemaker also logs the warnings of an agent that succeeds.
+  const error = /error|fail|unable|cannot|timed out/i.test(stderr) ? summariseAgentError(stderr, secrets) : undefined;
   return error && `${agent}: ${error}`;
 }

@@ -29,6 +29,7 @@ const judge = (view: View, ...fencing: FenceEvent[]) =>
 
 describe('after a failed fencing', () => {
   it.each([
+    ['only the agent has failed so far', lost, [pending]],
     ['Pacemaker tries again', lost, [failed, pending]],
     ['Pacemaker has given up', lost, [{ ...failed, endedMs: 0 }]],
     ['the lost node is a standby', withNode(lost, primary('db2')), [failed, pending]],
@@ -39,10 +40,13 @@ describe('after a failed fencing', () => {
     expect(todo).toContain('cfha confirm-off db1');
     expect(problems[0]?.says).toContain('fence_apc: no login');
     expect(change).toBeUndefined();
+    expect(problems.filter((one) => one.todo.startsWith('wait'))).toEqual([]);
   });
 
   it('a failure of last week says nothing about a new fencing', () => {
-    expect(judge(lost, { ...failed, endedMs: 0 }, pending).change?.phase).toBe('fencing');
+    expect(
+      judgeRegion(lost, { local: undefined, now, fencing: [{ ...failed, endedMs: 0 }, pending] }).change?.phase,
+    ).toBe('fencing');
   });
 
   it.each([undefined, 'all'])('cfha failover leads to the confirmation, with the accepted loss %s', (loss) => {
