@@ -5,7 +5,6 @@ import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
-import { isPromotionPlan, type LoggedEvent } from './signs.ts';
 import { humanDelegate } from '../../lib/pacemaker/fence-history.ts';
 
 /**

@@ -59,7 +59,7 @@ const parameter =
     pcs(region, region.primary, 'resource', 'update', 'postgresql', text, '--wait=200');
 const device = (name: string, value: string): Act => sh('primary', `crm_resource -r fencing -p ${name} -v '${value}'`);
 const route = (role: Role, verb: string, address: string): Act => sh(role, `ip route ${verb} unreachable ${address}`);
-const repeatProof = (['primary', 'standby'] as const).map((role) => sh(role, 'systemctl restart cfha-status'));
+const repeatProof = (['primary', 'standby'] as const).map((role) => sh(role, 'systemctl restart cfha-watcher'));
 const passfile = '~postgres/.cfha/replication.pgpass';
 const disconnected = { status: [3, 'STANDBY_DISCONNECTED'], check: ['lag', 2] } as const;
 const refuseRewinds = [parameter('rejoin=manual'), untilGreen];
