@@ -14,6 +14,7 @@ export const agentAliasPath = '/usr/lib/ocf/resource.d/cfha/pgsql';
 export const firewallScriptPath = '/etc/cfha/firewall';
 export const firewallUnit = 'cfha-firewall.service';
 export const firewallUnitPath = `/etc/systemd/system/${firewallUnit}`;
+export const fenceDirectoryDropInPath = '/etc/systemd/system/pacemaker.service.d/cfha-fence-agents.conf';
 /** The script that adds a node's static routes. */
 export const routesScriptPath = '/etc/cfha/routes';
 export const routesUnit = 'cfha-routes.service';
@@ -44,6 +45,7 @@ export function listComparedFiles(spec: RegionSpec, layout: NodeLayout): string[
     ...secret.flatMap((device) => [fencePasswordPath(device), fencePasswordScriptPath(device)]),
     firewallScriptPath,
     firewallUnitPath,
+    fenceDirectoryDropInPath,
     ...(spec.nodes.some(({ routes }) => routes.length > 0) ? [routesScriptPath, routesUnitPath] : []),
     ...(spec.postgres.log.rotate === 'logrotate' ? [logrotatePath] : []),
     ...(spec.monitoring === undefined ? [] : [monitoringFile]),

@@ -27,6 +27,7 @@ import { buildRegionHealthyGoal } from './goals/region.ts';
 import { buildReplacementClonedGoal, buildReplacementJoinedGoal } from './goals/replacement.ts';
 import { buildMonitoringRunningGoals } from './goals/monitoring.ts';
 import { buildJobsInstalledGoal } from './goals/jobs.ts';
+import { buildFenceDirectoryGoal } from './goals/corosync/fence-directory.ts';
 
 /** Returns all goals of a region, in the order in which bootstrap reaches them. */
 export function listGoals(context: RegionContext): Goal[] {
@@ -56,6 +57,7 @@ export function listGoals(context: RegionContext): Goal[] {
     provision.buildSelinuxLabelsGoal,
     nodes.buildPcsdRunningGoal,
     cluster.buildDefaultClusterRemovedGoal,
+    buildFenceDirectoryGoal,
     ...membership,
     buildSbdGoals,
     buildWatchdogPreparedGoals,
