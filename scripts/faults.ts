@@ -88,12 +88,10 @@ const nodeFaults: readonly Fault[] = [
     test('suites/sync/drills.ts', 'both plugs pulled'),
   ]),
   fault(18, 'kernel panic', [drill('panic'), test('suites/machines/sbd.ts', 'kernel panics')]),
-  fault(
-    19,
-    'a node is frozen, and continues after its resources have moved',
-    [simulationTest('frozen')],
-    'no test on the testbed lets the node continue',
-  ),
+  fault(19, 'a node is frozen, and continues after its resources have moved', [
+    simulationTest('frozen'),
+    test('suites/outages/cases/fencing/suspension.ts', 'a primary that its fencing has resumed'),
+  ]),
   fault(20, 'orderly reboot', [drill('reboot'), test('harness/endings/endings.ts', 'both servers are rebooted')]),
   fault(21, 'node standby and unstandby', [
     drill('standby'),

@@ -608,7 +608,7 @@ export const preflightNotes = {
   ],
   SUPPORT_MIGRATION: (_: object): MessageText => [
     'a virtual machine that is migrated while it is a cluster member may be fenced; Red Hat does not support this (access.redhat.com/articles/3131111)',
-    'Exclude these machines from DRS and vMotion, or run pcs node standby before a migration.',
+    'Exclude these machines from DRS and vMotion, or run pcs node standby before a migration. Never suspend them.',
   ],
   SUPPORT_AGENT: (_: object): MessageText => [
     'Red Hat’s support covers Pacemaker and the fence agents on these nodes, but not this resource agent',

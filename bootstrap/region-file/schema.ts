@@ -200,7 +200,7 @@ export const regionFileSchema = mapping({
   ),
   monitoring: key(
     monitoringSchema.optional(),
-    'enables on all nodes: the HTTP health endpoint, one year of status history, a daily test of the fence devices, and events ([monitoring](monitoring.md))',
+    'enables on all nodes: the HTTP health endpoint, one year of status history, and events ([monitoring](monitoring.md))',
     'bootstrap installs no monitoring',
   ),
   backup: key(
