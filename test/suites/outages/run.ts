@@ -10,8 +10,14 @@ import { plannedChangeCases } from './cases/planned-changes.ts';
 import { realCauseCases } from './cases/real-causes.ts';
 import { stallCases } from './cases/stalls.ts';
 import { watchdogCases } from './cases/watchdog.ts';
+import { fenceDeviceCases } from './cases/fencing/devices.ts';
+import { lostHostCases } from './cases/fencing/lost-host.ts';
+import { suspensionCases } from './cases/fencing/suspension.ts';
 
-const knownCases: readonly RegionCase[] = [...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases, ...stallCases, ...watchdogCases];
+const knownCases: readonly RegionCase[] = [
+  ...fenceDeviceCases,
+  ...lostHostCases,
+  ...suspensionCases,...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases, ...stallCases, ...watchdogCases];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 
