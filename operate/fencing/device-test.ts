@@ -10,13 +10,15 @@ import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import { locateAgent, revealSecrets, type Device } from './device-files.ts';
 import { listPowerQueries, queryPower, type PowerQuery } from './power-query.ts';
 import { findTestDirectory, readAskedMs, saveFenceTestResult } from './test-files.ts';
-import { countFailures, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
+import { addToTally, calculateMaxAgeMs, graceMs, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from './topics.ts';
 import { reportsState } from '../../lib/pacemaker/fence-device.ts';
 
 /** Pacemaker's default limit for a fencing. */
 const querySeconds = 60;
 const probeMs = 3000;
+/** How often the circumstances of the tests are compared. That starts no process. */
+const intervalMs = 5000;
 
 export function createDeviceTester(): Measurer<DeviceTests> {
   const tests = new Map<string, LastTest>();
@@ -35,10 +37,12 @@ export function createDeviceTester(): Measurer<DeviceTests> {
     );
     return {
       unit: basename(findTestDirectory()),
-      devices: Object.fromEntries(current.map(([id, { result }]) => [id, result])),
+      devices: Object.fromEntries(
+        current.map(([id, last]) => [id, { ...last.result, within: calculateMaxAgeMs(last) / 1000 }]),
+      ),
     };
   };
-  return { topic: deviceTestsTopic, intervalMs: 5000, limitMs: 25_000, measure };
+  return { topic: deviceTestsTopic, intervalMs, limitMs: graceMs - intervalMs, measure };
 }
 
 async function testIfDue(
@@ -56,8 +60,8 @@ async function testIfDue(
   const { longestMs, ...result } =
     findLostPath(queries, last, closedPort) ?? (await testDevice(queries, exec, closedPort));
   saveFenceTestResult({ atMs: timeOfDayMs(), longestMs });
-  const failures = countFailures(result, last);
-  return { result, circumstances, failures, wasReachable: closedPort === undefined, endedMs: monotonicMs() };
+  const tally = addToTally(result, longestMs, last);
+  return { result, circumstances, ...tally, wasReachable: closedPort === undefined, endedMs: monotonicMs() };
 }
 
 type TimedTest = DeviceTest & { readonly longestMs: number };

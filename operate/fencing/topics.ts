@@ -2,12 +2,11 @@
 import * as z from 'zod';
 import type { Topic } from '../measurements/topic.ts';
 
-/** A successful test of a device is published for this time. */
-export const maxTestAgeSeconds = 90;
-
 const testSchema = z.object({
   /** The nodes that the device has reported as on. */
   on: z.array(z.string()),
+  /** The age in seconds up to which a success is published. */
+  within: z.number().optional(),
   /** The query at which the test has ended. */
   failure: z.object({ node: z.string(), says: z.string() }).optional(),
 });

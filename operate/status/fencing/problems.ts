@@ -4,7 +4,7 @@ import type { FenceProof } from '../../../lib/pacemaker/fence-device.ts';
 import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
 import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
 import type { Problem, Warning } from '../../../meta/status-problems.ts';
-import { deviceTestsTopic, maxTestAgeSeconds } from '../../fencing/topics.ts';
+import { deviceTestsTopic, type DeviceTest } from '../../fencing/topics.ts';
 import { readTopic, type Measurements } from '../../measurements/topic.ts';
 import { formatLocalTime } from '../pause-text.ts';
 import { judgeFencingOf } from './devices.ts';
@@ -48,14 +48,13 @@ function removeRepeated(problems: readonly Problem[]): readonly Problem[] {
 
 /** Returns false if Pacemaker's monitor, a node's test or the fencing that is under way contradicts the device. */
 export function doesDeviceAnswer(view: View, id: string, facts: FencingFacts): boolean {
-  const tests = view.nodes.map((node) => readTopic(facts.measurements, node, deviceTestsTopic));
   const levels = findBlockingFencings(view, facts).flatMap(({ node = '' }) =>
     listFenceLevels(view.fenceSetup, node, []),
   );
   return ![
     view.devices.some((device) => device.id === id && device.failed),
     view.fenceSetup.devices.some((device) => device.id === id && device.disabled),
-    tests.some((test) => 'value' in test && test.value.devices[id]?.failure !== undefined),
+    listTests(view, id, facts.measurements).some(({ failure }) => failure !== undefined),
     levels.flat().some((step) => step.id === id),
   ].includes(true);
 }
@@ -67,10 +66,20 @@ export function describeReadyFencing(view: View, { fencing, measurements }: Fenc
   const evidence = level.map(({ id, executors }) =>
     id === watchdogDeviceId
       ? `${target} would be fenced by its watchdog`
-      : `the fence device ${id} has answered ${executors.join(', ')} within the last ${maxTestAgeSeconds} s`,
+      : `the fence device ${id} has answered ${executors.join(', ')}${describeAge(listTests(view, id, measurements))}`,
   );
   const last = fencing?.findLast(({ status }) => status !== 'pending');
   return `${evidence.join(', ')}${last === undefined ? '' : ` (last: ${describeFencing(last)})`}`;
+}
+
+function listTests({ nodes }: View, id: string, measurements: Measurements | undefined): readonly DeviceTest[] {
+  const readings = nodes.map((node) => readTopic(measurements, node, deviceTestsTopic));
+  return readings.flatMap((reading) => ('value' in reading ? (reading.value.devices[id] ?? []) : []));
+}
+
+function describeAge(tests: readonly DeviceTest[]): string {
+  const ages = tests.flatMap(({ within }) => within ?? []);
+  return ages.length === 0 ? '' : ` within the last ${Math.max(...ages)} s`;
 }
 
 function findMissingFencing({ stonith, devices, watchdogFencing }: View): readonly Problem[] {

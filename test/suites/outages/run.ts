@@ -17,7 +17,15 @@ import { suspensionCases } from './cases/fencing/suspension.ts';
 const knownCases: readonly RegionCase[] = [
   ...fenceDeviceCases,
   ...lostHostCases,
-  ...suspensionCases,...lockoutCases, ...plannedChangeCases, ...realCauseCases, ...hungStorageCases, ...readinessCases, ...stallCases, ...watchdogCases];
+  ...suspensionCases,
+  ...lockoutCases,
+  ...plannedChangeCases,
+  ...realCauseCases,
+  ...hungStorageCases,
+  ...readinessCases,
+  ...stallCases,
+  ...watchdogCases,
+];
 
 const playKnown = onTestbed({ name: 'test-sync', mode: 'sync', from: 'bootstrapped' });
 

@@ -35,8 +35,13 @@ it.each([
   expect(isTestDue(last, { nowMs: 20_000, askedMs: 0, circumstances: '', ...change })).toBe(isDue);
 });
 
+it('a slow device is tested less often', () => {
+  const isDue = (nowMs: number) => isTestDue({ ...last, fastestMs: 15_000 }, { nowMs, askedMs: 0, circumstances: '' });
+  expect([299_000, 300_000].map(isDue)).toEqual([false, true]);
+});
+
 it('a success expires, and a failure does not', () => {
-  expect([0, 1].map((failures) => isCurrent({ ...last, failures }, 91_000))).toEqual([false, true]);
+  expect([0, 1].map((failures) => isCurrent({ ...last, failures }, 121_000))).toEqual([false, true]);
 });
 
 it.each([
