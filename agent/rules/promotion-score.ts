@@ -85,7 +85,11 @@ export function setStandbyScore(peer: string, record: StandbyRecord, context: Ru
   const isRecovering = isNodeRecovering(peer, context);
   const obstacle = readAttribute(context.snapshot, context.call, { node: peer, key: 'obstacle' });
   const isLockedOut = obstacle?.startsWith('LOGIN_REFUSED:') === true;
-  return setPeerScore(peer, isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, context.call), context);
+  return setPeerScore(
+    peer,
+    isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, context.call),
+    context,
+  );
 }
 
 /** Returns the promotion score of a standby by its `data-status`: `STATE|SYNC_STATE` of pg_stat_replication, or DISCONNECT. */

@@ -4,9 +4,10 @@ import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { tests } from './tests.ts';
 import { tlsTests } from './tls.ts';
+import { probeTests } from './probes.ts';
 
 await runSuite({
-  cases: [...tests, ...tlsTests],
+  cases: [...tests, ...tlsTests, ...probeTests],
   labels: ['security'],
   sampleSize: 3,
   play: onServers({ prefix: '/var/tmp/cfa-', jobs: 2, open: makeServer, close: end }),

@@ -54,7 +54,7 @@ const here = (goal: Goal): Goal => ({
   commands: (facts) => goal.commands(facts).filter(({ on }) => on === 'db1'),
 });
 
-async function create(server: Server): Promise<RegionContext> {
+export async function createEncrypted(server: Server): Promise<RegionContext> {
   const context = await encrypted(server);
   await reach(context, goalsOf(context));
   const { uid, gid } = statSync(server.root);
@@ -77,7 +77,7 @@ function replicate({ layout, spec }: RegionContext, options: string): Promise<st
 const refusal = (session: Promise<unknown>): Promise<string> => session.then(() => '', String);
 
 async function admitsEncrypted(server: Server): Promise<void> {
-  const context = await create(server);
+  const context = await createEncrypted(server);
   const database = buildDesiredConfiguration(context.spec, context.layout).resources.find(({ id }) => id === 'postgresql');
   const options = database?.attributes['primary_conninfo_opt'] ?? '';
   const plain = await refusal(replicate(context, 'host=127.0.0.100 sslmode=disable'));
@@ -116,7 +116,7 @@ async function servedSerial({ spec }: RegionContext): Promise<string | undefined
 }
 
 async function renews(server: Server): Promise<void> {
-  const context = await create(server);
+  const context = await createEncrypted(server);
   const { port } = context.spec.postgres;
   const client = { host: '127.0.0.100', port, user: 'cloudforms', database: 'vmdb_production', password: 'owner-secret' };
   const session = await openDrillSession({ ...client, ...caOf(context) });

@@ -64,6 +64,12 @@ async function ensureSecrets(layout: Layout): Promise<void> {
 }
 
 async function answers(layout: Layout): Promise<boolean> {
-  const args = [`--net=/run/netns/${layout.netns('switch')}`, 'bash', '--norc', '-c', `exec 3<>/dev/tcp/${switchAddress}/443`];
+  const args = [
+    `--net=/run/netns/${layout.netns('switch')}`,
+    'bash',
+    '--norc',
+    '-c',
+    `exec 3<>/dev/tcp/${switchAddress}/443`,
+  ];
   return (await run({ file: 'nsenter', args }, { timeoutMs: 2000 })).code === 0;
 }

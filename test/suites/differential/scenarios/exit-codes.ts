@@ -53,9 +53,15 @@ const single: readonly Row[] = [
       ...running,
       monitor('n1', { exit: 1, env: key('monitor_sql', 'select nonsense') }),
       monitor('n1', { exit: 0, env: key('monitor_sql', "select 'it''s'") }),
-      monitor('n1', { exit: 1, env: key('pgdb', 'nowhere') }),
-      monitor('n1', { exit: 1, env: { ...key('monitor_user', 'nobody'), ...key('monitor_password', 'x') } }),
+      monitor('n1', { upstream: 1, ours: 0, says: 'monitor without its database', env: key('pgdb', 'nowhere') }),
+      monitor('n1', {
+        upstream: 1,
+        ours: 0,
+        says: 'monitor without its role',
+        env: { ...key('monitor_user', 'nobody'), ...key('monitor_password', 'x') },
+      }),
     ],
+    deviates: [{ id: 'D70', where: /^monitor without its \w+ · / }],
   },
   {
     name: 'promote and demote without replication',
@@ -122,11 +128,11 @@ const single: readonly Row[] = [
     name: 'socketdir is not given and the configuration has one',
     steps: [
       ...running,
-      monitor('n1', { upstream: 7, ours: 6, env: key('socketdir', ''), says: 'monitor without socketdir' }),
+      monitor('n1', { upstream: 7, ours: 0, env: key('socketdir', ''), says: 'monitor without socketdir' }),
       act('stop', 'n1', { upstream: 0, ours: 0, env: key('socketdir', ''), says: 'stop without socketdir' }),
     ],
     deviates: [
-      head('monitor without socketdir'),
+      { id: 'D70', where: /^monitor without socketdir · / },
       { id: 'D06', where: /^stop without socketdir · (server|file n1\/data\/postmaster)/, parts: true },
     ],
   },
