@@ -123,7 +123,7 @@ async function hasBooted(layout: Layout, node: string): Promise<boolean> {
 async function answersSsh(layout: Layout, node: string): Promise<boolean> {
   if (isMachine(layout, node)) return true; // `hasBooted` has asked through ssh
   const ask = `exec 3<>/dev/tcp/127.0.0.1/22 && read -r -t 2 line <&3 && [[ $line == SSH-* ]]`;
-  const args = [`--net=/run/netns/${layout.netns(node)}`, 'bash', '-c', ask];
+  const args = [`--net=/run/netns/${layout.netns(node)}`, 'bash', '--norc', '-c', ask];
   return (await run({ file: 'nsenter', args }, { timeoutMs: 3000 })).code === 0;
 }
 
