@@ -1,5 +1,5 @@
 // What the second judge, the obedient script, may do after an answer of `cfha status`.
-import { advisesWaiting, listComplaints, readField, type Answer } from './answer.ts';
+import { listComplaints, readField, type Answer } from './answer.ts';
 
 export type Step = Readonly<{ kind: 'command' | 'sql' | 'power on'; node: string; text: string }>;
 
@@ -11,8 +11,8 @@ const commandPattern =
 
 /** Returns the steps of `To do:` in their order. Of alternatives it takes the first. */
 export function readSteps(answer: Answer, machines: Machines): readonly Step[] {
-  if (advisesWaiting(answer)) return [];
   const [advice = ''] = readField(answer, 'To do')
+    .replace(/^wait\b.*?(Besides: |$)/is, '')
     .replaceAll(/ \([^)]*\)/g, '')
     .split(/; or |\. Or /);
   return advice
