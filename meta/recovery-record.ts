@@ -50,3 +50,22 @@ export function parseRecoveryRecord(text: string | undefined): RecoveryRecord | 
     attempt: Number(parts[8]),
   };
 }
+
+/** A rewind has a recovery before and after it, and a promotion may follow. */
+const maxRecoveries = 3;
+
+/**
+ * Returns a function for a command that waits. It takes the attribute of each node, and tells whether a recovery has advanced since the
+ * last call. A server that fails and begins again for ever must not prolong the wait, so only the first recoveries count.
+ */
+export function watchRecoveryRecords(): (records: readonly (string | undefined)[]) => boolean {
+  let last = '';
+  let recoveries = 0;
+  return (records) => {
+    const before = last;
+    last = records.join('');
+    if (last === '' || last === before) return false;
+    if (before === '') recoveries++;
+    return recoveries <= maxRecoveries;
+  };
+}

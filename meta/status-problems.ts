@@ -95,6 +95,10 @@ export const statusProblems = {
     'the standby runs but cannot be promoted: its replay is paused, or a configured setting overrides the agent’s value',
     'Run the command that `cfha status` prints.',
   ],
+  REPLAY_SLOW: [
+    'at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long',
+    'Reduce the writes, or give that standby faster storage. See [A long recovery](long-recovery.md#a-standby-with-a-backlog).',
+  ],
   STANDBY_DISCONNECTED: [
     'the standby does not stream from the primary, so a failover would lose data',
     'Run `cfha explain` on that node.',

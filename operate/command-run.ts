@@ -15,12 +15,15 @@ import {
   type CommandProgress,
   type RegionCommand,
 } from './region-command.ts';
-import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { getAttribute, parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { readPoolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
 import { watchReplayPosition } from './observation/replay-position.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from './switchover/pooler-pause.ts';
 import { warnAboutUnloggedTables } from './switchover/unlogged-query.ts';
+import { watchRecoveryRecords } from '../meta/recovery-record.ts';
+import { prepareShutdown } from './recovery/preparation.ts';
+import { listRecoveries } from './recovery/steps.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
@@ -95,7 +98,7 @@ export async function performRegionCommand(
     const present = options.yes ? before : await confirmAndRereadRegion(command, plan, { options, world, printer });
     if (present === undefined) return 2;
     await logConfirmedPlan(plan.plan, world);
-    return await performStepsWithPoolerPause(command, present, { options, world, printer });
+    return await prepareAndPerformSteps(command, present, { options, world, printer });
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     world.err(`cfha: ${error.message}\n`);
@@ -161,7 +164,27 @@ type CommandRunContext = {
   readonly options: RegionCommandOptions;
   readonly world: Terminal & { exec: Exec };
   readonly printer: ReturnType<typeof createPrinter>;
+  readonly preparedMs?: number;
 };
+
+async function prepareAndPerformSteps(
+  command: RegionCommand,
+  before: View,
+  context: CommandRunContext,
+): Promise<RegionCommandExitCode> {
+  const preparation = command.preparation?.(before);
+  if (preparation === undefined) return performStepsWithPoolerPause(command, before, context);
+  const startedMs = monotonicMs();
+  const refusal = await prepareShutdown(preparation, before, { ...context.world, report: context.printer.progress });
+  if (refusal !== undefined) {
+    context.printer.plan(refusal);
+    return 2;
+  }
+  const present = await readRegionIfPlanUnchanged(command, command.plan(before), context);
+  return present === undefined
+    ? 2
+    : performStepsWithPoolerPause(command, present, { ...context, preparedMs: monotonicMs() - startedMs });
+}
 
 /** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
 async function performStepsWithPoolerPause(
@@ -192,19 +215,31 @@ type StepPreparation = (view: View, progress: CommandProgress) => Promise<number
 async function performSteps(
   command: RegionCommand,
   before: View,
-  { options, world, printer, beforeStep }: CommandRunContext & { readonly beforeStep: StepPreparation },
+  { options, world, printer, beforeStep, preparedMs }: CommandRunContext & { readonly beforeStep: StepPreparation },
 ): Promise<RegionCommandExitCode> {
   let progress: CommandProgress = { before, done: [], sinceMs: 0, quietMs: 0, nowMs: timeOfDayMs(), stopping: false };
   let since = monotonicMs();
   let awaited = { for: '', at: since };
   let view = before;
   const readReplayed = watchReplayPosition(command.awaitsStandby, world.exec);
+  const followRecoveries = createRecoveryFollower(printer.progress);
   for (;;) {
     const waitMs = await beforeStep(view, progress);
     const replayed = await readReplayed(view);
     const now = monotonicMs();
-    const times = { sinceMs: now - since, quietMs: now - awaited.at, nowMs: timeOfDayMs() };
-    const step = selectNextStep(command, view, { ...progress, ...times, replayed, stopping: world.stopping() });
+    const advancedAt = followRecoveries(view, now);
+    const times = {
+      sinceMs: now - Math.max(since, advancedAt),
+      quietMs: now - Math.max(awaited.at, advancedAt),
+      nowMs: timeOfDayMs(),
+    };
+    const step = selectNextStep(command, view, {
+      ...progress,
+      ...times,
+      preparedMs,
+      replayed,
+      stopping: world.stopping(),
+    });
     awaited = updateAwaitedState(step, awaited, now);
     printer.step(step);
     if (step.do === 'end') return step.code === 1 && world.stopping() ? 130 : step.code;
@@ -215,6 +250,17 @@ async function performSteps(
     } else await new Promise((resolve) => setTimeout(resolve, waitMs));
     view = (await readRegionIfAnswering(world.exec, options.resource)) ?? view;
   }
+}
+
+/** Returns a function that prints each advance of a recovery, and gives the time of the last one. */
+function createRecoveryFollower(report: (line: string) => void): (view: View, nowMs: number) => number {
+  const hasAdvanced = watchRecoveryRecords();
+  let advancedAt = -Infinity;
+  return (view, nowMs) => {
+    if (!hasAdvanced(view.nodes.map((node) => getAttribute(view, node, 'recovery')))) return advancedAt;
+    for (const { says } of listRecoveries(view, new Date(timeOfDayMs()))) report(says);
+    return (advancedAt = nowMs);
+  };
 }
 
 type AwaitedState = { readonly for: string; readonly at: number };
@@ -260,6 +306,7 @@ function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'
       else if ('refused' in plan) err(`cfha: ${plan.refused}\nNothing was changed. To do: ${plan.todo}\n`);
       else out(`${plan.plan.map((line, n) => `${n + 1}. ${line}\n`).join('')}Clients wait: ${plan.wait}\n`);
     },
+    progress: (says: string): void => (json ? event('progress', { says }) : out(`${says}\n`)),
     poolers: (says: string): void => (json ? event('poolers', { says }) : out(`${says}\n`)),
     step: (step: CommandStep): void => {
       if (step.do === 'wait' && step.for === waitingFor) return;

@@ -145,7 +145,7 @@ type FailoverTarget = { readonly to: string; readonly loss: string | undefined }
 function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: FailoverTarget): CommandStep {
   const name = getNodeName(findNode(progress.before, to));
   const accepted = progress.done.includes('accept');
-  if (findPrimaryNode(view)?.name === name)
+  if (hasFinishedPromotion(view, name))
     return deleteAcceptedLoss(view, progress, endCommand(0, `${name} is the primary`));
   if (loss !== undefined && !accepted)
     return { do: 'run', mark: 'accept', says: 'record the accepted loss', argv: acceptedLossArgv(view, name, loss) };
@@ -167,6 +167,11 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
       ? { do: 'run', mark: 'forget', says: 'delete the record of the accepted loss', argv }
       : last;
   }
+}
+
+function hasFinishedPromotion(view: View, name: string): boolean {
+  const primary = findPrimaryNode(view);
+  return primary?.name === name && getAttribute(view, primary, 'recovery') === undefined;
 }
 
 function acceptedLossArgv(view: View, node: string, value: string | undefined): Argv {

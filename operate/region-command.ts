@@ -29,7 +29,9 @@ export type CommandProgress = {
   readonly before: View;
   /** The labels (`mark`) of the finished `run` steps. A command reads them to decide its next step. */
   readonly done: readonly string[];
-  /** Milliseconds since the last `run` step. */
+  /** How long the command's `preparation` has taken. */
+  readonly preparedMs?: number | undefined;
+  /** Milliseconds since the last `run` step, or since a recovery has last advanced. */
   readonly sinceMs: number;
   /** Milliseconds without progress: the time since the description of the awaited state (`for` in a `wait` step) last changed. */
   readonly quietMs: number;
@@ -50,12 +52,17 @@ export function selectNextStep(command: RegionCommand, view: View, progress: Com
   return isFirstChange && progress.stopping ? endCommand(1, 'interrupted; nothing was changed') : step;
 }
 
+/** A planned shutdown of the primary. `successor`: the standby that must first replay its backlog. */
+export type Preparation = { readonly successor?: NodeView | undefined };
+
 /** A command that changes a region. `plan` describes or refuses the change. `next` is called repeatedly, until it returns an `end` step. */
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
   /** Returns true if the command replaces a running primary. Its plan then also names the unlogged tables that are emptied. */
   readonly movesPrimary?: (view: View) => boolean;
+  /** Returns undefined if there is nothing to prepare before the first step. */
+  readonly preparation?: (view: View) => Preparation | undefined;
   /** The node whose standby may replay WAL for a long time before it streams. */
   readonly awaitsStandby?: string;
   /** Returns true if the connection poolers must be paused during the next step. */

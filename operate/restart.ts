@@ -38,6 +38,7 @@ const statusAdvice = 'see cfha status for the remedy';
 export function restartPostgres(name: string, id: number): RegionCommand {
   return {
     plan: (view) => planRestart(view, findNode(view, name), name),
+    preparation: (view) => (findNode(view, name) === findPrimaryNode(view) ? {} : undefined),
     next: (view, progress) => nextRestartStep(view, progress, { name, id: String(id) }),
   };
 }

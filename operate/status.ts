@@ -26,6 +26,7 @@ import { readAgentParameters } from './status/agent-parameters.ts';
 import { lookAtStorage } from './storage/facts.ts';
 import { readMeasurements } from './measurements/exchange.ts';
 import { combineStepTimes } from './readiness/steps/steps.ts';
+import { measureOwnBacklog } from './recovery/backlog-measurer.ts';
 
 type StatusOptions = { readonly resource: string | undefined; readonly json: boolean };
 
@@ -117,7 +118,11 @@ async function collectPostgresFacts(view: View, exec: Exec): Promise<Omit<FactsO
   const node = findNode(view, context.call.node);
   const silent = isHung && node?.role !== undefined ? { [node.name]: 'a local query timed out' } : {};
   const warnings = [...own.warnings, ...findEventDeliveryWarning(context.call.node)];
-  return { ...own, silent, warnings, lags: await measureStandbyLags(view, own.local, context) };
+  const [lags, backlogs] = await Promise.all([
+    measureStandbyLags(view, own.local, context),
+    measureOwnBacklog(context, own.state),
+  ]);
+  return { ...own, silent, warnings, lags, backlogs };
 }
 
 function findEventDeliveryWarning(node: string): readonly Warning[] {

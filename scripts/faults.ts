@@ -335,7 +335,7 @@ const primaryRoleFaults: readonly Fault[] = [
 const settingFaults: readonly Fault[] = [
   fault(110, 'postgresql.auto.conf or a later line overrides the agent’s settings', [check('SETTINGS_OUTRANKED'), test('suites/reports/cases/12-settings-outranked.ts', 'alter system on a standby'), test('suites/differential/scenarios/settings.ts', 'D61')]),
   fault(111, 'a standby has lower limits than its primary', [check('SETTINGS_ALIKE'), test('suites/reports/cases/25-limits-below.ts', 'smaller limits'), test('suites/reports/cases/25-smaller-settings.ts', 'the standby is promoted')]),
-  fault(112, 'replay is paused, delayed, or blocked by a query when the standby must be promoted', [check('REPLAY'), test('suites/reports/cases/24-replay-held-up.ts', 'conflicts with replay')]),
+  fault(112, 'replay is slow, paused, delayed, or blocked by a query when the standby must be promoted', [check('REPLAY'), test('suites/outages/cases/long-recovery.ts', 'promoted at the first attempt'), test('suites/reports/cases/24-replay-held-up.ts', 'conflicts with replay')]),
   fault(113, 'a database is created from the template to which the agent connects, while commits wait', [test('suites/reports/cases/04-template-locked.ts', 'when the standby is lost'), test('suites/reports/cases/04-create-database.ts', 'databases are created in sync mode')]),
   fault(114, 'a role or a database has other transaction defaults', [test('suites/reports/cases/05-default-transaction.ts', 'read-only and deferrable by default'), test('suites/reports/cases/05-serializable.ts', 'the standby is promoted')]),
   fault(115, 'the server’s messages are in another language', [test('suites/reports/cases/09-language.ts', 'are understood')]),

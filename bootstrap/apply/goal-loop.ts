@@ -3,6 +3,7 @@
 import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../messages/messages.ts';
+import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 
 /** A goal and its place in the run: goal number `n` out of a total of `of`. */
 export type GoalProgress = {
@@ -114,15 +115,24 @@ async function pollUntilReached<F>(
   goal: Goal<F>,
   sideEffects: SideEffects<F>,
 ): Promise<{ facts: F } | UnfinishedOutcome> {
-  const deadline = sideEffects.seconds() + (goal.withinSeconds ?? 0);
+  const isOverdue = startTimeLimit(goal, sideEffects);
   for (;;) {
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `"${goal.title}"` };
     const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
-    if (sideEffects.seconds() >= deadline)
-      return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, sideEffects) };
+    if (isOverdue(seen)) return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, sideEffects) };
     await sideEffects.wait(2, 'lost' in seen ? formatMessage(seen.lost).says : goal.lacks(seen.facts).join('; '));
   }
+}
+
+/** Returns a function that tells whether the goal's time is over. */
+function startTimeLimit<F>(goal: Goal<F>, sideEffects: SideEffects<F>): (seen: FactsOrLostNode<F>) => boolean {
+  const hasAdvanced = watchRecoveryRecords();
+  let since = sideEffects.seconds();
+  return (seen) => {
+    if ('facts' in seen && hasAdvanced(goal.recoveries?.(seen.facts) ?? [])) since = sideEffects.seconds();
+    return sideEffects.seconds() >= since + (goal.withinSeconds ?? 0);
+  };
 }
 
 function buildCommandFailedOutcome(

@@ -41,4 +41,6 @@ export type Goal<F = Facts> = {
   readonly effects?: (facts: F) => readonly string[];
   /** How many seconds bootstrap waits for the goal to be reached after the commands have ended; default 0. */
   readonly withinSeconds?: number;
+  /** Returns the attribute `recovery` of each node. `withinSeconds` counts again whenever a recovery advances. */
+  readonly recoveries?: (facts: F) => readonly (string | undefined)[];
 };

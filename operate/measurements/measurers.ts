@@ -7,6 +7,7 @@ import { createStepsMeasurer } from '../readiness/steps/measurer.ts';
 import type { Measurer } from './measurer.ts';
 import { createDeviceTester } from '../fencing/device-test.ts';
 import { agentErrorMeasurer } from '../fencing/history.ts';
+import { createBacklogMeasurer } from '../recovery/backlog-measurer.ts';
 
 export function createMeasurers(): readonly Measurer[] {
   return [
@@ -15,6 +16,7 @@ export function createMeasurers(): readonly Measurer[] {
     placementMeasurer,
     reachMeasurer,
     createStepsMeasurer(),
+    createBacklogMeasurer(),
     createDeviceTester(),
     agentErrorMeasurer,
   ];

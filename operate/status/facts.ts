@@ -8,6 +8,7 @@ import type { FencingFacts } from './fencing/problems.ts';
 import type { LocalReplication, StandbyLag } from './local-server.ts';
 import type { ServerStates } from './pause-end.ts';
 import type { StepTimes } from '../readiness/steps/steps.ts';
+import type { BacklogFacts } from '../recovery/backlog.ts';
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
 export type FactsOutsideCib = FencingFacts & {
@@ -31,5 +32,6 @@ export type FactsOutsideCib = FencingFacts & {
   /** The result of the test commit; undefined if the caller judges the CIB alone. */
   readonly commit?: CommitResult | undefined;
   readonly storage?: StorageReports | undefined;
+  readonly backlogs?: BacklogFacts['backlogs'];
   readonly now: Date;
 };

@@ -24,6 +24,7 @@ import type { FactsOutsideCib } from './facts.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import { isWaitAdvice } from './advice/wait.ts';
+import { findSlowReplays } from '../recovery/backlog.ts';
 
 type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];
 
@@ -45,6 +46,7 @@ const problemFinders: readonly Finder<Problem>[] = [
   findMissingCandidate,
   findUnreachableStandbys,
   findUnresponsiveServers,
+  findSlowReplays,
   findDamagedNodes,
   findFencingProblems,
   findOwnServerProblems,

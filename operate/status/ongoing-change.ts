@@ -5,6 +5,7 @@ import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../l
 import { adviseWait } from './advice/wait.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { findBlockingFencings, isConfirmedOff } from './fencing/failed-fencing.ts';
+import { findAwaitedRecovery } from '../recovery/steps.ts';
 
 /**
  * The steps of a failover in their order. `election`: the standbys compare their WAL to choose the next primary. `return`: a fenced node
@@ -42,6 +43,7 @@ export function findOngoingChange(view: View, facts: ChangeFacts): OngoingChange
   if (view.maintenance || !view.quorate || findBlockingFencings(view, facts).length > 0) return undefined;
   return (
     findOngoingFencing(view, facts) ??
+    findAwaitedRecovery(view, facts.now) ??
     findRoleChange(view) ??
     findPrimaryTransition(view, facts) ??
     findRebootAfterFencing(view, facts)

@@ -18,6 +18,7 @@ import type { Problem } from '../../meta/status-problems.ts';
 import { diagnoseDisconnectedStandby } from './advice/disconnected-standby.ts';
 import { adviseOnStep, type StepFacts } from './advice/wait.ts';
 import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './advice/step-advice.ts';
+import { describeRecovery } from '../recovery/steps.ts';
 
 type NodeFacts = StepFacts & { readonly now: Date };
 
@@ -38,6 +39,8 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
     ];
   if (node.standby)
     return [{ code: 'NODE_IN_STANDBY', says: `no: ${name} is in standby`, todo: `cfha unstandby ${name}` }];
+  const recovery = describeRecovery(view, node, facts.now);
+  if (recovery !== undefined) return [{ ...recovery, code: 'CHANGE_UNDER_WAY', says: `not yet: ${recovery.says}` }];
   const rejoin = listRejoins({ ...view, nodes: [node] }, facts.now)[0];
   if (rejoin !== undefined)
     return [
@@ -58,6 +61,8 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
 function findServerProblem(view: View, node: NodeView, facts: StepFacts): readonly Problem[] {
   const obstacle = readPromotionObstacle(view, node);
   if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
+  // No standby can stream from a primary that still recovers.
+  if (getAttribute(view, findPrimaryNode(view), 'recovery') !== undefined) return [];
   return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isStreaming(view, node)
     ? [diagnoseDisconnectedStandby(view, node, facts)]
     : [];

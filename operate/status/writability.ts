@@ -14,6 +14,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
+import { describeRecovery } from '../recovery/steps.ts';
 
 /**
  * `code`: what prevents clients from writing; undefined if they can write. `todo`: the remedy, if the list of the region's problems does
@@ -58,6 +59,8 @@ function judgeClusterState(view: View, { local, now }: FactsOutsideCib): Writabi
   const primary = findPrimaryNode(view);
   if (primary === undefined) return notWritable('PRIMARY_MISSING', describeMissingPrimary(view));
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
+  const recovery = describeRecovery(view, primary, now);
+  if (recovery !== undefined) return notWritable('PRIMARY_NOT_READY', `not yet: ${recovery.says}`);
   if (getAttribute(view, primary, 'status') !== 'PRI')
     return notWritable('PRIMARY_NOT_READY', `not yet: ${primary.name} is being promoted, or does not answer`);
   const waits = describeCommitWait(view, primary, { local, now });

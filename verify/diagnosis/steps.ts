@@ -30,7 +30,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.1',
     says: 'every standby receives and replays the primary’s WAL',
-    codes: ['STANDBYS_STREAM', 'REPLAY', 'APPLY_DELAY', 'HOT_STANDBY', 'WAL_SENDERS', 'STANDBY_DISCONNECTED', 'STANDBY_HINDERED', 'AGENT_LOCKED_OUT', 'STANDBY_LAGGING'],
+    codes: ['STANDBYS_STREAM', 'REPLAY', 'APPLY_DELAY', 'HOT_STANDBY', 'WAL_SENDERS', 'STANDBY_DISCONNECTED', 'STANDBY_HINDERED', 'AGENT_LOCKED_OUT', 'STANDBY_LAGGING', 'REPLAY_SLOW'],
     command: 'cfha explain, on NODE',
   },
   {

@@ -30,6 +30,10 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
     id: 'region/healthy',
     title: `the region is healthy: a primary, every other node streams from it, the database answers at ${getClientAddress(context.spec)}`,
     withinSeconds: 180,
+    recoveries: (facts) => {
+      const name = attributes.recovery.name(context.spec.cluster.resources.postgresql);
+      return Object.values(findClusterFacts(facts)?.status.nodes ?? {}).map((node) => node.attributes.reboot[name]);
+    },
     lacks: (facts) => {
       const cluster = findClusterFacts(facts)?.status;
       if (cluster === undefined) return ['Pacemaker does not answer'];

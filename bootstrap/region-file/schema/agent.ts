@@ -69,7 +69,7 @@ export const agentSchema = mapping({
   ),
   timeouts: key(
     mapping({
-      start: buildTimeoutKey('the start of PostgreSQL, which includes crash recovery'),
+      start: buildTimeoutKey('the start of PostgreSQL; a recovery that advances may take longer'),
       stop: buildTimeoutKey(
         'the shutdown of PostgreSQL, which includes a checkpoint; after the timeout the node is fenced',
       ),

@@ -18,7 +18,9 @@ export function sampleRecovery(postmaster: Process, isStandby: boolean): Process
   const segment = / ([0-9A-F]{24})\b/.exec(readCommandLine(startup))?.[1];
   const phase = selectPhase({ commands, segment }, checkpointer);
   return {
-    ...{ commands, segment, phase },
+    commands,
+    segment,
+    phase,
     startup: readProcessActivity(startup),
     checkpointer: checkpointer && readProcessActivity(checkpointer),
   };
@@ -45,14 +47,16 @@ const checkpointSampleMs = 500;
  */
 export function watchCheckpointer(postmaster: Process, idleMs: number): () => boolean {
   let last: ProcessActivity | undefined;
-  let [sampledAtMs, workedAtMs] = [-Infinity, -Infinity];
+  let sampledAtMs = -Infinity;
+  let workedAtMs = -Infinity;
   return () => {
     const nowMs = monotonicMs();
     if (nowMs - sampledAtMs >= checkpointSampleMs) {
       const checkpointer = findChildByTitle('checkpointer', postmaster);
       const now = checkpointer && readProcessActivity(checkpointer);
       if (last === undefined ? now !== undefined : hasWorked(last, now)) workedAtMs = nowMs;
-      [last, sampledAtMs] = [now, nowMs];
+      last = now;
+      sampledAtMs = nowMs;
     }
     return nowMs - workedAtMs < idleMs;
   };

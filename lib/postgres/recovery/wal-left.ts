@@ -15,7 +15,8 @@ export function measureWalFrom(segment: string, data: string): number | undefine
   const byPosition = new Map(names.map((name) => [name.slice(8), name]));
   const positions = [...byPosition.keys()].filter((position) => position >= segment.slice(8)).toSorted();
   // Recycled segments follow the written ones. There may be thousands of both, so this is a binary search.
-  let [written, recycled] = [0, positions.length];
+  let written = 0;
+  let recycled = positions.length;
   while (written < recycled) {
     const middle = Math.floor((written + recycled) / 2);
     const name = byPosition.get(positions[middle] ?? '') ?? '';

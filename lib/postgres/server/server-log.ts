@@ -21,7 +21,8 @@ export function markLog(place: LogPlace): LogMark {
 /** Returns the lines that were written after the mark. */
 export function readLogSince(mark: LogMark, place: LogPlace): readonly string[] {
   return listLogFiles(place).flatMap((file) => {
-    const [before, now] = [mark.get(file) ?? 0, readFileSize(file) ?? 0];
+    const before = mark.get(file) ?? 0;
+    const now = readFileSize(file) ?? 0;
     // A rotation has truncated a file that is smaller than before.
     return readLastLines(file, now < before ? now : now - before);
   });

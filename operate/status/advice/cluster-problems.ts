@@ -8,6 +8,7 @@ import { findMaintenanceObjection } from '../pause-text.ts';
 import { findNodeProblems, findRemedyWithoutPrimary } from '../remedies.ts';
 import { adviseOnChange } from './change-advice.ts';
 import { adviseOnOwnConstraint, adviseOnSilentServer } from './step-advice.ts';
+import { findAwaitedRecovery } from '../../recovery/steps.ts';
 
 export function findChangeUnderWay(view: View, facts: FactsOutsideCib): readonly Problem[] {
   const change = findOngoingChange(view, facts);
@@ -38,7 +39,11 @@ export function findWrongPrimaryCount(view: View, facts: FactsOutsideCib): reado
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   if (promoted.length === 0)
     return [
-      { code: 'PRIMARY_MISSING', says: 'no: there is no primary', todo: findRemedyWithoutPrimary(view, facts) ?? '' },
+      {
+        code: 'PRIMARY_MISSING',
+        says: 'no: there is no primary',
+        todo: findAwaitedRecovery(view, facts.now)?.todo ?? findRemedyWithoutPrimary(view, facts) ?? '',
+      },
     ];
   const says = `no: several nodes are promoted: ${promoted.join(', ')}`;
   return promoted.length === 1 ? [] : [{ code: 'PRIMARIES_SEVERAL', says, todo: 'cfha explain, on each of them' }];

@@ -6,6 +6,7 @@ import { campaignFlags, listOutageCases, playCampaign, type OutageCase } from '.
 import { hungStorageCases } from './cases/hung-storage.ts';
 import { readinessCases } from './cases/readiness.ts';
 import { lockoutCases } from './cases/lockouts.ts';
+import { longRecoveryCases } from './cases/long-recovery.ts';
 import { plannedChangeCases } from './cases/planned-changes.ts';
 import { realCauseCases } from './cases/real-causes.ts';
 import { stallCases } from './cases/stalls.ts';
@@ -19,6 +20,7 @@ const knownCases: readonly RegionCase[] = [
   ...lostHostCases,
   ...suspensionCases,
   ...lockoutCases,
+  ...longRecoveryCases,
   ...plannedChangeCases,
   ...realCauseCases,
   ...hungStorageCases,

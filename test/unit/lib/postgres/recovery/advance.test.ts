@@ -6,7 +6,8 @@ import {
   type RecoveryTrack,
 } from '../../../../../lib/postgres/recovery/advance.ts';
 
-const [first, second] = ['000000010000000000000003', '000000010000000000000004'];
+const first = '000000010000000000000003';
+const second = '000000010000000000000004';
 const aProcess = (changes: Partial<ProcessActivity> = {}): ProcessActivity => ({
   pid: 2,
   readBytes: 0,
