@@ -7,7 +7,7 @@ import { execAs } from '../../lib/host/identity.ts';
 import type { Process } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { queryCibArgv, parseCluster, type Cluster } from '../../lib/pacemaker/cib/state.ts';
-import { lacksWalSenders, measureRestoreCommandMs } from '../../lib/postgres/server/children.ts';
+import { lacksWalSenders } from '../../lib/postgres/server/children.ts';
 import { controlDataArgv, findShutdownCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
 import { isKeptOut, type SessionFailure } from '../../lib/postgres/client/failure.ts';
 import {
@@ -60,7 +60,6 @@ export async function takeSnapshot(context: ActionContext, cache: ActionCache): 
     ...shutdown,
     ...facts,
     ...inspectWalSenders(session, postmaster),
-    restoringMs: measureRestoreCommandWait(context, postmaster),
     cluster: cache.cluster,
     clusterFailure: cache.clusterFailure,
     nowMs: timeOfDayMs(),
@@ -83,13 +82,6 @@ function inspectWalSenders(
 ): Pick<Snapshot, 'sendsNoWal'> {
   const isRefused = session !== undefined && 'failure' in session && isKeptOut(session.failure);
   return isRefused && postmaster !== undefined ? { sendsNoWal: lacksWalSenders(postmaster) } : {};
-}
-
-/** Returns how long restore_command has been running, for the actions that wait for recovery. */
-function measureRestoreCommandWait({ action }: ActionContext, postmaster: Process | undefined): number | undefined {
-  return postmaster !== undefined && (action === 'promote' || action === 'start')
-    ? measureRestoreCommandMs(postmaster)
-    : undefined;
 }
 
 /**

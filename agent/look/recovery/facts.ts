@@ -14,7 +14,7 @@ import { getServerStatus, type ServerOrder, type Snapshot } from '../../snapshot
 import { addDiskCause, readServerLog } from './cause.ts';
 
 /** What one action remembers between its snapshots. `logMark`: the end of the log before this action has started the server. */
-export type RecoveryMemory = { order?: ServerOrder; logMark?: LogMark; track?: RecoveryTrack };
+export type RecoveryMemory = { order?: ServerOrder; logMark?: LogMark; track?: RecoveryTrack; watchedSinceMs?: number };
 
 type RecoveryLook = { readonly context: ActionContext; readonly memory: RecoveryMemory };
 
@@ -41,11 +41,19 @@ function addProgress(seen: Snapshot, postmaster: Process, look: RecoveryLook): S
     bytesLeft: measureBytesLeft(seen, sample, context),
     idleMs: measureIdleMs(sample, memory),
   };
-  const snapshot = { ...seen, recovery, restoringMs: measureRestoreCommandMs(postmaster) };
+  const snapshot = { ...seen, recovery, restoringMs: measureWatchedRestoreMs(postmaster, memory) };
   return findRecoveryFailure({ snapshot, call: context.call }) === undefined
     ? snapshot
     : { ...snapshot, cause: findStallCause(sample, look) };
 }
+
+/** A restore_command that is older than this action may still copy. It counts as hanging only after it was watched for a moment. */
+function measureWatchedRestoreMs(postmaster: Process, memory: RecoveryMemory): number | undefined {
+  memory.watchedSinceMs ??= monotonicMs();
+  return monotonicMs() - memory.watchedSinceMs < minWatchMs ? undefined : measureRestoreCommandMs(postmaster);
+}
+
+const minWatchMs = 2000;
 
 const getStartupPid = ({ startup }: RecoverySample): number => startup?.pid ?? 0;
 

@@ -152,11 +152,12 @@ function completePromotion(action: string, { snapshot, call }: RuleArguments): D
     : decision;
 }
 
-/** A server that refuses the agent's query keeps the record, because its start or promotion has yet to be completed. */
+/** A start or promotion keeps its record while the server refuses the agent's query, because a later monitor must complete it. */
 function deleteRecordAtExit(decision: Decision, context: RuleArguments): Decision {
   const { snapshot, call } = context;
-  if (decision.then === 'look again' || readRecoveryRecord(call.node, context) === undefined) return decision;
-  if (!['stopped', 'standby', 'primary'].includes(classifyServer(snapshot))) return decision;
+  const purpose = readRecoveryRecord(call.node, context)?.purpose;
+  if (decision.then === 'look again' || purpose === undefined) return decision;
+  if (purpose !== 'restart' && !['stopped', 'standby', 'primary'].includes(classifyServer(snapshot))) return decision;
   return {
     ...decision,
     steps: [...decision.steps, ...setOwnAttribute(snapshot, call, { key: 'recovery', value: undefined })],

@@ -1,5 +1,5 @@
 // An archive that does not answer: the restore_command hangs when the primary is lost, and when the standby is started.
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { kill } from '../../../harness/agent/call.ts';
 import type { Cluster } from '../../../harness/agent/cluster.ts';
@@ -47,4 +47,30 @@ const onServers: ServersCase = {
   },
 };
 
-export const cases: readonly ServersCase[] = [onServers];
+const slowArchive: ServersCase = {
+  number: 11,
+  kind: 4,
+  setup: 'servers',
+  title: 'a promotion that restores from a slow archive outlasts its timeout',
+  before: 'promote failed, and Pacemaker stopped the server.',
+  play: async ({ cluster, folder }) => {
+    const slow = join(folder, 'slow');
+    const trickle = `while test -e ${slow}; do head -c 16384 /dev/zero; sleep 0.2; done | cat >%p`;
+    const pair = await cluster({ parameters: { restore_command: `${trickle}; exit 1` } });
+    await pair.replicates();
+    const postmaster = pair.postmaster('n2');
+    writeFileSync(slow, '');
+    await killPrimary(pair);
+    await pair.must(0, ...transition('demote', 'n1'), act('stop', 'n1'));
+    await pair.must(0, ...transition('promote', 'n2', { env: { OCF_RESKEY_CRM_meta_timeout: '30000' } }), vip('n2'));
+    await pair.must(8, monitor('n2'));
+    expect(pair.attribute('n2', 'recovery')?.startsWith('promotion archive') === true, pair.printed('n2'));
+    rmSync(slow);
+    const isComplete = () => pair.must(8, monitor('n2')).then(() => pair.attribute('n2', 'status') === 'PRI');
+    await waitUntil('a monitor completes the promotion', isComplete, 120);
+    expect(pair.postmaster('n2') === postmaster, 'the server was restarted');
+    return 'A monitor completes the promotion, without a restart.';
+  },
+};
+
+export const cases: readonly ServersCase[] = [onServers, slowArchive];
