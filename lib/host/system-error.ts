@@ -31,7 +31,8 @@ export function getErrorCode(error: unknown): string | undefined {
 /** Returns the error of a system call: `error` itself, or its cause. */
 function findSystemError(error: unknown): NodeJS.ErrnoException | undefined {
   if (typeof error !== 'object' || error === null) return undefined;
-  if ('syscall' in error && 'code' in error) return error as NodeJS.ErrnoException;
+  if ('code' in error && ('syscall' in error || Object.hasOwn(errorNumbers, String(error.code))))
+    return error as NodeJS.ErrnoException;
   return 'cause' in error ? findSystemError(error.cause) : undefined;
 }
 

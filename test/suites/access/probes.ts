@@ -67,19 +67,28 @@ async function logIn(server: Server, user: string, database = 'postgres'): Promi
   return lockout ?? kind;
 }
 
-// prettier-ignore
-const logins: readonly (readonly [role: string, method: string, sql: string, expected: LockoutCause | 'none' | 'full'])[] = [
-  ['rejected',     'reject',        '', 'pg_hba.conf'],
-  ['unmapped',     'peer map=none', '', 'pg_hba.conf'],
-  ['clear',        'password',      '', 'pg_hba.conf'],
+const logins: readonly (readonly [
+  role: string,
+  method: string,
+  sql: string,
+  expected: LockoutCause | 'none' | 'full',
+])[] = [
+  ['rejected', 'reject', '', 'pg_hba.conf'],
+  ['unmapped', 'peer map=none', '', 'pg_hba.conf'],
+  ['clear', 'password', '', 'pg_hba.conf'],
   ['passwordless', 'scram-sha-256', '', 'pg_hba.conf'],
-  ['changed',      'scram-sha-256', `alter role changed password 'other'`, 'password'],
-  ['expired',      'scram-sha-256', `alter role expired valid until '2000-01-01'`, 'password'],
-  ['barred',       'trust',         'alter role barred nologin', 'role'],
-  ['dropped',      'trust',         'drop role dropped', 'role'],
-  ['limited',      'trust',         'alter role limited connection limit 0', 'full'],
-  ['preloading',   'trust',         'alter role preloading set session_preload_libraries = gone', 'settings'],
-  ['hasty',        'trust',         `select format('alter role hasty set %I = 1', name) from pg_settings where name ~ '_timeout$' and context = 'user' \\gexec\n`, 'none'],
+  ['changed', 'scram-sha-256', `alter role changed password 'other'`, 'password'],
+  ['expired', 'scram-sha-256', `alter role expired valid until '2000-01-01'`, 'password'],
+  ['barred', 'trust', 'alter role barred nologin', 'role'],
+  ['dropped', 'trust', 'drop role dropped', 'role'],
+  ['limited', 'trust', 'alter role limited connection limit 0', 'full'],
+  ['preloading', 'trust', 'alter role preloading set session_preload_libraries = gone', 'settings'],
+  [
+    'hasty',
+    'trust',
+    `select format('alter role hasty set %I = 1', name) from pg_settings where name ~ '_timeout$' and context = 'user' \\gexec\n`,
+    'none',
+  ],
 ];
 
 async function tellsLockouts(server: Server): Promise<void> {

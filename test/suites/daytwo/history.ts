@@ -29,8 +29,8 @@ export const isPromotionSince =
 /** `promotions`: all promotions in their order. `other`: an entry of another kind that must exist. */
 type Expectation = Readonly<{ promotions?: readonly RegExp[]; other?: RegExp }>;
 
-const requested = /^switchover: .* is promoted when/;
-const stopped = /^(restart|switchover): Pacemaker was stopped on/;
+const requested = /^switchover: an administrator requested/;
+const stopped = /^(restart|switchover): Pacemaker was stopped on|^start: the region was shut down/;
 const [failed, lost] = [/^failover: PostgreSQL failed on/, /^failover: .* was lost/];
 const cloned = { other: /^rejoin CLONING/ };
 
@@ -39,7 +39,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   'cfha switchover': { promotions: [requested] },
   'cfha switchover, 10 times': { promotions: Array.from({ length: 10 }, () => requested) },
   'cfha switchover is cancelled: the standby does not receive the end of the WAL': {
-    promotions: [/^restart: .* is promoted when/],
+    promotions: [/^restart: an administrator requested/],
   },
   'the standby’s node is stopped and started': {},
   'the primary’s node is stopped and started': { promotions: [/^switchover: Pacemaker was stopped on/] },
@@ -48,10 +48,10 @@ const expectations: Readonly<Record<string, Expectation>> = {
   'pcs cluster stop --all, start --all': { promotions: [stopped] },
   'both servers are rebooted': { promotions: [stopped] },
   'the resource is disabled and enabled': { promotions: [/^(restart|switchover): .* was demoted/] },
-  'the primary’s node is put into standby and back': { promotions: [/^switchover: .* becomes the primary/] },
+  'the primary’s node is put into standby and back': { promotions: [requested] },
   'the primary’s node is banned and cleared': { promotions: [/^switchover: .* was demoted/] },
   'PostgreSQL is restarted in maintenance mode': {},
-  'both are restarted one by one, as for a minor upgrade': { promotions: [/^switchover: .* becomes the primary/] },
+  'both are restarted one by one, as for a minor upgrade': { promotions: [requested] },
   'the primary’s postmaster is killed': { promotions: [failed] },
   'the primary’s postmaster is frozen': { promotions: [failed] },
   'the primary’s plug is pulled': { promotions: [lost] },

@@ -41,6 +41,8 @@ const set = (role: Role, ...settings: readonly string[]): Act =>
   sql(role, `${settings.map((one) => `alter system set ${one};`).join('')} select pg_reload_conf()`);
 const reset = (role: Role): Act => sql(role, 'alter system reset all; select pg_reload_conf()');
 const restart = sh('primary', 'cfha restart $primary --yes');
+const editStandbyAccess = (edit: string): Act =>
+  sh('standby', `sed -i '${edit}' ${data}/pg_hba.conf; runuser -u postgres -- ${bin}/pg_ctl reload -D ${data}`);
 const cleanup = sh('primary', 'crm_resource --cleanup');
 const pause = sh('primary', 'cfha pause --for 30m --why test --yes');
 const resume = sh('primary', 'cfha resume --yes');
@@ -124,6 +126,15 @@ const ofServers: readonly ProvokedState[] = [
     },
     provoke: [set('primary', 'archive_mode = on', "archive_command = 'cp %p /dev/full'"), restart, segments(1)],
     undo: [reset('primary'), restart],
+  },
+  {
+    name: 'the standby refuses the login of its agent',
+    status: [3, 'AGENT_LOCKED_OUT'],
+    check: ['failover', 1],
+    alerts: ['ProblemAgentLockedOut'],
+    provoke: [editStandbyAccess('1i local all postgres reject')],
+    undo: [editStandbyAccess('1d')],
+    level: 'full',
   },
   {
     ...{ name: 'the replay of the standby is paused', status: [3, 'STANDBY_HINDERED'], check: ['failover', 1] },

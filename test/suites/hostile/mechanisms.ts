@@ -53,7 +53,7 @@ const files: readonly Mechanism[] = [
     reversals: [
       asRoot,
       followed,
-      { file: disk, text: "  rmSync(part, { force: true });\n  const handle = openSync(part, 'wx', 0o600);", without: "  const handle = openSync(part, 'w', 0o600);" },
+      { file: disk, text: "  rmSync(part, { force: true });\n  useHandle(file, openSync(part, 'wx', 0o600)", without: "  useHandle(file, openSync(part, 'w', 0o600)" },
     ],
     cases: [
       'a rewind keeps no file of root that a WAL file is a link to',

@@ -84,7 +84,7 @@ async function expectQuietLogs(plain: Stage): Promise<void> {
 export const realCauseCases: readonly RegionCase[] = [
   {
     name: 'cause: a read-only file system is named, and cfha explain changes nothing',
-    level: 'sampled',
+    level: 'full',
     ends: 'as it began',
     play: startOnReadOnlyDisk,
   },
