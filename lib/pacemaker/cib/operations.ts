@@ -36,9 +36,10 @@ const hasFailureCode = (operation: Values, successCodes: readonly string[]): boo
 /** Returns true for the extra history entry in which Pacemaker keeps the last failure. That entry remains after a later success. */
 const isLastFailureRecord = (operation: Values): boolean => /_last_failure_\d+$/.test(operation['id'] ?? '');
 
-/** Returns the exit reason of the last failed operation. */
+/** Returns the exit reason of the last failed operation. Code 7, not running, is a failure of a recurring monitor, but not of a probe. */
 export function findLastExitReason(nodeState: Element | undefined, resource: string): string | undefined {
-  const hasReason = (one: Values) => hasFailureCode(one, ['0', '7', '8']) && (one['exit-reason'] ?? '') !== '';
+  const hasReason = (one: Values) =>
+    hasFailureCode(one, isNonRecurring(one) ? ['0', '7', '8'] : ['0', '8']) && (one['exit-reason'] ?? '') !== '';
   return selectFinishedOperations(listOperations(nodeState, resource)).findLast(hasReason)?.['exit-reason'];
 }
 
