@@ -13,7 +13,7 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import { judgeRegionWritability } from './writability.ts';
+import { judgeRegionWritability, listLastResorts } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
 import { describeBackups } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
@@ -76,7 +76,10 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     failover: describeFailover(view, facts, problems),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: adviseOnRegion(view, code === 4 ? [{ todo: '', ...write }, ...problems] : [...doubts, ...warnings]),
+    todo: adviseOnRegion(
+      view,
+      code === 4 ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)] : [...doubts, ...warnings],
+    ),
   };
 }
 

@@ -32,6 +32,13 @@ export function judgeRegionWritability(view: View, facts: FactsOutsideCib): Writ
   return known.yes && commit !== undefined ? addCommit(known, commit, getNodeName(findPrimaryNode(view))) : known;
 }
 
+/** Returns the remedy for commits that wait although no problem of a standby is known. The agent then handles that standby as lost. */
+export function listLastResorts(view: View, { code, says }: Writability): readonly Problem[] {
+  const silent = "pg_stat_replication where sync_state <> 'async' and flush_lsn < pg_current_wal_flush_lsn()";
+  const todo = `select pg_terminate_backend(pid) from ${silent}, on ${getNodeName(findPrimaryNode(view))}`;
+  return code === 'COMMITS_WAIT' && says.includes('SyncRep') ? [{ code, says, todo }] : [];
+}
+
 function addCommit(known: Writability, commit: NonNullable<FactsOutsideCib['commit']>, primary: string): Writability {
   const problem = findCommitProblem(commit, primary);
   if (problem !== undefined) return toWritability(problem);
@@ -45,14 +52,21 @@ function toWritability({ code, says, todo }: Problem): Writability {
   return { ...notWritable(code, says), ...(todo !== '' && { todo }) };
 }
 
-function findServerFault(view: View, { servers, state, silent = {} }: FactsOutsideCib): Writability | undefined {
+function findServerFault(view: View, facts: FactsOutsideCib): Writability | undefined {
+  const { servers, state } = facts;
   const lost = servers && describeLostPrimary(view, servers);
   if (lost !== undefined) return notWritable('PRIMARY_FAILED', lost);
   const primary = getNodeName(findPrimaryNode(view));
+  const isReadOnly = state?.inRecovery === false && !state.mayWrite;
+  return isReadOnly ? toWritability(describeReadOnly([], primary)) : judgeSilence(primary, facts);
+}
+
+/** A standby cannot tell a primary that is down from a network that fails only between the two. */
+function judgeSilence(primary: string, { silent = {}, commit, local }: FactsOutsideCib): Writability | undefined {
   const because = silent[primary];
-  if (because !== undefined)
-    return notWritable('SERVER_SILENT', `no: the server on ${primary} does not answer (${because})`);
-  return state?.inRecovery === false && !state.mayWrite ? toWritability(describeReadOnly([], primary)) : undefined;
+  if (because === undefined || commit?.outcome === 'committed') return undefined;
+  const answer = local?.role === 'standby' ? 'unknown' : 'no';
+  return notWritable('SERVER_SILENT', `${answer}: the server on ${primary} does not answer (${because})`);
 }
 
 function judgeClusterState(view: View, { local, now }: FactsOutsideCib): Writability {

@@ -119,3 +119,12 @@ it.each<[string, Partial<Evidence>, string | undefined]>([
     target,
   );
 });
+
+it('does not deny writes that only this node cannot see', () => {
+  const slots = { count: 0, limit: undefined, strays: [] };
+  const local = { role: 'standby', behindBytes: 0, silentSeconds: 9, slots } as const;
+  const facts = { local, fencing: [], now: new Date(0), silent: { db1: 'the node is not reachable' } };
+  expect(judgeRegion(aView(), facts).write).toMatch(/^unknown/);
+  expect(judgeRegion(aView({ quorate: false, nodes: [standby('db2')] }), facts).write).toMatch(/^unknown/);
+  expect(judgeRegion(aView(), { ...facts, commit: { outcome: 'committed', readOnly: [] } }).write).toMatch(/^yes/);
+});
