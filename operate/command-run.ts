@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
-import { getOwnIdentity } from '../lib/host/identity.ts';
+import { getRealUid } from '../lib/host/identity.ts';
 import { OperationalError, type Exec, type Result } from '../lib/host/processes/exec.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
@@ -59,7 +59,7 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
 /** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
-  if (cib.code !== 0) throw new OperationalError(describeCibQueryFailure(cib, getOwnIdentity().uid));
+  if (cib.code !== 0) throw new OperationalError(describeCibQueryFailure(cib, getRealUid()));
   return cib;
 }
 

@@ -60,6 +60,11 @@ export function becomeUser(user: User): boolean {
   return process.geteuid?.() === uid;
 }
 
+/** Returns the user who has started this process, even while the process acts as another user. */
+export function getRealUid(): number {
+  return process.getuid?.() ?? 0;
+}
+
 /** Returns the effective uid and gid of this process. */
 export function getOwnIdentity(): { uid: number; gid: number } {
   return { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };

@@ -1,6 +1,5 @@
 // The storage guard, a child process of the watcher. The guard tests this node's storage and publishes the result. On a standby it fences a
 // primary whose storage hangs. No call of the guard's event loop touches the data disk, and each task has its own loop. docs/storage.md.
-import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { stayServiceUser } from '../../lib/host/files/as-owner.ts';
@@ -12,12 +11,14 @@ import { repeatTask } from '../../lib/host/task-loop.ts';
 import { findNode, findPrimaryNode, isStreaming } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
-import { buildPrimaryTarget, maxCredentialBytes } from '../commit/primary-target.ts';
+import { buildPrimaryTarget } from '../commit/primary-target.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import { createRegionReader, type WatcherContext } from '../watcher/region.ts';
 import { createFencer, createReportFollower } from './fencing.ts';
+import { measureMissingWal, readOwnFile } from './logins.ts';
 import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
 import { followPrimaryWal } from './primary-wal.ts';
+import { findPrimaryStall } from './problems.ts';
 import { formatReport, publishReportArgv, readStorageReports } from './report.ts';
 import { findNodeToFence, shouldHoldMonitor, type StorageReport, type StorageReports } from './rules.ts';
 
@@ -32,7 +33,8 @@ type Guard = WatcherContext & {
   readonly storage: OwnStorage;
   region: Region;
   reports: StorageReports;
-  primaryWal: { readonly seconds: number; readonly atMs: number };
+  primaryWal: { readonly seconds: number; readonly atMs: number; readonly of?: string; readonly flushed?: unknown };
+  missingBytes: number;
 };
 
 const testPauseMs = 2000;
@@ -78,12 +80,14 @@ async function guardStorage(given: WatcherContext, { resource, limitSeconds }: G
     region,
     reports: {},
     primaryWal: { seconds: 0, atMs: 0 },
+    missingBytes: 0,
   };
   const repeat = (task: () => Promise<void>, pauseMs: number): Promise<void> => repeatTask(task, () => pauseMs, guard);
   // These tasks may hang with the disk, so the end of the guard does not wait for them.
   void repeat(() => storage.test(readAgentParameters(guard.region.view).pgdata), testPauseMs);
   void repeatTask(createJudge(guard), () => (isAnyStorageWaiting(guard) ? 2 * tickMs : quietPollMs), guard);
   if (holdFor !== undefined) {
+    void repeat(() => measureLoss(guard), testPauseMs);
     void repeat(createWalWatch(guard), testPauseMs);
     void repeat(() => Promise.try(() => holdFor(isMonitorHeld(guard) ? holdValidSeconds : 0)), 2 * tickMs);
   }
@@ -91,9 +95,9 @@ async function guardStorage(given: WatcherContext, { resource, limitSeconds }: G
   await exec({ argv: publishReportArgv(), timeoutMs: 2000 });
 }
 
-function buildOwnReport({ storage, limitSeconds, primaryWal }: Guard): StorageReport {
+function buildOwnReport({ storage, limitSeconds, primaryWal, missingBytes }: Guard): StorageReport {
   const primaryWalSeconds = monotonicMs() - primaryWal.atMs < maxWalAnswerAgeMs ? primaryWal.seconds : 0;
-  return { ...storage.readCondition(), limitSeconds, primaryWalSeconds };
+  return { ...storage.readCondition(), limitSeconds, primaryWalSeconds, missingBytes };
 }
 
 const listReports = (guard: Guard): StorageReports => ({
@@ -156,9 +160,9 @@ function createWalWatch(guard: Guard): () => Promise<void> {
     if (upstream === undefined) return;
     try {
       const target = await buildPrimaryTarget(readAgentParameters(guard.region.view), guard.user, readOwnFile);
-      for await (const seconds of followPrimaryWal(target, guard.signal)) {
+      for await (const answer of followPrimaryWal(target, guard.signal)) {
         if (findUpstream(guard.region) !== upstream) return;
-        [guard.primaryWal, pauseMs] = [{ seconds, atMs: monotonicMs() }, testPauseMs];
+        [guard.primaryWal, pauseMs] = [{ ...answer, of: upstream, atMs: monotonicMs() }, testPauseMs];
       }
     } catch (error) {
       guard.signal.throwIfAborted();
@@ -170,7 +174,11 @@ function createWalWatch(guard: Guard): () => Promise<void> {
   };
 }
 
-async function readOwnFile(file: string): Promise<string | undefined> {
-  const found = await stat(file).catch(() => undefined);
-  return found?.isFile() === true && found.size <= maxCredentialBytes ? readFile(file, 'utf8') : undefined;
+/** While the primary hangs, measures what its fencing would lose. Its WAL sender may hang too, so the standby may never catch up. */
+async function measureLoss(guard: Guard): Promise<void> {
+  const { region, primaryWal } = guard;
+  const isStalled = findPrimaryStall({ view: region.view, reports: listReports(guard) }) !== undefined;
+  if (!isStalled || primaryWal.of === undefined || primaryWal.of !== findUpstream(region)) guard.missingBytes = 0;
+  else if (guard.storage.readCondition().state === 'works')
+    guard.missingBytes = await measureMissingWal(primaryWal.flushed, readAgentParameters(region.view), guard);
 }

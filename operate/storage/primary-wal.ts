@@ -39,8 +39,11 @@ export function createStallTimer(
   };
 }
 
-/** Yields the seconds of the primary's stall after each answer, until the server is no primary. Throws if the session fails. */
-export async function* followPrimaryWal(primary: ConnectionTarget, signal: AbortSignal): AsyncGenerator<number> {
+/** Yields the primary's position and stall after each answer, until the server is no primary. Throws if the session fails. */
+export async function* followPrimaryWal(
+  primary: ConnectionTarget,
+  signal: AbortSignal,
+): AsyncGenerator<{ readonly seconds: number; readonly flushed: unknown }> {
   const settings = { synchronous_commit: 'local', statement_timeout: '0' };
   const target = { ...primary, settings, application: 'cfha storage guard' };
   const measure = createStallTimer(async () => {
@@ -52,7 +55,8 @@ export async function* followPrimaryWal(primary: ConnectionTarget, signal: Abort
     for (; ; await sleep(pollMs, undefined, { signal })) {
       const [row] = await session.query(positionsSql);
       if (row === undefined) return;
-      yield await measure({ flushed: row['flushed'], waits: row['waits'] === true });
+      const { flushed, waits } = row;
+      yield { flushed, seconds: await measure({ flushed, waits: waits === true }) };
     }
   } finally {
     session.end();

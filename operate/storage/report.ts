@@ -7,17 +7,32 @@ import { storageStates, type StorageReport, type StorageReports } from './rules.
 const nameOption = '--name=cfha-storage';
 
 /** Returns the value of the attribute. The value has no character that attrd_updater would escape. Later versions may append fields. */
-export function formatReport({ state, seconds, limitSeconds, primaryWalSeconds, detail }: StorageReport): string {
+export function formatReport({
+  state,
+  seconds,
+  limitSeconds,
+  primaryWalSeconds,
+  detail,
+  missingBytes = 0,
+}: StorageReport): string {
   const escaped = new URLSearchParams([['', detail]]).toString().slice(1).replaceAll('%2F', '/');
-  return [state, seconds, limitSeconds, primaryWalSeconds, escaped].join();
+  return [state, seconds, limitSeconds, primaryWalSeconds, escaped, missingBytes].join();
 }
 
 function parseReport(value: string): StorageReport | undefined {
-  const [, word, seconds, limit, wal, escaped = ''] = /^(\w+),(\d+),(\d+),(\d+),([^,]*)/.exec(value) ?? [];
+  const [, word, seconds, limit, wal, escaped = '', missing = '0'] =
+    /^(\w+),(\d+),(\d+),(\d+),([^,]*)(?:,(\d+))?/.exec(value) ?? [];
   const state = storageStates.find((one) => one === word);
   const detail = cleanLine(new URLSearchParams(`=${escaped}`).get('') ?? '', 300);
   return (
-    state && { state, seconds: Number(seconds), limitSeconds: Number(limit), primaryWalSeconds: Number(wal), detail }
+    state && {
+      state,
+      seconds: Number(seconds),
+      limitSeconds: Number(limit),
+      primaryWalSeconds: Number(wal),
+      detail,
+      missingBytes: Number(missing),
+    }
   );
 }
 

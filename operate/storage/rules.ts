@@ -30,6 +30,8 @@ export type StorageReport = StorageCondition & {
   readonly limitSeconds: number;
   /** How long the primary has flushed none of its waiting WAL, as this standby sees it; otherwise 0. */
   readonly primaryWalSeconds: number;
+  /** How much of the WAL that a stalled primary has flushed this standby is known to lack. */
+  readonly missingBytes?: number;
 };
 
 export type StorageReports = Readonly<Record<string, StorageReport>>;
@@ -72,10 +74,19 @@ function isCurrentStandby(view: View, node: NodeView): boolean {
   return !objections.includes(true);
 }
 
+/** One WAL segment. A hang may end, so it is not traded for a greater loss unless maximum_lag_on_failover permits that. */
+const defaultMaxLossBytes = 16 * 1024 ** 2;
+
+function canTakeOver({ parameters }: View, report: StorageReport | undefined): boolean {
+  if (report?.state !== 'works') return false;
+  const limit = Number(parameters['maximum_lag_on_failover']) || defaultMaxLossBytes;
+  return parameters['rep_mode'] === 'sync' || (report.missingBytes ?? 0) <= limit;
+}
+
 /** Returns the current standbys whose storage works; none if they are too few for an election with `synchronous_standbys`. */
 export function listSuccessors({ view, reports }: StorageFacts): readonly NodeView[] {
   const able = view.nodes.filter(
-    (node) => isCurrentStandby(view, node) && findReport(reports, node)?.state === 'works',
+    (node) => isCurrentStandby(view, node) && canTakeOver(view, findReport(reports, node)),
   );
   const confirmations = Number(view.parameters['synchronous_standbys'] ?? 0);
   const voters = view.nodes.filter((node) => isSynchronous(view, node)).length;
@@ -90,7 +101,7 @@ export function findReasonNotToReplace(facts: StorageFacts, primary: NodeView): 
     [/^(stopped|slave|unpromoted)$/i.test(view.meta['target-role'] ?? ''), 'the resource is disabled'],
     [!view.quorate, 'the cluster has no quorum'],
     [!view.stonith, 'fencing is off'],
-    [listSuccessors(facts).length === 0, 'no current standby is known to have working storage'],
+    [listSuccessors(facts).length === 0, 'no current standby is known to have working storage and its latest WAL'],
   ];
   return reasons.find(([holds]) => holds)?.[1];
 }

@@ -188,6 +188,20 @@ async function freezeUndroppedStandby({ stage, primary, standby }: Scene): Promi
   expect((await untilHealthy(stage, 400)).promoted.includes(primary), 'the primary has changed');
 }
 
+async function freezeFarAhead({ stage, primary, standby }: Scene): Promise<void> {
+  await configure(stage, standby, 'set wal_receiver_timeout = 0');
+  const sender = (
+    await sql(stage, primary, `select pid from pg_stat_replication where application_name = '${standby}'`)
+  ).trim();
+  await shell(stage, primary, `kill -STOP ${sender}`);
+  await sql(stage, primary, "select pg_logical_emit_message(true, 'test', repeat('x', 20000000))");
+  await whileFrozen(stage, primary, () =>
+    Promise.all([untilStatus(stage, standby, /^To do: +repair .* latest WAL/m), sleep(beyondLimitMs)]),
+  );
+  await shell(stage, primary, `kill -CONT ${sender}`);
+  await configure(stage, standby, 'reset wal_receiver_timeout');
+}
+
 const withoutFailover = (fault: (scene: Scene) => Promise<void>) => async (scene: Scene) => {
   const before = countFencings(scene.stage);
   await whileUndisturbed(scene.stage, 'the fault', () => fault(scene));
@@ -215,11 +229,13 @@ const plays: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   'a standby with a frozen disk is named, and commits go on': withoutFailover(freezeStandby),
   'a status without a test commit does not say yes': refuseClients,
   'a frozen standby that PostgreSQL never drops is fenced': freezeUndroppedStandby,
+  'async: no failover to a standby that lacks much WAL': withoutFailover(freezeFarAhead),
 };
 
 export const hungStorageCases: readonly RegionCase[] = Object.entries(plays).map(([name, play]) => ({
   name: `hung storage: ${name}`,
   level: 'full',
+  mode: name.startsWith('async') ? 'async' : 'sync',
   from: 'on-data-disks',
   ends: 'as it began',
   play: async (stage) => {

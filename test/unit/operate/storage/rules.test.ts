@@ -44,6 +44,7 @@ describe('a primary whose storage hangs', () => {
     ['before the limit', { reports: { db1: stalled(29), db2: works } }],
     ['without a limit', { reports: { db1: stalled(99), db2: { ...works, limitSeconds: 0 } } }],
     ['while other writes complete', { reports: { db1: { ...stalled(99), state: 'slow' }, db2: seesWal } }],
+    ['if that would lose much WAL', { reports: { db1: stalled(99), db2: { ...works, missingBytes: 2 ** 25 } } }],
     ['on an old report', { counting: {} }],
     ['between two reports', { counting: { db1: 'recently' } }],
     ['if both hang', { reports: { db1: stalled(99), db2: stalled(4) } }],
@@ -87,7 +88,7 @@ it.each([
 );
 
 it('reads a report with any path, and no withdrawn one', async () => {
-  const report = { ...stalled(7), detail: '/srv/"a, b" & ü%' };
+  const report = { ...stalled(7), detail: '/srv/"a, b" & ü%', missingBytes: 5 };
   const stdout = `name="x" host="db1" value="${formatReport(report)}"\nname="x" host="db2" value="withdrawn"\n`;
   expect(await readStorageReports(() => Promise.resolve({ code: 0, stdout, stderr: '' }))).toEqual({ db1: report });
 });
