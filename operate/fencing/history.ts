@@ -15,13 +15,13 @@ import type { Problem } from '../../meta/status-problems.ts';
 import { readRegion } from '../command-run.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 
-const limitMs = 1500;
+const limitMs = 5000;
 /** An agent's output belongs to a failed fencing if it was logged at most this long before the fencing's end. */
 const attemptSeconds = 60;
 
 export async function readFenceHistory(view: View, exec: Exec): Promise<FenceHistoryFacts> {
   const history = await exec({ argv: fenceHistoryArgv, timeoutMs: limitMs });
-  if (history.code !== 0) return { fencing: undefined };
+  if (history.code !== 0) return { fencing: undefined, isFencerSilent: true };
   const fencing = parseFenceHistory(history);
   const attempt = selectAttemptToExplain(fencing, new Date());
   return { fencing, fenceAgentError: attempt && (await readAgentError(attempt, view, exec)) };

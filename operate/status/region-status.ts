@@ -19,6 +19,7 @@ import { describeBackups } from '../observation/job-findings.ts';
 import { formatNode } from '../observation/node-line.ts';
 import { listReadyStandbys } from '../readiness/candidates.ts';
 import { selectAdvice } from './advice/wait.ts';
+import { findBlockingFencings } from './fencing/failed-fencing.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
@@ -76,10 +77,10 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     failover: describeFailover(view, facts, problems),
     nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
     rejoins: listRejoins(view, facts.now),
-    todo: adviseOnRegion(
-      view,
-      code === 4 ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)] : [...doubts, ...warnings],
-    ),
+    todo: adviseOnRegion(view, [
+      ...findBlockingFencings(view, facts),
+      ...(code === 4 ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)] : [...doubts, ...warnings]),
+    ]),
   };
 }
 

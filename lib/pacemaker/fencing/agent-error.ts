@@ -8,6 +8,8 @@ import { maskSecrets } from '../../host/log.ts';
  */
 export function summariseAgentError(stderr: string, secrets: readonly string[]): string | undefined {
   const lines = maskSecrets(stderr, secrets)
+    // fence_vmware_soap puts these words before every error of a login, also before a timeout or a wrong password.
+    .replaceAll('Server side certificate verification failed: ', '')
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/\b(DEBUG|INFO):|Please use '-h'/.test(line));

@@ -12,6 +12,8 @@ import { listNodePlugs } from '../../../lib/pacemaker/fence-device.ts';
 export type FenceHistoryFacts = {
   /** All recorded fencings, the oldest first. */
   readonly fencing: readonly FenceEvent[] | undefined;
+  /** True if Pacemaker was asked for the fencings, and has not answered. */
+  readonly isFencerSilent?: boolean;
   /** What the fence agent has printed during `selectAttemptToExplain`, if it ran on this node. */
   readonly fenceAgentError?: string | undefined;
 };
@@ -102,6 +104,8 @@ function describeRepair({ fenceSetup }: View, { target }: FenceEvent): string {
 
 /** Returns the failures that block nothing now. A device that answers again may still lack the right to switch a machine off. */
 export function findPastFencingFailures(view: View, facts: Facts): readonly Problem[] {
+  const says = 'unknown: pacemaker-fenced does not answer on this node';
+  if (facts.isFencerSilent === true) return [{ code: 'NOT_MEASURED', says, todo: 'systemctl status pacemaker' }];
   return listFailedFencings(facts.fencing)
     .filter((event) => !isBlocking(view, event, facts))
     .map((event) => ({

@@ -55,6 +55,11 @@ describe('after a failed fencing', () => {
     expect(JSON.stringify(plan)).not.toContain('accept-loss');
   });
 
+  it('a history that cannot be read might have one', () => {
+    const facts = { now, fencing: undefined, isFencerSilent: true };
+    expect(findFencingProblems(aView(), facts)).toMatchObject([{ code: 'NOT_MEASURED' }]);
+  });
+
   it('a confirmation is no success of a device', () => {
     expect(findFencingProblems(aView(), { now, fencing: [failed, confirmed] })).toMatchObject([
       { todo: expect.stringContaining('pcs stonith history cleanup db1') },
