@@ -70,13 +70,11 @@ export const fenceDeviceCases: readonly RegionCase[] = [
   {
     name: 'every node says why the standby cannot use the fence device',
     level: 'full',
-    ends: 'as it began',
     play: (stage) => breakAccess(stage).finally(() => restoreVcenter(stage)),
   },
   {
     name: 'a disabled and banned fence device is named and repaired',
     level: 'full',
-    ends: 'as it began',
     play: forbidDevice,
   },
   { name: 'a standby with a full system disk warns, fences and takes over', level: 'full', play: fillSystemDisk },
