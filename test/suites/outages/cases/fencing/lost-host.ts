@@ -7,7 +7,7 @@ import { shell, sql } from '../../../../harness/region/words.ts';
 import { expectNoLoss } from '../../../../harness/region/writing.ts';
 import type { RegionCase } from '../../../../harness/suite/on-testbed.ts';
 import { switchAddress } from '../../../../harness/testbed/layout.ts';
-import { expect } from '../../../../harness/waiting.ts';
+import { expect, untilFits } from '../../../../harness/waiting.ts';
 import { expectAnswer, findRoles, followAdvice, untilStatus } from './steps.ts';
 
 const fencePath = dropPackets('vcenter', `ip saddr ${switchAddress}`);
@@ -54,6 +54,9 @@ async function loseAndRecover(stage: Stage, role: 'primary' | 'standby'): Promis
     await expectAnswer(stage, [node, `${confirm} --yes`], [0, /nothing was done/]);
     await expectAnswer(stage, [node, 'journalctl -t cfha'], [0, RegExp(`confirmed by .*${lost} is off`)]);
     await untilStatus(stage, node, /To do: .*power/);
+    // An attempt from before the confirmation would succeed after the repair, and reboot the node.
+    const readHistory = (): Promise<string> => stage.must(node, fenceHistoryArgv);
+    await untilFits('no fencing is pending', readHistory, (xml) => !xml.includes('status="pending"'));
     for (const other of others) await shell(stage, other, fencePath.repair);
     await stage.testbed.power('on', lost);
     await followAdvice(stage, node);
