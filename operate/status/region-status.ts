@@ -79,7 +79,9 @@ export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
     rejoins: listRejoins(view, facts.now),
     todo: adviseOnRegion(view, [
       ...findBlockingFencings(view, facts),
-      ...(code === 4 ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)] : [...doubts, ...warnings]),
+      ...(code === 4
+        ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)]
+        : [...doubts, ...warnings]),
     ]),
   };
 }

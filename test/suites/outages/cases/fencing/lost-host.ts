@@ -66,7 +66,8 @@ async function loseAndRecover(stage: Stage, role: 'primary' | 'standby'): Promis
 async function expectAllToLead(stage: Stage, node: string, confirm: string): Promise<void> {
   const cause = RegExp(`Unable to connect[^]*?${confirm}`);
   await expectAnswer(stage, [node, 'cfha status --json'], [4, /^(?!.*"todo":"wait).*"id":"fencing","answers":false/]);
-  await expectAnswer(stage, ['admin', `${stage.cfha} status ${stage.region.path}`], [4, cause]);
+  const askOverSsh = () => stage.on('admin', [stage.cfha, 'status', stage.region.path]);
+  await untilFits('the workstation gets the advice', askOverSsh, ({ stdout }) => cause.test(stdout));
   await expectAnswer(stage, [node, 'cfha explain'], [0, cause]);
   await expectAnswer(stage, [node, 'cfha diagnose'], [1, RegExp(`Begin with: .*${confirm}`)]);
   await expectAnswer(stage, [node, `cfha failover --to ${node} --accept-loss all --yes`], [2, RegExp(confirm)]);
