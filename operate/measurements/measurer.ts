@@ -1,5 +1,5 @@
 // Repeats the measurement of one topic, and lets its result expire.
-import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { findNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import type { WatcherContext } from '../watcher/region.ts';
 import type { Entry, Topic } from './topic.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
@@ -27,7 +27,9 @@ export type Measuring = {
 const retryMs = 5000;
 
 export function describeRoles({ view }: Pick<MeasureContext, 'view'>): string {
-  return view.nodes.map(({ online, role, pendingOperation }) => [online, role, pendingOperation]).join();
+  return view.nodes
+    .map((node) => [node.online, node.role, node.pendingOperation, getAttribute(view, node, 'recovery') === undefined])
+    .join();
 }
 
 export function startMeasuring(
@@ -36,9 +38,11 @@ export function startMeasuring(
 ): Measuring {
   let entry: Entry = {};
   let startedMs: number | undefined;
-  let [dueMs, roles] = [0, ''];
+  let dueMs = 0;
+  let roles = '';
   const run = async (context: MeasureContext): Promise<void> => {
-    [startedMs, roles] = [readClockMs(), describeRoles(context)];
+    startedMs = readClockMs();
+    roles = describeRoles(context);
     const role = topic.perRole === true ? findNode(context.view, context.node)?.role : undefined;
     try {
       entry = { value: await measure(context), role };

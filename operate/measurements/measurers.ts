@@ -1,5 +1,5 @@
 // Everything that a node measures about itself for the other nodes.
-import { disksMeasurer } from '../readiness/disks/measurer.ts';
+import { createDisksMeasurer } from '../readiness/disks/measurer.ts';
 import { placementMeasurer } from '../readiness/placement.ts';
 import { reachMeasurer } from '../readiness/reach.ts';
 import { createServerMeasurer } from '../readiness/server/measurer.ts';
@@ -11,7 +11,7 @@ import { createBacklogMeasurer } from '../recovery/backlog-measurer.ts';
 
 export function createMeasurers(): readonly Measurer[] {
   return [
-    disksMeasurer,
+    createDisksMeasurer(),
     createServerMeasurer(),
     placementMeasurer,
     reachMeasurer,

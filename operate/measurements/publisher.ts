@@ -12,14 +12,14 @@ import { encodeEntries } from './exchange.ts';
 import { describeRoles, startMeasuring, type MeasureContext, type Measurer } from './measurer.ts';
 
 /** The time between two looks at the results. A look starts no process unless something is due. */
-const tickMs = 500;
+const tickMs = 1000;
 /** The time after which the CIB is read again. */
 const steadyMs = 5000;
 /** The same for `unsettledForMs` after a change of roles, because further changes follow. */
-const unsettledMs = 1000;
+const unsettledMs = 2000;
 const unsettledForMs = 15_000;
 /** The time after which an unchanged value is sent again, because a restart of Pacemaker loses it. */
-const resendMs = 10_000;
+const resendMs = 30_000;
 /** Measurements use the last CIB for this time, if Pacemaker gives no newer one. */
 const maxRegionAgeMs = 15_000;
 
@@ -32,11 +32,14 @@ export async function publishMeasurements(
   const topics = measurers.map((measurer) => startMeasuring(measurer, monotonicMs));
   const send = createSender(context.exec);
   let region: MeasureContext | undefined;
-  let [readMs, changedMs, roles] = [0, monotonicMs(), ''];
+  let readMs = 0;
+  let changedMs = monotonicMs();
+  let roles = '';
   const follow = async (): Promise<void> => {
     region = { ...context, ...(await context.readRegion()) };
     readMs = monotonicMs();
-    if (roles !== describeRoles(region)) [changedMs, roles] = [readMs, describeRoles(region)];
+    if (roles !== describeRoles(region)) changedMs = readMs;
+    roles = describeRoles(region);
   };
   const publish = async (): Promise<void> => {
     if (region === undefined) return;

@@ -28,7 +28,8 @@ export async function runMeasurements(resource: string | undefined, { out, err }
     err(`cfha watcher: --measure-only is for ${measurerName}.service; run as root: cfha watcher --install\n`);
     return 1;
   }
-  const [exec, stopped] = [createSpawnExec(), new AbortController()];
+  const exec = createSpawnExec();
+  const stopped = new AbortController();
   const log = (line: string): void => out(`cfha watcher: ${cleanLine(line)}\n`);
   const context = {
     exec,

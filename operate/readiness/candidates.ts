@@ -42,7 +42,9 @@ export function findUnmanagedNodes({ nodes }: View): readonly Problem[] {
   return nodes
     .filter(({ attributes }) => isTrue(attributes['maintenance']))
     .map(({ name: node }) => ({
-      ...{ code: 'MAINTENANCE', node, todo: `pcs node unmaintenance ${node}` },
+      code: 'MAINTENANCE',
+      node,
+      todo: `pcs node unmaintenance ${node}`,
       says: `no: ${node} is in maintenance, so Pacemaker promotes and demotes nothing there`,
     }));
 }

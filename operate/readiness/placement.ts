@@ -131,7 +131,9 @@ function findMissingInterface({ attributes: { ip, nic } }: Primitive): readonly 
 }
 
 export const placementMeasurer: Measurer<Placement> = {
-  ...{ topic, intervalMs: 2000, limitMs: 5000 },
+  topic,
+  intervalMs: 4000,
+  limitMs: 5000,
   measure: (context) => {
     const ofHost = listNeededResources(context).flatMap((one) => [
       ...findMissingPrograms(one),

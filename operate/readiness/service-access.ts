@@ -28,7 +28,8 @@ export async function runServiceScript(access: Access, script: string, lines: re
     argv: ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups', 'sh', '-c', script],
     input: lines.map((line) => `${line.replaceAll('\n', ' ')}\n`).join(''),
     env: { HOME: home },
-    ...{ timeoutMs: limitMs, maxOutputChars: 2 * 1024 * 1024 },
+    timeoutMs: limitMs,
+    maxOutputChars: 2 * 1024 * 1024,
   });
   if (code !== 0) throw new OperationalError(failure ?? stderr.trim());
   return stdout;

@@ -114,7 +114,8 @@ function formatParticiple(operation: string): string {
 type RecordedFailure = NodeFacts & { readonly reason: ExitReason | undefined };
 
 function diagnoseFailedServer(view: View, node: NodeView, failure: RecordedFailure): Problem {
-  const [{ name }, { reason, now }] = [node, failure];
+  const { name } = node;
+  const { reason, now } = failure;
   const says = `no: PostgreSQL failed on ${name}: ${reason?.words ?? 'no reason is recorded'}`;
   return {
     code: 'SERVER_FAILED',

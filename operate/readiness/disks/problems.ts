@@ -46,7 +46,9 @@ export function findDiskWarnings({ nodes }: View, { measurements }: Facts): read
     return ('value' in reading ? reading.value : [])
       .filter(({ state }) => state === 'low')
       .map((one) => ({
-        ...{ code: 'DISK_NEARLY_FULL', node: node.name, todo: adviseRoom(node, one) },
+        code: 'DISK_NEARLY_FULL',
+        node: node.name,
+        todo: adviseRoom(node, one),
         says: `${describeDisk(node, one)} is nearly full (${describeRest(one)})`,
       }));
   });

@@ -75,6 +75,7 @@ async function measureFitness(
 
 async function findUnmetNeeds(context: MeasureContext, all: readonly Need[]): Promise<readonly Defect[]> {
   const needs = [...new Map(all.map((need) => [need.candidates.join(), need])).values()];
+  if (needs.length === 0) return [];
   const lines = needs.flatMap(({ test, candidates }, n) => candidates.map((one) => `${n} ${test} ${one}`));
   const output = await runServiceScript(context, needsScript, [readAgentParameters(context.view).pglibs, ...lines]);
   const met = new Set(output.split('\n'));

@@ -108,7 +108,8 @@ export function listStartNeeds(
     ...catalog.databases.flatMap((one) => one.locales),
   ];
   const needPath = (test: Need['test'], path: string, [says, todo]: readonly [string, string]): Need => ({
-    ...{ test, candidates: [path] },
+    test,
+    candidates: [path],
     defect: { code: 'SETTINGS_UNFIT', says, todo },
   });
   return [

@@ -62,7 +62,8 @@ export function findFitnessWarnings({ nodes }: View, { measurements }: Facts): r
   return nodes.flatMap((one) => {
     const reading = readTopic(measurements, one, serverTopic);
     if (!('value' in reading) || one.role === undefined) return [];
-    const [node, { defects, pending }] = [one.name, reading.value];
+    const node = one.name;
+    const { defects, pending } = reading.value;
     const restart = `on ${node}, changed settings need a restart: ${pending.join(', ')}`;
     return [
       ...defects

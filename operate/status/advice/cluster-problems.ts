@@ -80,7 +80,8 @@ export function findManualPromotion(view: View, { servers }: FactsOutsideCib): r
  */
 export function findUnresponsiveServers(_: View, { silent = {} }: FactsOutsideCib): readonly Problem[] {
   return Object.entries(silent).map(([node, because]) => ({
-    ...{ code: 'SERVER_SILENT', node },
+    code: 'SERVER_SILENT',
+    node,
     says: `no: the server on ${node} does not answer (${because})`,
     todo: adviseOnSilentServer(node),
   }));

@@ -80,21 +80,17 @@ async function misconfigure(stage: Stage): Promise<void> {
   );
   await untilSaid(
     stage,
-    ...[
-      'default_transaction_read_only is on',
-      'library absent',
-      'listen_addresses lacks',
-      'may refuse clients',
-      'admits no standby',
-      'permissions',
-    ],
-    ...[
-      /pg_hba.conf line \d+ prevents/,
-      /auto.conf line \d+ prevents/,
-      '[RESTART_PENDING]',
-      `bans the resource ${vip}`,
-      'at port 5432',
-    ],
+    'default_transaction_read_only is on',
+    'library absent',
+    'listen_addresses lacks',
+    'may refuse clients',
+    'admits no standby',
+    'permissions',
+    /pg_hba.conf line \d+ prevents/,
+    /auto.conf line \d+ prevents/,
+    '[RESTART_PENDING]',
+    `bans the resource ${vip}`,
+    'at port 5432',
   );
   await shell(
     stage,

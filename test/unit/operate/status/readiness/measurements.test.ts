@@ -56,7 +56,8 @@ describe('published measurements', () => {
   });
 
   it('are renewed by a change of roles, and expire while a measurement hangs', async () => {
-    let [nowMs, calls] = [0, 0];
+    let nowMs = 0;
+    let calls = 0;
     const measure = () => (++calls === 1 ? Promise.resolve(7) : new Promise<number>(() => undefined));
     const { advance, readEntry } = startMeasuring({ topic, intervalMs: 1000, limitMs: 1000, measure }, () => nowMs);
     const look = async (view = aView()) => {
