@@ -50,7 +50,13 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
             `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
         )
         .example('$0 watcher', 'as root on each node; cfha bootstrap installs the unit')
-        .epilogue(formatExitCodes({ 0: 'installed, or ended by a signal', 1: 'not run as root, or not installed' })),
+        .epilogue(
+          formatExitCodes({
+            0: 'installed, or ended by a signal',
+            1: 'not run as root, or not installed',
+            3: 'with --measure-only: the watcher has taken over',
+          }),
+        ),
     async ({
       resource,
       reportOnly,

@@ -22,8 +22,8 @@ import { publishMeasurements } from './publisher.ts';
 
 const locateUnit = (name: string): string => `/etc/systemd/system/${name}.service`;
 
-/** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit. */
-export async function runMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
+/** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher runs. */
+export async function runMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1 | 3> {
   if (getOwnIdentity().uid !== 0 || !exists(measurerDirectory)) {
     err(`cfha watcher: --measure-only is for ${measurerName}.service; run as root: cfha watcher --install\n`);
     return 1;
@@ -51,7 +51,7 @@ export async function runMeasurements(resource: string | undefined, { out, err }
     ),
     repeatTask(supervise, () => 5000, context),
   ]);
-  return 0;
+  return exists(watcherDirectory) ? 3 : 0;
 }
 
 /** The pgsql agent does not withdraw the measurements of a service that hangs, so systemd watches this one. */
@@ -68,8 +68,10 @@ ExecStart=${executable} watcher --measure-only --resource=${resource}
 ${withdrawalDirective}
 Restart=always
 RestartSec=3
+# 3: the watcher has taken over. 203: cfha was removed.
+RestartPreventExitStatus=3 203
 TimeoutStopSec=5
-SuccessExitStatus=130
+SuccessExitStatus=3 130
 WatchdogSec=30
 NotifyAccess=all
 ${buildWatcherSandbox(measurerName)}

@@ -13,7 +13,8 @@ const serverSql = `select json_build_object(
  'settings', (select json_object_agg(name, setting) from pg_settings where name ~ '^(lc_|ssl$|ssl_.*_file$)|_preload_libraries$'
    or name in ('listen_addresses', 'dynamic_library_path', 'hba_file')
    or name = 'default_transaction_read_only' and source in ('configuration file', 'command line')),
- 'pending', array(select json_build_object('name', lower(name), 'outranked', source in ('command line', 'override')) from pg_settings where pending_restart),
+ 'pending', array(select json_build_object('name', lower(name), 'moot', source in ('command line', 'override')
+   or not pg_is_in_recovery() and name ~ '^(recovery_target|restore_command)') from pg_settings where pending_restart),
  'libraries', (select setting from pg_config where name = 'PKGLIBDIR'),
  'share', (select setting from pg_config where name = 'SHAREDIR'),
  'unloaded', coalesce((pg_stat_file(current_setting('hba_file'), true)).modification between pg_conf_load_time() and now(), false),
@@ -39,7 +40,8 @@ const fileSettingsSchema = z.array(z.object({ name: text, setting: text, error: 
 
 const serverSchema = z.object({
   settings: z.record(z.string(), z.string()),
-  pending: z.array(z.object({ name: z.string(), outranked: z.boolean() })),
+  /** `moot`: a restart would change nothing. */
+  pending: z.array(z.object({ name: z.string(), moot: z.boolean() })),
   libraries: z.string(),
   share: z.string(),
   unloaded: z.boolean(),

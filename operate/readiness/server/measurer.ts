@@ -69,7 +69,7 @@ async function measureFitness(
       }),
     ),
     unloaded: catalog.unloaded,
-    pending: catalog.pending.filter(({ outranked }) => !outranked).map(({ name }) => name),
+    pending: catalog.pending.filter(({ moot }) => !moot).map(({ name }) => name),
   };
 }
 

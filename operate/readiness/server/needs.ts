@@ -39,8 +39,9 @@ function needLibrary(catalog: ServerCatalog, name: string, relative: boolean): N
     one.replace(/^\$libdir/, catalog.libraries),
   );
   const candidates = [...new Set(paths)].filter((one) => one.startsWith('/')).flatMap((one) => [one, `${one}.so`]);
-  const what = `the library ${basename(name)}${relative ? '' : ' of the preload settings'}`;
-  return { test: 'library', candidates, defect: describeMissing(what, relative) };
+  const defect = describeMissing(`the ${relative ? '' : 'preloaded '}library ${basename(name)}`, relative);
+  const todo = relative ? defect.todo : `${defect.todo}, or remove it from shared_preload_libraries and its like`;
+  return { test: 'library', candidates, defect: { ...defect, todo } };
 }
 
 function needLocale(name: string, relative: boolean): readonly Need[] {
