@@ -18,6 +18,12 @@ import { findFencingLevelDifferences, findNvpairDifferences, type CibDifference 
 const deviceSeconds = 10;
 const deviceTimeoutNames = ['pcmk_reboot_timeout', 'pcmk_off_timeout'];
 
+const setAll = (names: readonly string[], value: string): Values =>
+  Object.fromEntries(names.map((name) => [name, value]));
+
+/** With one action at a time, a fencing would queue behind the start or monitor of an unreachable device. */
+const deviceDefaults = { ...setAll(deviceTimeoutNames, String(deviceSeconds)), pcmk_action_limit: '2' };
+
 const listDeviceSeconds = ({ options }: FenceDevice): number[] =>
   deviceTimeoutNames.map((name) => Math.max(1, parseDurationSeconds(options[name]) ?? deviceSeconds));
 
@@ -37,7 +43,7 @@ export function findWatchdogDifferences(spec: RegionSpec, level: WatchdogLevel, 
   ];
   return [
     ...findPropertyDifferences(properties, found),
-    ...findDeviceTimeoutDifferences(spec, String(deviceSeconds), found),
+    ...findDeviceDifferences(spec, deviceDefaults, found),
     ...levels.flatMap((one) => findFencingLevelDifferences(one, found)).map(forceAdditions),
   ];
 }
@@ -51,8 +57,8 @@ export function findWatchdogRemains(spec: RegionSpec, found: Configuration): Cib
   const others = found.levels.filter(({ devices }) => !devices.split(',').includes(watchdogDeviceId));
   const kept = others.every(({ devices }) => added.some((one) => one.devices === devices)) ? [] : others;
   return [
-    ...findPropertyDifferences(Object.fromEntries(names.map((name) => [name, ''])), found),
-    ...findDeviceTimeoutDifferences(spec, '', found),
+    ...findPropertyDifferences(setAll(names, ''), found),
+    ...findDeviceDifferences(spec, setAll(Object.keys(deviceDefaults), ''), found),
     ...found.levels
       .filter((one) => !kept.includes(one))
       .map(({ index, target }): CibDifference => ({
@@ -68,10 +74,12 @@ export function findWatchdogRemains(spec: RegionSpec, found: Configuration): Cib
  * the level if the node is lost, and otherwise ends the fencing with the watchdog.
  */
 function listWatchdogLevels(spec: RegionSpec, { waitSeconds }: WatchdogLevel, target: string): FencingLevel[] {
+  // If a node does not report the result of a device in time, each further node tries that device too.
+  const retries = spec.nodes.length - 2;
   const padding = listFenceDevices(spec)
     .filter(({ nodes }) => nodes.includes(target))
     .flatMap((one) =>
-      Array.from({ length: Math.ceil(waitSeconds / Math.min(...listDeviceSeconds(one))) }, () => one.name),
+      Array.from({ length: retries + Math.ceil(waitSeconds / Math.min(...listDeviceSeconds(one))) }, () => one.name),
     );
   return [
     { target, index: String(firstWatchdogLevel), devices: [watchdogDeviceId, ...padding].join(',') },
@@ -90,12 +98,10 @@ function raiseFencingTimeout(spec: RegionSpec, { waitSeconds }: WatchdogLevel, f
 const findPropertyDifferences = (wanted: Values, found: Configuration): CibDifference[] =>
   findNvpairDifferences('property', [wanted, found.properties], (pcs, pairs) => [...pcs.properties(pairs), '--force']);
 
-/** Compares the timeouts that the region file leaves to cfha. An empty value removes them. */
-function findDeviceTimeoutDifferences(spec: RegionSpec, value: string, found: Configuration): CibDifference[] {
+/** Compares those of the `defaults` that the region file does not set. An empty value removes an option. */
+function findDeviceDifferences(spec: RegionSpec, defaults: Values, found: Configuration): CibDifference[] {
   return listFenceDevices(spec).flatMap(({ name: id, options }) => {
-    const wanted = Object.fromEntries(
-      deviceTimeoutNames.filter((name) => !(name in options)).map((name) => [name, value]),
-    );
+    const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in options)));
     return findNvpairDifferences(`resource ${id}:`, [wanted, found.resources[id]?.attributes ?? {}], (pcs, pairs) =>
       pcs.update(id, pairs),
     );
