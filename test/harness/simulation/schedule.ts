@@ -64,6 +64,8 @@ export type Wanted = {
   readonly nodes?: number | undefined;
   readonly mode?: Mode | undefined;
   readonly subscriber?: boolean | undefined;
+  /** False keeps the events of a seed that was found without such faults. */
+  readonly longRecoveries?: boolean;
 };
 
 type DrawnKind = Exclude<FaultKind, 'long recoveries'>;
@@ -204,7 +206,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   // Drawn last, so that the other faults of a seed stay as they were.
   faults.push(...drawRestart(random, nodes, at));
   faults.push(...drawHangs(random, seed, at));
-  faults.push(...drawLongRecoveries(random, nodes, at));
+  if (wanted.longRecoveries !== false) faults.push(...drawLongRecoveries(random, nodes, at));
   faults.push(...drawLockouts(random, nodes, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };

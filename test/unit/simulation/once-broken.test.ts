@@ -5,14 +5,19 @@ import { simulate } from '../../harness/simulation/simulate.ts';
 
 it.each([29_424, 32_296, 33_187, 72_836, 73_246, 294_261])(
   'async, seed %i: a promotion between a cut and its detection is reported to the other half, or does not begin',
-  (seed) => expect(simulate(scheduleOf(seed, { mode: 'async', subscriber: false })).violation).toBeUndefined(),
+  (seed) =>
+    expect(
+      simulate(scheduleOf(seed, { mode: 'async', subscriber: false, longRecoveries: false })).violation,
+    ).toBeUndefined(),
 );
 
 it.each([
   ['a node whose record says that it is out is not promoted for the score it still has', 84_638],
   ['of two promotions at the same time one gives up', 20_096],
 ])('async: %s (seed %i)', (_, seed) =>
-  expect(simulate(scheduleOf(seed, { mode: 'async', subscriber: false })).violation).toBeUndefined(),
+  expect(
+    simulate(scheduleOf(seed, { mode: 'async', subscriber: false, longRecoveries: false })).violation,
+  ).toBeUndefined(),
 );
 
 it.each([
@@ -21,7 +26,7 @@ it.each([
   ['async', 'nor when the controller that ordered it has left', 929_295],
   ['async', 'what was thought out in a partition that is no more is not ordered', 833_204],
 ])('%s: %s (seed %i)', (_, __, seed) =>
-  expect(simulate(scheduleOf(seed, { subscriber: false })).violation).toBeUndefined(),
+  expect(simulate(scheduleOf(seed, { subscriber: false, longRecoveries: false })).violation).toBeUndefined(),
 );
 
 it.each([
