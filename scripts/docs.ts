@@ -67,7 +67,7 @@ export async function formatBehaviourPage(): Promise<string> {
 
 PostgreSQL is in one of these states (\`agent/snapshot.ts\`). The state and Pacemaker's action select a cell of the table:
 an exit code, or a rule of \`agent/rules/\` (in italics). After its steps the agent rereads the state, so one action may pass through several
-rows.
+rows. While the server [recovers](long-recovery.md), rules for its progress come before the table.
 
 ## States of the server
 

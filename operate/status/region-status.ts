@@ -16,6 +16,7 @@ import {
 import { judgeRegionWritability, listLastResorts } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
 import { describeBackups } from '../observation/job-findings.ts';
+import { maxReplaySeconds } from '../recovery/backlog.ts';
 import { formatNode } from '../observation/node-line.ts';
 import { listReadyStandbys } from '../readiness/candidates.ts';
 import { selectAdvice } from './advice/wait.ts';
@@ -144,7 +145,8 @@ function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | un
 
 function describeFailover(view: View, facts: FactsOutsideCib, problems: readonly Problem[]): readonly string[] {
   const ready = listReadyStandbys(view, problems).join(', ');
+  const replay = facts.measurements === undefined ? '' : `; the replay takes at most ${maxReplaySeconds} s`;
   if (problems.length === 0)
-    return [`yes: ${ready} streams; ${describeReadyFencing(view, facts)}; the cluster has quorum`];
+    return [`yes: ${ready} streams; ${describeReadyFencing(view, facts)}; the cluster has quorum${replay}`];
   return problems.map(({ says }, n) => (n === 0 && ready !== '' ? `${says}; ready: ${ready}` : says));
 }
