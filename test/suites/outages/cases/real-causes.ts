@@ -14,9 +14,13 @@ async function startOnReadOnlyDisk(stage: Stage): Promise<void> {
   const { home } = stage.paths;
   await stage.must(node, ['cfha', 'standby', node, '--yes']);
   const listFiles = () => stage.must(node, ['find', home, '-printf', '%p %C@\n']);
+  // The watcher tests the storage by writing to it.
+  await stage.must(node, ['systemctl', 'stop', 'cfha-watcher']);
   const before = await listFiles();
   await stage.must(node, ['cfha', 'explain']);
-  expect((await listFiles()) === before, 'cfha explain has changed a file');
+  const after = await listFiles();
+  await stage.must(node, ['systemctl', 'start', 'cfha-watcher']);
+  expect(after === before, 'cfha explain has changed a file');
   await shell(stage, node, `mount -o bind,ro ${home} ${home}; pcs node unstandby ${node}`);
   const named = new RegExp(`file system is read-only \\(EROFS, \\w+ ${home}`);
   const readStatus = async () => (await stage.on(primary, ['cfha', 'status'])).stdout;
