@@ -7,6 +7,7 @@ import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts'
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
+import { listReplicationRoleRepairs } from './data/databases.ts';
 
 /**
  * Returns the names of three node attributes that the resource agent writes: RESOURCE-status, RESOURCE-data-status, and RESOURCE-obstacle
@@ -49,7 +50,7 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
         ),
       ];
     },
-    commands: () => [],
+    commands: (facts) => (findPrimary(context, facts) === undefined ? [] : listReplicationRoleRepairs(context, facts)),
   };
 }
 

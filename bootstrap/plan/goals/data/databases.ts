@@ -94,3 +94,10 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
     ],
   };
 }
+
+/** Returns the commands that repair the replication role on the primary; none if it matches the region file. No standby streams before. */
+export function listReplicationRoleRepairs(context: RegionContext, facts: Facts): ReturnType<Goal['commands']> {
+  const goal = buildDatabasesPresentGoal(context);
+  const differs = goal.lacks(facts).some((one) => one.startsWith(`role ${context.spec.postgres.replication.user} `));
+  return differs && context.adoption === undefined ? goal.commands(facts) : [];
+}
