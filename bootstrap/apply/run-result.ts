@@ -109,7 +109,7 @@ export async function reportOutcome(run: BootstrapRunContext, outcome: GoalLoopO
   const { request, context, log } = run;
   log.write('end', { outcome: outcome.ended });
   if (outcome.ended !== 'done') return reportUnfinished(request, context.spec, outcome);
-  const node = findPrimary(context, outcome.facts) ?? context.spec.nodes[0].name;
+  const node = findPrimary(context, outcome.facts) ?? context.layout.first.name;
   const isJudged = outcome.executed > 0 && context.adoption !== 'release';
   const objection = isJudged ? await readStatusObjection(run, node) : undefined;
   return reportSuccess(request, context, { ...outcome, objection });
