@@ -52,6 +52,8 @@ describe('a region with two rings, several addresses and a quorum device', () =>
     expect(added).toEqual([
       ...names,
       'db1: add the second ring',
+      'db1: set the timers of Corosync’s links',
+      'db2: set the timers of Corosync’s links',
       'db1: authenticate arbiter',
       'db1: add the quorum device',
     ]);

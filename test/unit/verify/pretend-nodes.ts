@@ -71,7 +71,8 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
     },
     corosync: {
       ...{ 'runtime.config.totem.token': '3000', 'totem.transport': 'knet' },
-      ...{ 'runtime.config.totem.consensus': '1200', 'runtime.config.totem.interface.0.knet_ping_interval': '200' },
+      'runtime.config.totem.consensus': '1200',
+      'runtime.config.totem.interface.0.knet_ping_interval': '200',
       ...{ 'runtime.votequorum.two_node': '1', 'runtime.votequorum.expected_votes': '2' },
     },
     units: { 'pacemaker.service': 'active enabled', 'postgresql.service': 'inactive disabled' },

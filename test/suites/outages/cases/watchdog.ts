@@ -42,7 +42,8 @@ async function loseHost(stage: Stage, how: 'dead' | 'cut off'): Promise<void> {
   const { testbed } = stage;
   const primary = await untilPrimary(stage);
   const standbys = stage.nodes.filter((node) => node !== primary);
-  const [own, others] = [countResets(stage, [primary]), countResets(stage, standbys)];
+  const own = countResets(stage, [primary]);
+  const others = countResets(stage, standbys);
   await expectNoLoss(stage, `the host of ${primary} is ${how}`, async () => {
     for (const node of standbys) await shell(stage, node, dropFencePath);
     await (how === 'dead' ? testbed.power('off', primary) : testbed.net('cut', primary));

@@ -26,7 +26,8 @@ describe('the stall tolerance', () => {
     ['an administrator is drift', 300, ['cluster/timeouts']],
   ])('of %s, and bootstrap raises it', async (_, consensus, drift) => {
     const context = aContext();
-    const [hosts, goals] = [new PretendHosts(context), listGoals(context)];
+    const hosts = new PretendHosts(context);
+    const goals = listGoals(context);
     await reachGoals(goals, hosts.facts, hosts);
     for (const host of Object.values(hosts.hosts)) host.corosync &&= { ...host.corosync, consensus, links: {} };
     expect(findDriftedGoals(goals, hosts.facts).map(({ goal }) => goal.id)).toEqual(drift);

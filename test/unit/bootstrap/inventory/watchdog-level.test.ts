@@ -12,7 +12,8 @@ import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const quorum = { host: 'arbiter', address: '10.77.0.3', password: { file: 'quorum.password' } };
 const fencing = { ...aFile.fencing, watchdog: {} };
-const [without, context] = [aContext(aSpec({ quorum })), aContext(aSpec({ quorum, fencing }))];
+const without = aContext(aSpec({ quorum }));
+const context = aContext(aSpec({ quorum, fencing }));
 
 async function buildRegion(
   sbd: { active: boolean; enabled: boolean },
