@@ -1,7 +1,7 @@
 // Finds out, before a command touches the data disk, whether that disk hangs.
 import { findUser } from '../../lib/host/identity.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
-import { hangLimitMs, isAnyDirectoryHanging } from '../../lib/host/storage/hang-check.ts';
+import { hangLimitMs, isAnyDirectoryHanging, type DiskAccess } from '../../lib/host/storage/hang-check.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
@@ -12,7 +12,11 @@ import type { StorageReport, StorageReports } from './rules.ts';
 export type StorageLook = { readonly reports: StorageReports; readonly ownHang?: StorageReport };
 
 /** Returns the guards' reports. This node's own check replaces its report if the guard has not noticed a hang yet, or does not run. */
-export async function lookAtStorage({ pgdata, tmpdir, pgdba }: ParameterValues, exec: Exec): Promise<StorageLook> {
+export async function lookAtStorage(
+  { pgdata, tmpdir, pgdba }: ParameterValues,
+  exec: Exec,
+  access: DiskAccess = 'write',
+): Promise<StorageLook> {
   const [reports, node, user] = await Promise.all([
     readStorageReports(exec),
     readLocalName(exec),
@@ -20,7 +24,7 @@ export async function lookAtStorage({ pgdata, tmpdir, pgdba }: ParameterValues, 
   ]);
   const own = findValueForNode(reports, node);
   if (own?.state === 'stalled') return { reports, ownHang: own };
-  if (user === undefined || !(await isAnyDirectoryHanging([pgdata, `${pgdata}/pg_wal`, tmpdir], user)))
+  if (user === undefined || !(await isAnyDirectoryHanging([pgdata, `${pgdata}/pg_wal`, tmpdir], user, access)))
     return { reports };
   const ownHang: StorageReport =
     own?.state === 'slow'

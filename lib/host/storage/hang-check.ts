@@ -10,13 +10,22 @@ export const hangLimitMs = 2000;
 /** The checks whose child still exists, by their directories. A service so leaves one waiting child, however often it asks. */
 const unfinished = new Map<string, Promise<boolean>>();
 
-/** Returns true if a change of the directories' access times hangs. A change that fails has not hung. */
-export function isAnyDirectoryHanging(paths: readonly string[], { uid, gid }: User): Promise<boolean> {
-  const key = paths.join('\0');
+/** `write` changes the directories' access times. `read` changes nothing, and misses a disk on which only writes hang. */
+const accessArgvs = { write: ['touch', '-a', '--no-create'], read: ['stat', '--file-system'] } as const;
+export type DiskAccess = keyof typeof accessArgvs;
+
+/** Returns true if an access to the directories hangs. An access that fails has not hung. */
+export function isAnyDirectoryHanging(
+  paths: readonly string[],
+  { uid, gid }: User,
+  access: DiskAccess = 'write',
+): Promise<boolean> {
+  const [program, ...options] = accessArgvs[access];
+  const key = [access, ...paths].join('\0');
   const check =
     unfinished.get(key) ??
     new Promise<boolean>((resolve) => {
-      const child = spawn('touch', ['-a', '--no-create', '--', ...paths], {
+      const child = spawn(program, [...options, '--', ...paths], {
         ...{ stdio: 'ignore', cwd: '/', env: { PATH: programPath } },
         ...(process.geteuid?.() === 0 && { uid, gid }),
       });
