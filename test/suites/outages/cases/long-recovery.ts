@@ -151,5 +151,5 @@ export const longRecoveryCases: readonly RegionCase[] = [
   },
   { name: 'recovery: a switchover to a standby with a backlog', level: 'full', play: switchOverWithBacklog },
   { name: 'recovery: the primary recovers in place until it stalls', level: 'full', play: recoverInPlaceThenStall },
-  { name: 'recovery: an end and a failed start have their own causes', level: 'sampled', play: nameCauses },
+  { name: 'recovery: an end and a failed start have their own causes', level: 'full', play: nameCauses },
 ];
