@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline/promises';
 import { cleanLines } from './foreign-text.ts';
 import { formatCaller } from './identity.ts';
 import { OperationalError } from './processes/exec.ts';
+import { formatErrorMessage, getErrorCode } from './system-error.ts';
 
 export type Output = { readonly out: (text: string) => void; readonly err: (text: string) => void };
 
@@ -23,6 +24,12 @@ export const standardOutput: Output = {
   out: (text: string) => void process.stdout.write(cleanLines(text)),
   err: (text: string) => void process.stderr.write(cleanLines(text)),
 };
+
+/** A redirected output is incomplete on a full disk. The command continues, because it may be in the middle of a change. */
+function reportFullOutput(error: unknown): void {
+  if (['ENOSPC', 'EDQUOT'].includes(getErrorCode(error) ?? ''))
+    standardOutput.err(`cfha: ${formatErrorMessage(error)}. The output is incomplete\n`);
+}
 
 /**
  * Returns the terminal. Reading its property `stopping` marks the running command as one that checks for a stop request between its steps.
@@ -50,6 +57,7 @@ export function openTerminal() {
   });
   // Write errors are ignored, so that a lost terminal does not crash the process.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  process.stdout.once('error', reportFullOutput);
   const line = async (text: string): Promise<string> => {
     questions += 1;
     return askForLine(text).finally(() => (questions -= 1));
