@@ -27,10 +27,14 @@ export function createDeviceTester(): Measurer<DeviceTests> {
     const devices = view.fenceSetup.devices.filter(
       (device) => reportsState(device) && !device.disabled && !(getNodeName(findNode(view, node)) in device.bans),
     );
+    const isPrimary = findNode(view, node)?.role === 'Promoted';
+    for (const [id, last] of tests) tests.set(id, { ...last, isPrimary });
     // Some devices allow only one session, which Pacemaker needs for a lost node.
     if (!view.nodes.some(({ lost }) => lost))
       await Promise.all(
-        devices.map(async (device) => tests.set(device.id, await testIfDue(device, tests.get(device.id), context))),
+        devices.map(async (device) =>
+          tests.set(device.id, { ...(await testIfDue(device, tests.get(device.id), context)), isPrimary }),
+        ),
       );
     const current = [...tests].filter(
       ([id, last]) => devices.some((one) => one.id === id) && isCurrent(last, monotonicMs()),

@@ -9,6 +9,8 @@ export type LastTest = {
   readonly failures: number;
   /** The duration of the fastest successful test, which depends least on this node's load. */
   readonly fastestMs?: number | undefined;
+  /** True if this node is the primary now. No failover depends on its tests, so they are rarer. */
+  readonly isPrimary?: boolean;
   readonly wasReachable?: boolean;
 };
 
@@ -17,8 +19,12 @@ const minuteMs = 60_000;
 export const graceMs = minuteMs;
 
 /** An agent needs many seconds of processor time for a large vCenter. So tests take at most a twentieth of the time. */
-function calculateIntervalMs({ fastestMs = 0 }: LastTest): number {
-  return Math.max(1, Math.ceil((20 * fastestMs) / minuteMs)) * minuteMs;
+function calculateIntervalMs({ fastestMs = 0, isPrimary = false }: LastTest): number {
+  return Math.max(isPrimary ? 10 : 1, Math.ceil((20 * fastestMs) / minuteMs)) * minuteMs;
+}
+
+function calculateWatchedIntervalMs({ fastestMs = 0, isPrimary = false }: LastTest): number {
+  return Math.max(isPrimary ? minuteMs : 15_000, 2 * fastestMs);
 }
 
 export const calculateMaxAgeMs = (last: LastTest): number => calculateIntervalMs(last) + graceMs;
@@ -31,7 +37,7 @@ type Present = { readonly nowMs: number; readonly askedMs: number; readonly circ
 
 export function isTestDue(last: LastTest | undefined, { nowMs, askedMs, circumstances }: Present): boolean {
   if (last?.circumstances !== circumstances) return true;
-  const usualMs = calculateIntervalMs(last) / (askedMs > last.endedMs ? 4 : 1);
+  const usualMs = askedMs > last.endedMs ? calculateWatchedIntervalMs(last) : calculateIntervalMs(last);
   return nowMs - last.endedMs >= (retryDelaysMs.slice(0, last.failures).at(-1) ?? usualMs);
 }
 

@@ -26,7 +26,12 @@ const conditions: Readonly<Record<string, (condition: Element, input: RuleInput)
 };
 
 const signsByOperation: Readonly<Record<string, readonly number[]>> = {
-  ...{ lt: [-1], lte: [-1, 0], eq: [0], ne: [-1, 1], gte: [0, 1], gt: [1] },
+  lt: [-1],
+  lte: [-1, 0],
+  eq: [0],
+  ne: [-1, 1],
+  gte: [0, 1],
+  gt: [1],
 };
 
 function evaluateComparison({ attribute = '', operation = '', value = '' }: Values, { attributes }: RuleInput): Truth {

@@ -54,7 +54,7 @@ export function doesDeviceAnswer(view: View, id: string, facts: FencingFacts): b
   return ![
     view.devices.some((device) => device.id === id && device.failed),
     view.fenceSetup.devices.some((device) => device.id === id && device.disabled),
-    listTests(view, id, facts.measurements).some(({ failure }) => failure !== undefined),
+    listTests(view.nodes, id, facts.measurements).some(({ failure }) => failure !== undefined),
     levels.flat().some((step) => step.id === id),
   ].includes(true);
 }
@@ -63,16 +63,17 @@ export function doesDeviceAnswer(view: View, id: string, facts: FencingFacts): b
 export function describeReadyFencing(view: View, { fencing, measurements }: FencingFacts): string {
   const target = getNodeName(findPrimaryNode(view));
   const { level = [] } = judgeFencingOf({ view, target, measurements });
+  const standbys = view.nodes.filter(({ name }) => name !== target);
   const evidence = level.map(({ id, executors }) =>
     id === watchdogDeviceId
       ? `${target} would be fenced by its watchdog`
-      : `the fence device ${id} has answered ${executors.join(', ')}${describeAge(listTests(view, id, measurements))}`,
+      : `the fence device ${id} has answered ${executors.join(', ')}${describeAge(listTests(standbys, id, measurements))}`,
   );
   const last = fencing?.findLast(({ status }) => status !== 'pending');
   return `${evidence.join(', ')}${last === undefined ? '' : ` (last: ${describeFencing(last)})`}`;
 }
 
-function listTests({ nodes }: View, id: string, measurements: Measurements | undefined): readonly DeviceTest[] {
+function listTests(nodes: View['nodes'], id: string, measurements: Measurements | undefined): readonly DeviceTest[] {
   const readings = nodes.map((node) => readTopic(measurements, node, deviceTestsTopic));
   return readings.flatMap((reading) => ('value' in reading ? (reading.value.devices[id] ?? []) : []));
 }

@@ -40,7 +40,8 @@ export function aView(changes: Partial<View> = {}): View {
     fenceSetup: {
       nodes: changes.nodes?.map(({ name }) => name) ?? ['db1', 'db2'],
       devices: ids.map((id) => ({ ...device, id })),
-      ...{ topology: {}, watchdog: changes.watchdogFencing === true },
+      topology: {},
+      watchdog: changes.watchdogFencing === true,
     },
     ...{
       resource: 'pg',

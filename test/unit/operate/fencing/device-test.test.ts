@@ -35,9 +35,9 @@ it.each([
   expect(isTestDue(last, { nowMs: 20_000, askedMs: 0, circumstances: '', ...change })).toBe(isDue);
 });
 
-it('a slow device is tested less often', () => {
-  const isDue = (nowMs: number) => isTestDue({ ...last, fastestMs: 15_000 }, { nowMs, askedMs: 0, circumstances: '' });
-  expect([299_000, 300_000].map(isDue)).toEqual([false, true]);
+it.each([{ fastestMs: 30_000 }, { isPrimary: true }])('tests are rarer with %j', (change) => {
+  const isDue = (nowMs: number) => isTestDue({ ...last, ...change }, { nowMs, askedMs: 0, circumstances: '' });
+  expect([599_000, 600_000].map(isDue)).toEqual([false, true]);
 });
 
 it('a success expires, and a failure does not', () => {

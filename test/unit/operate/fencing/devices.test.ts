@@ -23,19 +23,43 @@ const stoppedFor = (kind: string): Edit =>
 const watchdog = property('stonith-watchdog-timeout', '20');
 
 describe('the configuration', () => {
-  // prettier-ignore
   it.each<[string, Edit[], string]>([
     ['a disabled device', [disabled], 'is disabled'],
     ['a default for fence devices', [stoppedFor('stonith')], 'is disabled'],
-    ['a disabled group', [(cib) => cib.replace(/<primitive [^>]*class="stonith"[^]*?<\/primitive>/, `<group id="g">${role('stopped')}$&</group>`)], 'is disabled'],
+    [
+      'a disabled group',
+      [
+        (cib) =>
+          cib.replace(
+            /<primitive [^>]*class="stonith"[^]*?<\/primitive>/,
+            `<group id="g">${role('stopped')}$&</group>`,
+          ),
+      ],
+      'is disabled',
+    ],
     ['a ban', [banned], 'banned from db2'],
     ['a small negative score', [location('rsc="fencing" node="DB2" score="-1"')], 'banned from db2'],
     ['a ban beside a preference', [banned, location('rsc="fencing" node="db2" score="INFINITY"')], 'banned from db2'],
     ['a ban by a pattern', [location('rsc-pattern="^fen" node="db2" score="-INFINITY"')], 'banned from db2'],
-    ['a ban of a tag', [into('configuration', '<tags><tag id="t"><obj_ref id="fencing"/></tag></tags>'), location('rsc="t" node="db2" score="-5"')], 'banned from db2'],
-    ['a rule about the name', [banIf('<expression attribute="#uname" operation="ne" value="db1"/>')], 'banned from db2'],
+    [
+      'a ban of a tag',
+      [
+        into('configuration', '<tags><tag id="t"><obj_ref id="fencing"/></tag></tags>'),
+        location('rsc="t" node="db2" score="-5"'),
+      ],
+      'banned from db2',
+    ],
+    [
+      'a rule about the name',
+      [banIf('<expression attribute="#uname" operation="ne" value="db1"/>')],
+      'banned from db2',
+    ],
     ['a rule about an attribute', [banIf('<expression attribute="rack" operation="not_defined"/>')], 'banned from db2'],
-    ['a recurring ban', [banIf('<date_expression operation="date_spec"><date_spec hours="2"/></date_expression>')], 'banned from db2'],
+    [
+      'a recurring ban',
+      [banIf('<date_expression operation="date_spec"><date_spec hours="2"/></date_expression>')],
+      'banned from db2',
+    ],
     ['an opt-in cluster', [property('symmetric-cluster', 'false')], 'banned from db2'],
     ['a map without the node', [(cib) => cib.replace(/db1:[\w-]+;/, '')], 'no device fences db1'],
     ['a level with a deleted device', [levels('fencing,pdu')], 'pdu, which does not exist'],
@@ -46,10 +70,11 @@ describe('the configuration', () => {
     const view = readView(...edits);
     const says = expect.stringContaining(text);
     expect(listFenceObstacles(view.fenceSetup, 'db1')).toMatchObject([{ says }]);
-    expect(findFencingProblems(view, facts)).toContainEqual(expect.objectContaining({ code: 'FENCE_DEVICE_UNUSABLE', says }));
+    expect(findFencingProblems(view, facts)).toContainEqual(
+      expect.objectContaining({ code: 'FENCE_DEVICE_UNUSABLE', says }),
+    );
   });
 
-  // prettier-ignore
   it.each<[string, Edit[]]>([
     ['no change', []],
     ['a ban from db1 itself', [location('rsc="fencing" node="db1" score="-INFINITY"')]],

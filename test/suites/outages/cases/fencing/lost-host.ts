@@ -41,7 +41,8 @@ async function confirmPrimaryOff(stage: Stage): Promise<void> {
 async function loseAndRecover(stage: Stage, role: 'primary' | 'standby'): Promise<void> {
   const { primary } = await findRoles(stage);
   const lost = role === 'primary' ? primary : stage.otherThan(primary);
-  const [others, node] = [stage.nodes.filter((name) => name !== lost), stage.otherThan(lost)];
+  const others = stage.nodes.filter((name) => name !== lost);
+  const node = stage.otherThan(lost);
   const confirm = `cfha confirm-off ${lost}`;
   await expectNoLoss(stage, `the host of the ${role} is lost`, async () => {
     for (const other of others) await shell(stage, other, fencePath.cause);

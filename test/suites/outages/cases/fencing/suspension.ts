@@ -32,10 +32,12 @@ async function startWriter(stage: Stage, node: string, commit: 'on' | 'local'): 
 async function suspendPrimary(stage: Stage): Promise<string | undefined> {
   const { primary, standby } = await findRoles(stage);
   await followAdvice(stage, standby);
-  const [listSync, listAsync] = [await startWriter(stage, primary, 'on'), await startWriter(stage, primary, 'local')];
+  const listSync = await startWriter(stage, primary, 'on');
+  const listAsync = await startWriter(stage, primary, 'local');
   const since = new Date().toISOString();
   await suspend(stage.testbed.layout, primary);
-  const [sync, async] = [listSync().length, listAsync().length];
+  const sync = listSync().length;
+  const async = listAsync().length;
   const listTasks = () =>
     stage.testbed
       .fenceLog()
