@@ -125,6 +125,16 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
     meta: (id: string, pairs: Values) => pcs('resource', 'meta', id, ...formatOptions(pairs)),
     addOperation: (id: string, one: ResourceOperation) => pcs('resource', 'op', 'add', id, ...operation(one)),
     removeOperation: (id: string) => pcs('resource', 'op', 'remove', id),
+    /** `pcs resource meta` is deprecated for fence devices, and `pcs stonith enable` does not override the resource defaults. */
+    enableDevice: (id: string): Argv => [
+      'env',
+      `CIB_file=${file}`,
+      'crm_resource',
+      `--resource=${id}`,
+      '--meta',
+      '--set-parameter=target-role',
+      '--parameter-value=Started',
+    ],
     removeConstraint: (id: string) => pcs('constraint', 'delete', id),
     addLevel: (index: string, node: string, devices: readonly string[]) =>
       pcs('stonith', 'level', 'add', index, node, ...devices),

@@ -13,7 +13,7 @@ export function findFencePlacementDifferences({ resources }: DesiredConfiguratio
 }
 
 function findDisabling({ id, disabled }: PlacedDevice) {
-  const commands = (pcs: CibEditor) => [pcs.meta(id, { 'target-role': 'Started' })];
+  const commands = (pcs: CibEditor) => [pcs.enableDevice(id)];
   return disabled ? [{ descriptions: [`fence device ${id} is disabled`], commands }] : [];
 }
 
