@@ -114,6 +114,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the last trial restore (restore proof) has failed or is too old"
           description: "Run cfha status on a node of the region. The remedy: cfha explain RESTORE_UNPROVEN"
           runbook: docs/messages.md#RESTORE_UNPROVEN
+      - alert: CfhaDiskNearlyFull
+        expr: "cfha_disks_nearly_full > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a disk that a failover needs is nearly full"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_NEARLY_FULL"
+          runbook: docs/messages.md#DISK_NEARLY_FULL
       - alert: CfhaSettingsDrift
         expr: "cfha_settings_drift > 0"
         for: 15s
@@ -306,6 +314,22 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: PostgreSQL does not run on the node, because the configuration of the cluster prevents it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain SERVER_STOPPED"
           runbook: docs/messages.md#SERVER_STOPPED
+      - alert: CfhaProblemAgentLockedOut
+        expr: "max by (region) (cfha_problem{code=\"AGENT_LOCKED_OUT\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain AGENT_LOCKED_OUT"
+          runbook: docs/messages.md#AGENT_LOCKED_OUT
+      - alert: CfhaProblemReplaySlow
+        expr: "max by (region) (cfha_problem{code=\"REPLAY_SLOW\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: at its measured rate, the standby needs more than 30 s to replay its WAL, and a failover would take that long"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain REPLAY_SLOW"
+          runbook: docs/messages.md#REPLAY_SLOW
       - alert: CfhaProblemStandbyHindered
         expr: "max by (region) (cfha_problem{code=\"STANDBY_HINDERED\"}) > 0"
         for: 60s
@@ -410,6 +434,54 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the node cannot be cloned, although the parameter `rejoin` allows it"
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLONE_IMPOSSIBLE"
           runbook: docs/messages.md#CLONE_IMPOSSIBLE
+      - alert: CfhaProblemDiskFull
+        expr: "max by (region) (cfha_problem{code=\"DISK_FULL\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a disk that PostgreSQL or the cluster needs has no free space or no free inodes"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_FULL"
+          runbook: docs/messages.md#DISK_FULL
+      - alert: CfhaProblemDiskReadOnly
+        expr: "max by (region) (cfha_problem{code=\"DISK_READ_ONLY\"}) > 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a file system that PostgreSQL or the cluster needs is read-only"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain DISK_READ_ONLY"
+          runbook: docs/messages.md#DISK_READ_ONLY
+      - alert: CfhaProblemSoftwareMissing
+        expr: "max by (region) (cfha_problem{code=\"SOFTWARE_MISSING\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby lacks a library, an extension, a locale, a text-search file or a program that it needs as the primary"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SOFTWARE_MISSING"
+          runbook: docs/messages.md#SOFTWARE_MISSING
+      - alert: CfhaProblemCollationsDiffer
+        expr: "max by (region) (cfha_problem{code=\"COLLATIONS_DIFFER\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a standby sorts text with another version of glibc or ICU than the primary, so its indexes may miss rows"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain COLLATIONS_DIFFER"
+          runbook: docs/messages.md#COLLATIONS_DIFFER
+      - alert: CfhaProblemSettingsUnfit
+        expr: "max by (region) (cfha_problem{code=\"SETTINGS_UNFIT\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: with its settings or its pg_hba.conf, a standby would not start again, or would not serve the clients of the primary"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain SETTINGS_UNFIT"
+          runbook: docs/messages.md#SETTINGS_UNFIT
+      - alert: CfhaProblemPromotionBlocked
+        expr: "max by (region) (cfha_problem{code=\"PROMOTION_BLOCKED\"}) > 0"
+        for: 60s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: Pacemaker would not promote a standby, or could not start the virtual IP there"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain PROMOTION_BLOCKED"
+          runbook: docs/messages.md#PROMOTION_BLOCKED
       - alert: CfhaProblemNotMeasured
         expr: "max by (region) (cfha_problem{code=\"NOT_MEASURED\"}) > 0"
         for: 300s
