@@ -23,7 +23,7 @@ export async function main(): Promise<number> {
     })
     .parseAsync()
     .catch((error: unknown) => {
-      process.stderr.write(`cfha: ${formatUnhandledError(error)}`);
+      process.stderr.write(cleanLines(`cfha: ${formatUnhandledError(error)}`));
       exitWith(1);
     });
   return end;

@@ -1,9 +1,11 @@
 // The private node attribute in which a node publishes what it has measured about itself. Pacemaker copies such an attribute to all nodes,
 // never writes it to the CIB, and forgets it when the node leaves. Pacemaker logs each change, so the value has no heartbeat. Instead the
 // publisher renews a stamp on its own node, and the agent's monitor withdraws the value if the stamp is old.
-import { existsSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
 import { monotonicMs } from '../host/clock.ts';
+import { deleteFile, replaceFile, setFileTime } from '../host/files/disk.ts';
+import { getOwnIdentity } from '../host/identity.ts';
 import type { Argv, Exec } from '../host/processes/exec.ts';
 
 const nameOption = '--name=cfha-measured';
@@ -25,8 +27,8 @@ const locateStamp = (directory: string): string => `${directory}/measured`;
 /** Records that the publisher works. The file's time holds the monotonic clock, so a renewal needs no room in a full /run. */
 export function renewMeasurementStamp(directory: string, nowMs = monotonicMs()): void {
   const file = locateStamp(directory);
-  if (!existsSync(file)) writeFileSync(file, '');
-  utimesSync(file, nowMs / 1000, nowMs / 1000);
+  if (!existsSync(file)) replaceFile(file, '', { ...getOwnIdentity(), mode: 0o600 });
+  setFileTime(file, nowMs);
 }
 
 /** Withdraws this node's measurements if their publisher hangs. After a failure the stamp stays, so the next call tries again. */
@@ -38,6 +40,6 @@ export async function withdrawStaleMeasurements(
     const renewedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
     if (monotonicMs() - renewedMs <= maxStampAgeMs) continue;
     const { code } = await exec({ argv: withdrawMeasurementsArgv, timeoutMs: 2000 });
-    if (code === 0) rmSync(file, { force: true });
+    if (code === 0) deleteFile(file);
   }
 }

@@ -1,7 +1,7 @@
 // The files through which `cfha status` and the test of the fence devices on the same node inform each other.
-import { statSync, utimesSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { exists } from '../../lib/host/files/disk.ts';
+import { exists, setFileTime } from '../../lib/host/files/disk.ts';
 import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
 import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
 import { readJsonFile, writeJsonIfChanged } from '../recorder/saved-files.ts';
@@ -21,13 +21,13 @@ export function saveFenceTestResult(proof: FenceProof): void {
   writeJsonIfChanged(locateResult(), proof);
   if (exists(locateRequest())) return;
   writeJsonIfChanged(locateRequest(), null);
-  utimesSync(locateRequest(), 0, 0);
+  setFileTime(locateRequest(), 0);
 }
 
 /** Makes the next test come sooner. The file's time holds the monotonic clock. */
 export function askForFenceTest(): void {
   try {
-    utimesSync(locateRequest(), 0, monotonicMs() / 1000);
+    setFileTime(locateRequest(), monotonicMs());
   } catch (error) {
     // No test runs here, or the caller may only read.
     if (!['ENOENT', 'EACCES', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;

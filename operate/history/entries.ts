@@ -1,10 +1,9 @@
 // Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's refusals to start or
 // promote. Pure.
-import { reasons } from '../../agent/reasons.ts';
-import { sameHistoryPrefix } from '../../agent/rules/rejoin/divergence.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
-import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
+import { findLoss, type Loss } from './loss.ts';
+import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent, type Message } from './signs.ts';
 import { humanDelegate } from '../../lib/pacemaker/fence-history.ts';
 
 /**
@@ -17,9 +16,6 @@ export type PhaseName =
 
 /** `tookMs`: the time since the previous phase; 0 for the first phase. */
 export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
-
-/** The WAL that a failover or a switchover has lost. `bytes`: undefined if it is unknown. */
-export type Loss = { readonly bytes: number | undefined; readonly says: string };
 
 export type HistoryEntry = {
   /**
@@ -126,7 +122,7 @@ function classifyPlannedChange(
 
 /** Returns the administrator who ran `cfha failover` after `endMs`, when the previous primary lost its role; undefined if there is none. */
 function findManualFailoverInitiator(during: readonly LoggedEvent[], endMs: number): string | undefined {
-  const request = findConfirmedPlan(during, undefined);
+  const request = findConfirmedPlan(during, Infinity);
   return request !== undefined && request.beganMs > endMs ? request.by : undefined;
 }
 
@@ -200,8 +196,8 @@ function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigge
   const own = findRoleLossEvent(
     removeFalseNodeLosses(during).filter((event) => 'node' in event && isSameNode(event.node, from)),
   );
-  if (own === undefined) return findConfirmedPlan(during, own);
-  const request = describeRoleLoss(own, from).isPlanned ? findConfirmedPlan(during, own) : undefined;
+  if (own === undefined) return findConfirmedPlan(during, Infinity);
+  const request = describeRoleLoss(own, from).isPlanned ? findConfirmedPlan(during, own.atMs) : undefined;
   if (request !== undefined) return request;
   const silence = during.find((event) => event.kind === 'silence' && own.atMs - event.atMs < maxMembershipDelayMs);
   const isSilent = own.kind === 'lost' && silence !== undefined && silence.atMs < own.atMs;
@@ -212,12 +208,12 @@ function findRoleLossCause({ from = '', during }: EventsAroundPromotion): Trigge
  * Returns the last `cfha` command that an administrator confirmed shortly before the promotion, and whose plan changes the primary. Returns
  * undefined if there is none, or if the confirmation came after the previous primary had lost its role.
  */
-function findConfirmedPlan(during: readonly LoggedEvent[], end: LoggedEvent | undefined): Trigger | undefined {
+function findConfirmedPlan(during: readonly LoggedEvent[], endMs: number): Trigger | undefined {
   const lastMs = during.at(-1)?.atMs ?? 0;
   const request = during.findLast(
     (event) => event.kind === 'requested' && isPromotionPlan(event.plan) && lastMs - event.atMs < maxConfirmationAgeMs,
   );
-  if (request?.kind !== 'requested' || request.atMs > (end?.atMs ?? Infinity)) return undefined;
+  if (request?.kind !== 'requested' || request.atMs > endMs) return undefined;
   return {
     beganMs: request.atMs,
     isPlanned: true,
@@ -292,56 +288,6 @@ function measurePhases(found: readonly (readonly [PhaseName, number | undefined]
   const known = found.flatMap(([phase, atMs]) => (atMs === undefined ? [] : [{ phase, atMs }]));
   const sorted = known.toSorted((a, b) => a.atMs - b.atMs);
   return sorted.map((one, n) => ({ ...one, tookMs: Math.round(one.atMs - (sorted[n - 1]?.atMs ?? one.atMs)) }));
-}
-
-/**
- * Returns how much WAL the promotion lost. The best evidence comes from the former primary's rejoin, which compares its WAL with the new
- * primary's. Until that rejoin, the result comes from the message that the new primary logged at its promotion.
- */
-function findLoss(
-  node: string,
-  from: string,
-  { during, later }: Pick<EventsAroundPromotion, 'during' | 'later'>,
-): Loss | undefined {
-  const [compared] = listMessages(later, from).flatMap((message) => parseLossFromRejoinMessage(message, from) ?? []);
-  const promoting = listMessages([...during, ...later], node).find(({ code }) => code === 'PROMOTING');
-  const promised = parseLossFromPromotionMessage(promoting?.text, from);
-  if (compared === undefined) return promised;
-  return compared.bytes !== 0 && promised?.bytes === 0
-    ? { ...compared, says: `no acknowledged commit; ${compared.says}` }
-    : compared;
-}
-
-type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;
-
-function listMessages(events: readonly LoggedEvent[], node: string): readonly Message[] {
-  return events.flatMap((event) => (event.kind === 'message' && isSameNode(event.node, node) ? [event] : []));
-}
-
-/**
- * The agent logs UNLOCKED when it removes a former primary's PGSQL.lock. If that message starts with this text, the new primary has all WAL
- * of that node. The agent also removes PGSQL.lock while there is no primary. In that case the agent has compared no WAL, and its UNLOCKED
- * message starts with another text.
- */
-const losslessUnlockPrefix = reasons.UNLOCKED({ evidence: sameHistoryPrefix });
-
-/** Returns the loss that the former primary found by comparing its WAL with the new primary's; undefined for any other message. */
-function parseLossFromRejoinMessage({ code, text }: Message, from: string): Loss | undefined {
-  if (code === 'UNLOCKED' && text.startsWith(losslessUnlockPrefix))
-    return { bytes: 0, says: `none: the new primary has all WAL of ${from}` };
-  if (code !== 'REWINDING' && code !== 'DIVERGED') return undefined;
-  const [, bytes] = /\b(\d+) bytes of WAL exist only/.exec(text) ?? [];
-  return bytes === undefined
-    ? undefined
-    : { bytes: Number(bytes), says: `${bytes} bytes of WAL that only ${from} had` };
-}
-
-/** Returns the loss according to `text`, the message of the new primary at its promotion; undefined without that message. */
-function parseLossFromPromotionMessage(text: string | undefined, from: string): Loss | undefined {
-  if (text === undefined) return undefined;
-  return /with every commit that was acknowledged|with everything that its primary wrote/.test(text)
-    ? { bytes: 0, says: 'none: the new primary had every acknowledged commit' }
-    : { bytes: undefined, says: `unknown until ${from} has been compared with the new primary` };
 }
 
 /** Returns the fencings that are not a phase of a failover. */

@@ -244,3 +244,5 @@ function buildEventKey(event: LoggedEvent): string {
   const node = 'node' in event ? event.node.toLowerCase() : '';
   return `${event.kind} ${node} ${event.kind === 'message' ? event.code : ''}`;
 }
+
+export type Message = Extract<LoggedEvent, { readonly kind: 'message' }>;

@@ -82,7 +82,7 @@ function addTakeCommand(backup: Argv, context: CommandContext): Argv {
     async ({ full, ...options }) => {
       const { takeBackup } = await importBackupCommands();
       await runBackupCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) =>
-        takeBackup(job, { isFull: full === true, isScheduled: false }),
+        takeBackup(job, { isFull: full, isScheduled: false }),
       );
     },
   );

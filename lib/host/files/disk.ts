@@ -18,6 +18,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -136,6 +137,11 @@ export function createFile(file: string, content: string, as: FileOwner & { read
 export function replaceWithSymlink(link: string, target: string): void {
   deleteFile(link);
   symlinkSync(target, link);
+}
+
+/** Stores a time as the file's modification time, which needs no room on a full disk. */
+export function setFileTime(file: string, ms: number): void {
+  utimesSync(file, ms / 1000, ms / 1000);
 }
 
 /** Removes a file. Does nothing if the file is missing. */

@@ -111,3 +111,9 @@ export function isLoopback(address: string): boolean {
 export function formatUrlHost(host: string): string {
   return findAddressFamily(host) === 'ipv6' ? `[${normalizeAddress(host)}]` : host;
 }
+
+/** Returns the address at which this host reaches a server that listens at `address`. */
+export function replaceWildcard(address: string): string {
+  if (address === '::') return '::1';
+  return address === '*' || address === '0.0.0.0' ? '127.0.0.1' : address;
+}

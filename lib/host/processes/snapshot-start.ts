@@ -16,9 +16,7 @@ function repairTimers(): void {
 
 /** Returns the message for an error that no code has handled. Only an error that is not the operating system's is a defect. */
 export function formatUnhandledError(error: unknown): string {
-  return cleanLines(
-    `${describeSystemError(error) ?? `internal error: ${formatStack(error)}\n${defectReportAdvice}`}\n`,
-  );
+  return `${describeSystemError(error) ?? `internal error: ${formatStack(error)}\n${defectReportAdvice}`}\n`;
 }
 
 /**
@@ -28,7 +26,7 @@ export function formatUnhandledError(error: unknown): string {
 export function runToCompletion(program: () => Promise<number>, ended: (code: number) => void): void {
   repairTimers();
   const fail = (error: unknown): never => {
-    process.stderr.write(formatUnhandledError(error));
+    process.stderr.write(cleanLines(formatUnhandledError(error)));
     process.exit(1);
   };
   const abandoned = () => fail('the event loop is empty, but the work is not done');

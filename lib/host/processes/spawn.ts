@@ -50,12 +50,12 @@ function runCommand(
 ): Promise<Result> {
   refuseServerProgramAsRoot(command);
   const [program, ...args] = command.argv;
+  const options = {
+    env: { PATH: programPath, LC_ALL: 'C', ...env, ...command.env },
+    cwd: command.cwd ?? '/',
+    ...command.as,
+  };
   return new Promise<Result>((resolve, reject) => {
-    const options = {
-      env: { PATH: programPath, LC_ALL: 'C', ...env, ...command.env },
-      cwd: command.cwd ?? '/',
-      ...command.as,
-    };
     // If the command has no input, no pipe is created for stdin, which saves one millisecond in a monitor action.
     const child =
       command.input === undefined

@@ -192,10 +192,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
     jitter: between(random, 0, 0x7fffffff),
   };
   const mode = wanted.mode ?? drawn.mode;
-  const nodes = Math.max(
-    synchronousStandbys[mode] > 0 && wanted.nodes === undefined ? 3 : 2,
-    wanted.nodes ?? drawn.nodes,
-  );
+  const nodes = Math.max(2, wanted.nodes ?? Math.max(drawn.nodes, synchronousStandbys[mode] > 0 ? 3 : 2));
   const count = between(random, 1, 5);
   const faults: Fault[] = [];
   let at = calmMs;

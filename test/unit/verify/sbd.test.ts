@@ -51,7 +51,7 @@ describe('the check HOST_LOSS', () => {
     ['a level without a third vote', cib, { runsSbd: true }, 'broken'],
     ['sbd without a level', recorded, { runsSbd: true, corosync }, 'broken'],
     ['shared disks', recorded.replaceAll('fence_vmware_soap', 'fence_sbd'), { runsSbd: true }, 'held'],
-  ])('judges %s', (_, xml, node, verdict) =>
+  ] as const)('judges %s', (_, ...[xml, node, verdict]) =>
     expect(hostLossCheck.judge(facts({ nodes: [aNode('db1', node), aNode('db2', node)] }, xml)).verdict).toBe(verdict),
   );
 });

@@ -223,8 +223,10 @@ function concluded(world: World, node: Node, { operation, outcome }: Concluded):
   const { lrm } = node;
   const good = outcome.exit === 'success';
   unwatch(node);
-  if (!good) tell(world, node.name, `${operation} fails`);
-  if (!good && operation !== 'stop') lrm.failed = true;
+  if (!good) {
+    tell(world, node.name, `${operation} fails`);
+    if (operation !== 'stop') lrm.failed = true;
+  }
   switch (operation) {
     case 'start':
       take(world, node, 'started');

@@ -71,12 +71,16 @@ export const lockoutCases: readonly RegionCase[] = [
   {
     ...common,
     name: 'lockout: the directory of the socket is removed, and cfha restart brings it back',
-    play: async (stage) => void (await whileWriting(stage, 'sockets', () => removeSockets(stage))),
+    play: async (stage) => {
+      await whileWriting(stage, 'sockets', () => removeSockets(stage));
+    },
   },
   {
     ...common,
     name: 'lockout: commits do not wait for a synchronous standby that has stopped',
     labels: ['data-safety'],
-    play: async (stage) => void (await whileWriting(stage, 'the standby stops', () => loseStandby(stage))),
+    play: async (stage) => {
+      await whileWriting(stage, 'the standby stops', () => loseStandby(stage));
+    },
   },
 ];

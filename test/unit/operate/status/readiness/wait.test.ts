@@ -54,7 +54,7 @@ describe('the advice to wait', () => {
       views
         .map((view) => judgeAfter(view, ms))
         .flatMap((one) => [one, ...one.problems])
-        .filter(({ todo }) => /^wait/.test(todo));
+        .filter(({ todo }) => todo.startsWith('wait'));
     expect(listWaits(0).length).toBeGreaterThan(views.length);
     expect(listWaits(900_000)).toEqual([]);
   });
