@@ -63,14 +63,17 @@ async function measureOnPrimary(
   context: ActionContext,
 ): Promise<readonly UnloggedTable[]> {
   const paths = tables.map(({ path }) => quoteLiteral(path)).join(', ');
-  const input = `select has_function_privilege('pg_stat_file(text, boolean)', 'execute') and not pg_is_in_recovery() as able \\gset
-\\if :able
-select path, (pg_stat_file(path, true)).size from unnest(array[${paths}]) path;
-\\endif
-`;
-  const { stdout } = await withPrimaryClient({ ...context, readOnly: true }, (primary) =>
-    primary.run([context.call.parameters.psql, '-XAtqw', '-d', 'service=database'], { input, timeoutMs }),
-  );
+  const stdout = await withPrimaryClient({ ...context, readOnly: true }, async (primary) => {
+    const ask = async (input: string): Promise<string> =>
+      (await primary.run([context.call.parameters.psql, '-XAtqw', '-d', 'service=database'], { input, timeoutMs }))
+        .stdout;
+    const able = await ask(
+      "select has_function_privilege('pg_stat_file(text, boolean)', 'execute') and not pg_is_in_recovery();",
+    );
+    return able.trim() === 't'
+      ? ask(`select path, (pg_stat_file(path, true)).size from unnest(array[${paths}]) path;`)
+      : '';
+  });
   const sizes = new Map([...stdout.matchAll(/^(.+)\|(\d+)$/gm)].map(([, path, bytes]) => [path, Number(bytes)]));
   return tables.map((table) => ({ ...table, bytes: sizes.get(table.path) ?? null }));
 }
