@@ -65,7 +65,7 @@ export const resources: readonly Fault[] = [
   {
     name: 'server-read-only',
     places: ['primary', 'standby'],
-    ...appendLine('postgresql.conf', 'default_transaction_read_only = on'),
+    ...appendLine('postgresql.auto.conf', 'default_transaction_read_only = on'),
     named: /default_transaction_read_only/,
     inPairs: 'first',
   },
