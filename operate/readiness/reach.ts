@@ -1,11 +1,12 @@
 // Whether the servers of the other nodes answer over the network. A standby streams even if a firewall closes its own port.
 import * as z from 'zod';
 import { readText } from '../../lib/host/files/disk.ts';
+import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
-import type { Topic } from '../measurements/topic.ts';
+import { readTopic, type Measurements, type Topic } from '../measurements/topic.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import { compareWithPrimary } from './server/problems.ts';
 
@@ -44,3 +45,13 @@ export const findUnreachableStandbys = compareWithPrimary(topic, ({ node, port, 
   const todo = `open port ${port} in the firewall of ${node}. If it is open, the server hangs: cfha explain, on ${node}`;
   return [{ code: 'SERVER_SILENT', node, says, todo }];
 });
+
+/** True if the standby gets no answer from the primary's port, although the opposite direction works. */
+export function isCutOffFromPrimary(view: View, standby: NodeView, measurements: Measurements | undefined): boolean {
+  const reaches = (from: NodeView, { name }: NodeView): boolean | undefined => {
+    const reading = readTopic(measurements, from, topic);
+    return 'value' in reading ? reading.value.silent[name] === undefined : undefined;
+  };
+  const primary = findPrimaryNode(view);
+  return primary !== undefined && reaches(standby, primary) === false && reaches(primary, standby) === true;
+}

@@ -7,12 +7,16 @@ import {
   type View,
 } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { Problem } from '../../../meta/status-problems.ts';
+import type { Measurements } from '../../measurements/topic.ts';
+import { isCutOffFromPrimary } from '../../readiness/reach.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
+
+type Facts = StepFacts & { readonly measurements?: Measurements | undefined };
 
 /** A standby tries to connect every 5 s, and the primary's next monitor records it. */
 const limitSeconds = 30;
 
-export function diagnoseDisconnectedStandby(view: View, node: NodeView, facts: StepFacts): Problem {
+export function diagnoseDisconnectedStandby(view: View, node: NodeView, facts: Facts): Problem {
   const { name } = node;
   const code = 'STANDBY_DISCONNECTED';
   const slot = getAttribute(view, node, 'slot');
@@ -23,13 +27,20 @@ export function diagnoseDisconnectedStandby(view: View, node: NodeView, facts: S
       todo: adviseClone(name),
     };
   const key = `stream ${name}`;
-  const cause = slot === 'missing' ? 'the primary had no replication slot for it' : facts.steps?.[key]?.cause;
+  const cause = slot === 'missing' ? 'the primary had no replication slot for it' : findCause(view, node, facts);
   const remedy = findRemedy(cause ?? '', name, getNodeName(findPrimaryNode(view)));
   return {
     code,
     says: `no: ${name} does not stream from the primary${cause === undefined ? '' : `: ${cause}`}`,
     todo: adviseOnStep(facts, { key, step: `the return of ${name} to streaming`, limitSeconds }, remedy),
   };
+}
+
+/** If packets are dropped, the standby's log has no error until TCP gives up, after two minutes. */
+function findCause(view: View, node: NodeView, { steps, measurements }: Facts): string | undefined {
+  return isCutOffFromPrimary(view, node, measurements)
+    ? "the primary's port is unreachable from there"
+    : steps?.[`stream ${node.name}`]?.cause;
 }
 
 const adviseClone = (name: string): string =>
