@@ -109,7 +109,8 @@ function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): Ongoin
 }
 
 function findRebootAfterFencing({ nodes }: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
-  const absent = nodes.filter(({ online }) => !online);
+  // A node with a history has returned from its fencing, and left again.
+  const absent = nodes.filter(({ online, hasHistory }) => !online && hasHistory !== true);
   for (const { name } of absent) {
     const last = fencing.findLast(({ target }) => isSameNode(target, name));
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);

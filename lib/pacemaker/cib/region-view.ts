@@ -52,6 +52,8 @@ export type NodeView = {
   readonly pendingOperation: string | undefined;
   /** True if a recurring monitor runs on the node. In maintenance mode none runs. */
   readonly monitored: boolean;
+  /** True if Pacemaker has results of the resource on the node. A fencing erases them; an orderly stop does not. */
+  readonly hasHistory?: boolean;
 };
 
 /** A reason against a failover or promotion (`says`), and its remedy (`todo`). */
@@ -202,6 +204,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     failing: hasFailed(state, resource, ['0', '7', '8']),
     failedAt: findLastFailureTime(of.reboot, resource),
     pendingOperation: findPendingOperation(state, resource),
+    hasHistory: listOperations(state, resource).length > 0,
     monitored: isMonitored(listOperations(state, resource)),
   };
 }

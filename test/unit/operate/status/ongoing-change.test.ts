@@ -1,0 +1,15 @@
+import { expect, it } from '@jest/globals';
+import { findOngoingChange } from '../../../../operate/status/ongoing-change.ts';
+import { aView, primary, standby } from '../pretend-view.ts';
+
+it('awaits the reboot of a fenced node only until that node has been back', () => {
+  const fencing = [
+    { target: 'db2', origin: 'db1', client: 'pacemaker-controld', action: 'reboot', status: 'success', endedMs: 0 },
+  ] as const;
+  const findPhase = (hasHistory: boolean) => {
+    const nodes = [primary('db1'), { ...standby('db2'), online: false, role: undefined, hasHistory }];
+    return findOngoingChange(aView({ nodes }), { fencing, now: new Date(160_000) })?.phase;
+  };
+  expect(findPhase(false)).toBe('return');
+  expect(findPhase(true)).toBeUndefined();
+});
