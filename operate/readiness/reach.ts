@@ -46,12 +46,19 @@ export const findUnreachableStandbys = compareWithPrimary(topic, ({ node, port, 
   return [{ code: 'SERVER_SILENT', node, says, todo }];
 });
 
-/** True if the standby gets no answer from the primary's port, although the opposite direction works. */
+/** True if the standby's packets do not arrive at the primary's port, although the opposite direction works. */
 export function isCutOffFromPrimary(view: View, standby: NodeView, measurements: Measurements | undefined): boolean {
-  const reaches = (from: NodeView, { name }: NodeView): boolean | undefined => {
+  const readAnswer = (from: NodeView, { name }: NodeView): string => {
     const reading = readTopic(measurements, from, topic);
-    return 'value' in reading ? reading.value.silent[name] === undefined : undefined;
+    return 'value' in reading ? (reading.value.silent[name] ?? 'answers') : 'unknown';
   };
   const primary = findPrimaryNode(view);
-  return primary !== undefined && reaches(standby, primary) === false && reaches(primary, standby) === true;
+  if (primary === undefined) return false;
+  return /TIMEDOUT|UNREACH|EACCES/.test(readAnswer(standby, primary)) && readAnswer(primary, standby) === 'answers';
+}
+
+/** True if standbys run, and none of them reaches the primary's port. */
+export function isPrimaryCutOff(view: View, measurements: Measurements | undefined): boolean {
+  const standbys = view.nodes.filter(({ online, role, pendingOperation }) => online && role === 'Unpromoted' && pendingOperation === undefined);
+  return standbys.length > 0 && standbys.every((node) => isCutOffFromPrimary(view, node, measurements));
 }

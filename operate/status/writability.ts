@@ -2,6 +2,7 @@
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
 import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
+import { isPrimaryCutOff } from '../readiness/reach.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { describeLostPrimary } from './pause-end.ts';
@@ -29,7 +30,21 @@ export function judgeRegionWritability(view: View, facts: FactsOutsideCib): Writ
   const stall = findPrimaryStall({ view, reports });
   if (stall !== undefined) return toWritability(stall);
   const known = findServerFault(view, facts) ?? judgeClusterState(view, facts);
-  return known.yes && commit !== undefined ? addCommit(known, commit, getNodeName(findPrimaryNode(view))) : known;
+  if (!known.yes || commit === undefined) return known;
+  const tested = addCommit(known, commit, getNodeName(findPrimaryNode(view)));
+  return tested.yes ? (doubtLocalCommit(view, facts) ?? tested) : tested;
+}
+
+/** On the primary the test commit uses the socket, so it says nothing about the clients' way to the server. */
+function doubtLocalCommit(view: View, { local, silent = {}, measurements }: FactsOutsideCib): Writability | undefined {
+  const primary = getNodeName(findPrimaryNode(view));
+  const because = isPrimaryCutOff(view, measurements) ? 'no standby reaches its port' : silent[primary];
+  if (local?.role !== 'primary' || because === undefined) return undefined;
+  return toWritability({
+    code: 'WRITE_UNTESTED',
+    says: `unknown: ${primary} commits, but clients may not reach it (${because})`,
+    todo: `check the network and the firewalls between ${view.nodes.map(({ name }) => name).join(', ')} and the clients`,
+  });
 }
 
 /** Returns the remedy for commits that wait although no problem of a standby is known. The agent then handles that standby as lost. */

@@ -1,0 +1,23 @@
+import { expect, it } from '@jest/globals';
+import type { FactsOutsideCib } from '../../../../operate/status/facts.ts';
+import type { LocalReplication } from '../../../../operate/status/local-server.ts';
+import { judgeRegionWritability } from '../../../../operate/status/writability.ts';
+import { aView, primary, standby } from '../pretend-view.ts';
+
+const open = { reach: { value: { port: 5432, silent: {} } } };
+const closed = { reach: { value: { port: 5432, silent: { db1: 'ETIMEDOUT' } } } };
+
+it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
+  ['one standby reaches the port', { measurements: { db1: open, db2: closed, db3: open } }, /^yes/],
+  ['no standby reaches the port', { measurements: { db1: open, db2: closed, db3: closed } }, /^unknown/],
+  ['the virtual IP does not answer', { silent: { db1: 'no answer within 1.5 s' } }, /^unknown/],
+])('judges a commit through the socket if %s', (_, facts, answer) => {
+  const { says } = judgeRegionWritability(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
+    local: { role: 'primary' } as LocalReplication,
+    commit: { outcome: 'committed', readOnly: [] },
+    fencing: [],
+    now: new Date(),
+    ...facts,
+  });
+  expect(says).toMatch(answer);
+});
