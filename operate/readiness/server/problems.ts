@@ -59,6 +59,12 @@ export const findUnfitStandbys = compareWithPrimary(serverTopic, (standby, prima
 
 /** Returns the defects with which the primary would not return after a stop, and the settings that wait for a restart. */
 export function findFitnessWarnings({ nodes }: View, { measurements }: Facts): readonly Warning[] {
+  // Software that every node lacks may be a leftover in a database. If another node has it, the application has lost it in a failover.
+  const isInstalledElsewhere = ({ code, says }: Defect): boolean =>
+    code === 'SOFTWARE_MISSING' &&
+    nodes
+      .map((one) => readTopic(measurements, one, serverTopic))
+      .some((reading) => 'value' in reading && reading.value.defects.every((other) => other.says !== says));
   return nodes.flatMap((one) => {
     const reading = readTopic(measurements, one, serverTopic);
     if (!('value' in reading) || one.role === undefined) return [];
@@ -67,7 +73,7 @@ export function findFitnessWarnings({ nodes }: View, { measurements }: Facts): r
     const restart = `on ${node}, changed settings need a restart: ${pending.join(', ')}`;
     return [
       ...defects
-        .filter(({ relative }) => one.role === 'Promoted' && relative !== true)
+        .filter((defect) => one.role === 'Promoted' && (defect.relative !== true || isInstalledElsewhere(defect)))
         .map(({ says, todo }): Warning => ({
           code: 'PRIMARY_UNFIT',
           node,
