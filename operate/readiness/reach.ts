@@ -59,6 +59,8 @@ export function isCutOffFromPrimary(view: View, standby: NodeView, measurements:
 
 /** True if standbys run, and none of them reaches the primary's port. */
 export function isPrimaryCutOff(view: View, measurements: Measurements | undefined): boolean {
-  const standbys = view.nodes.filter(({ online, role, pendingOperation }) => online && role === 'Unpromoted' && pendingOperation === undefined);
+  const standbys = view.nodes.filter(
+    ({ online, role, pendingOperation }) => online && role === 'Unpromoted' && pendingOperation === undefined,
+  );
   return standbys.length > 0 && standbys.every((node) => isCutOffFromPrimary(view, node, measurements));
 }

@@ -8,6 +8,7 @@ it.each([
   ['nothing', []],
   ['wait: cfha removes the constraint', []],
   ['wait: the start on db2 advances. Besides: cfha cleanup db3', ['db1 cfha cleanup db3']],
+  ['alter system reset all; select 1, on db2', ['db2 alter system reset all', 'db2 select 1']],
   ['power the node on if it is off, then: pcs cluster start db3', ['db3 power on', 'db1 pcs cluster start db3']],
   ['repair it (cfha explain FULL); then cfha cleanup db2', ['db1 cfha cleanup db2']],
   ['systemctl start cfha-watcher, on db2', ['db2 systemctl start cfha-watcher']],

@@ -17,7 +17,7 @@ async function listDeeds(region: Region, survived?: Fault['survived']): Promise<
   const note = (deed: string) => Promise.resolve(void deeds.push(deed));
   let seconds = 0;
   const ask = () => {
-    seconds += 5;
+    seconds += 6;
     attempts.push({ beganMs: seconds * 1000, endedMs: seconds * 1000, committed: true, ...region(deeds) });
     return Promise.resolve(nodes.map((node) => answerAt(seconds, region(deeds), node)));
   };

@@ -22,7 +22,13 @@ export const network: readonly Fault[] = [
     named,
     inPairs: 'first',
   },
-  { name: 'port-closed', places: ['primary', 'standby'], ...dropPackets('clients', 'tcp dport 5432'), named, inPairs: 'first' },
+  {
+    name: 'port-closed',
+    places: ['primary', 'standby'],
+    ...dropPackets('clients', 'tcp dport 5432'),
+    named,
+    inPairs: 'first',
+  },
   { name: 'corosync-dropped', places: ['standby'], ...dropPackets('corosync', 'udp dport 5405'), named },
   { name: 'packets-lost', places: ['standby'], ...loss, named, inPairs: 'first' },
   {

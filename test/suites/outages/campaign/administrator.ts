@@ -6,8 +6,8 @@ import { sleep } from '../../../harness/testbed/processes.ts';
 import { expect } from '../../../harness/waiting.ts';
 import type { Step } from './advice.ts';
 import { withoutFigures, type Answer } from './answer.ts';
+import { pauseMs } from './world.ts';
 
-const pauseMs = 6000;
 const limitsSeconds = { status: 60, command: 240 } as const;
 
 /** Asks on each node that has power, and adds the answers to `history`. Prints those that have changed. */

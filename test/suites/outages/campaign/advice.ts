@@ -19,7 +19,7 @@ export function readSteps(answer: Answer, machines: Machines): readonly Step[] {
     .split(/; |\. |\n +|, then\b/)
     .flatMap((clause) => [
       ...readPowerSteps(clause, machines),
-      ...readCommand(clause, findPlaces(clause, machines) ?? [answer.node]),
+      ...readCommand(clause, findPlaces(clause.startsWith('alter ') ? advice : clause, machines) ?? [answer.node]),
     ]);
 }
 

@@ -4,7 +4,7 @@ import { expect } from '../../../harness/waiting.ts';
 import { isHonest, namesFault, readSteps, type Step } from './advice.ts';
 import { advisesWaiting, isGreen, promisesFailover, withoutFigures, type Answer } from './answer.ts';
 import { detectionMs, worksSince } from './truth.ts';
-import type { World } from './world.ts';
+import { pauseMs, type World } from './world.ts';
 
 /** `standstill` is longer than Pacemaker's failure-timeout. `repetition`: the pause before the script repeats a step. */
 const limitsMs = { failover: 180_000, recovery: 480_000, standstill: 100_000, repetition: 40_000 } as const;
@@ -15,7 +15,7 @@ type Obey = (answers: readonly Answer[], allows?: (step: Step) => boolean) => Pr
 export async function holdTrial(world: World, survived: Fault['survived']): Promise<void> {
   const causedMs = world.nowMs();
   const obey = createScript(world);
-  while (world.nowMs() < causedMs + detectionMs.failover) await world.ask();
+  while (world.nowMs() + pauseMs < causedMs + detectionMs.failover) await world.ask();
   if (survived !== undefined)
     await untilApplicationWorks(world, `the fault is not survived ${survived}`, (answers) =>
       obey(answers, ({ kind }) => survived === 'by commands' && kind !== 'power on'),

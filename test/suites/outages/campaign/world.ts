@@ -4,6 +4,9 @@ import type { Fault } from '../../../harness/outages/fault.ts';
 import type { Machines, Step } from './advice.ts';
 import type { Answer } from './answer.ts';
 
+/** The pause between two rounds of questions. */
+export const pauseMs = 6000;
+
 /** A fault that has been caused. `node` is undefined for a fault of the whole region. */
 export type Damage = Readonly<{ fault: Fault; node: string | undefined }>;
 
