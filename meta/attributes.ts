@@ -138,6 +138,12 @@ export const attributes = {
     means:
       'request of an administrator to restart PostgreSQL in place: first ID (the number of the request), then ID from PID (the postmaster to stop), finally ID done',
   },
+  receiverLost: {
+    name: (r) => `${r}-receiver-lost`,
+    lifetime: 'reboot',
+    means:
+      'asynchronous standby without a WAL receiver, while the agent of the primary has no session: start time (seconds since 1970), later overdue',
+  },
   receiverStatus: {
     name: (r) => `${r}-receiver-status`,
     lifetime: 'reboot',
@@ -155,3 +161,8 @@ export function isSynchronousStatus(dataStatus: string | undefined): boolean {
 
 /** The promotion score of a node. -INFINITY: the node must not be promoted. 100: a candidate. 1000: the elected node or the primary. */
 export type PromotionScore = '-INFINITY' | '100' | '1000';
+
+/** Returns true if the attribute `obstacle` has a value that a promotion neither removes nor waits out. */
+export function preventsPromotion(obstacle: string | undefined): boolean {
+  return obstacle !== undefined && !/^(REPLAY_PAUSED|LIMITS_BELOW|FULL):/.test(obstacle);
+}

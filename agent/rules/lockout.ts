@@ -7,6 +7,7 @@ import type { Reason } from '../reasons.ts';
 import { findPromotedNode, type Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { readAttribute } from './attributes.ts';
+import { hasLostReceiver } from './election/lost-receiver.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { banRoguePrimary, findNoQuorumReason, findRogueReasonInCib } from './election/rogue-primary.ts';
 import { selectMonitorUser } from './monitor.ts';
@@ -106,6 +107,9 @@ function releaseCommits(context: RuleArguments): StandbyRecordPlan {
 /** maximum_lag_on_failover needs the primary's end of WAL. A refused login may last for days, so no standby stays within the limit. */
 function recordAbsentStandbys({ code }: Reason, context: RuleArguments): readonly Step[] {
   const isLagUnchecked = code === 'LOGIN_REFUSED' && context.call.parameters.maximum_lag_on_failover > 0;
-  const peers = isLagUnchecked ? listPeers(context.call) : listCertainlyAbsentPeers(context);
+  const absent = listCertainlyAbsentPeers(context);
+  const peers = listPeers(context.call).filter(
+    (peer) => isLagUnchecked || absent.includes(peer) || hasLostReceiver(peer, context),
+  );
   return peers.flatMap((peer) => recordStandby(peer, 'DISCONNECT', context));
 }

@@ -14,6 +14,7 @@ import { holdElection } from './election/election.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { formatTimelineId, recordPrimaryTimeline, recordMissingPromotion } from './election/timeline-record.ts';
 import { recordPrimaryPosition } from './election/lag.ts';
+import { recordLostReceiver } from './election/lost-receiver.ts';
 import {
   deleteStandbyObstacle,
   restartToRemoveObstacle,
@@ -179,6 +180,7 @@ export function monitorStandby(snapshot: Snapshot, call: AgentCall): Decision {
     ...(call.probe ? banThisNode({ snapshot, call }) : []),
     ...recordReceiverStatus(answer.walReceiver ? 'normal' : 'ERROR', snapshot, call),
     ...recordStandbyObstacle({ snapshot, call }),
+    ...recordLostReceiver(answer, { snapshot, call }),
   ];
   if (hasPromotedNode(snapshot)) return monitorStandbyWithPrimary(answer, first, { snapshot, call });
   const seen = call.probe ? applyOwnBan({ snapshot, call }) : snapshot;

@@ -4,7 +4,7 @@ import { decide } from '../../../../agent/decide.ts';
 import type { Snapshot } from '../../../../agent/snapshot.ts';
 import { describeStep } from '../../../../agent/steps.ts';
 import type { ClusterNode } from '../../../../lib/pacemaker/cib/state.ts';
-import { aCall, aNode, aPrimary, aSnapshotOfEachState, history, streaming } from '../pretend-region.ts';
+import { aCall, anAnswer, aNode, aPrimary, aSnapshotOfEachState, history, streaming } from '../pretend-region.ts';
 
 const primary = (name: string) =>
   aNode(name, { score: '1000', dataStatus: 'LATEST', status: 'PRI', timeline: history }, { role: 'Promoted' });
@@ -78,6 +78,35 @@ describe.each([
     const lost = standby('db2', {}, { online: false, inMembership: false, expected });
     expect(monitor(beside(lost, { sendsNoWal: true }), sync).steps.includes('write rep_mode.conf')).toBe(isAlone);
   });
+
+  it('records a standby as out once its WAL receiver is overdue', () => {
+    expect(monitor(beside(standby('db2', { receiverLost: '100' }))).steps).toEqual([]);
+    expect(monitor(beside(standby('db2', { receiverLost: 'overdue' }))).steps).toEqual(out);
+  });
+
+  it.each([
+    { values: {}, steps: ['set receiverLost of db1 to 100'] },
+    { values: { receiverLost: '71' }, steps: [] },
+    { values: { receiverLost: '70' }, steps: ['set receiverLost of db1 to overdue'] },
+    { values: { receiverLost: 'overdue' }, receives: true, steps: ['delete receiverLost of db1'] },
+    { values: {}, isKeptOut: false, steps: [] },
+  ])(
+    'has a standby that reports, and never withdraws itself: %j',
+    ({ values, receives = false, isKeptOut = true, steps }) => {
+      const upstream = aNode(
+        'db2',
+        { timeline: history, ...(isKeptOut ? { obstacle: `${code}: no` } : {}) },
+        { role: 'Promoted' },
+      );
+      const session = { answer: anAnswer({ walReceiver: receives }) };
+      const snapshot = inRegion('primary', [standby('db1', values), upstream], {
+        session,
+        standbySignal: true,
+        nowMs: 100_000,
+      });
+      expect(monitor(snapshot).steps.filter((step) => /receiverLost|score|dataStatus/.test(step))).toEqual(steps);
+    },
+  );
 
   it('records an asynchronous standby as out if no WAL is sent', () =>
     expect(monitor(beside(standby('db2'), { sendsNoWal: true })).steps).toEqual(out));
