@@ -163,6 +163,7 @@ export const reasons = {
     `the recovery advances, so the next monitor continues the ${r.purpose}. To see its progress: cfha status`,
   RECOVERY_STALLED: (r: { cause: string; phase: string }) =>
     `no progress: ${r.cause === '' ? 'the log has no error' : r.cause}. The server was ${r.phase}`,
+  RECOVERY_TOO_LONG: () => 'the crash recovery of the primary outlasts the monitor, and a standby can take over',
   RECOVERY_REPEATS: (r: { cause: string }) =>
     `recovery keeps crashing: ${r.cause === '' ? 'the log has no error' : r.cause}`,
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>

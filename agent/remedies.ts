@@ -92,6 +92,7 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
     'Nothing: the server is not stopped while its recovery advances. `cfha status` shows the WAL that is left.',
   RECOVERY_STALLED:
     'Repair the cause in the message, then `cfha cleanup NODE`. If the server waits for WAL that no longer exists: `cfha rejoin NODE --clone`.',
+  RECOVERY_TOO_LONG: 'Find the cause of the crash in the log of PostgreSQL. `cfha status` shows how the node returns.',
   RECOVERY_REPEATS: 'Repair the cause in the message, then `cfha cleanup NODE`.',
   PEER_RECOVERING:
     'Nothing: `cfha status` shows the progress. To give up the commits that only that node has: `cfha standby NODE`.',

@@ -18,6 +18,10 @@ function readRestartRequest({ snapshot, call }: RuleArguments): RestartRequest |
   return id === undefined ? undefined : { id, from };
 }
 
+export function isRestartUnderWay(context: RuleArguments): boolean {
+  return readRestartRequest(context)?.from !== undefined;
+}
+
 function hasServerRestarted({ from }: RestartRequest, { snapshot }: RuleArguments): boolean {
   return from !== undefined && from !== `${snapshot.postmaster?.pid ?? stoppedServerPid}`;
 }

@@ -16,6 +16,7 @@ import { setOwnAttribute } from '../attributes.ts';
 import { isPromotionOrdered } from '../election/timeline-record.ts';
 import { finishPromotion, restartBeforePromotion, resumePausedReplay } from '../promote.ts';
 import { banThisNode, electThisNode } from '../promotion-score.ts';
+import { isRestartUnderWay } from '../restart.ts';
 import { restartWithoutArchive } from '../settings/recovery-archive.ts';
 import { finishStandbyStart } from '../start.ts';
 import {
@@ -28,6 +29,7 @@ import {
   readRecoveryRecord,
   recordRecovery,
 } from './progress.ts';
+import { hasReadyStandby } from './ready-standby.ts';
 
 /** Returns the decision of an action. `decideByTable` decides unless a recovery runs or has just ended. */
 export function followRecovery(action: string, context: RuleArguments, decideByTable: () => Decision): Decision {
@@ -71,7 +73,15 @@ function awaitRecovery(awaited: Awaited, context: RuleArguments): Decision {
   if (failure !== undefined) return exit('generic', failure);
   const restart = isTimeUp(context) ? undefined : removeObstacle(awaited, context);
   if (restart !== undefined) return restart;
-  return mayLeaveToNextAction(awaited, context) ? leaveToNextAction(awaited, context) : keepWaiting(awaited, context);
+  if (!mayLeaveToNextAction(awaited, context)) return keepWaiting(awaited, context);
+  if (!prefersFailover(awaited, context)) return leaveToNextAction(awaited, context);
+  return isTimeUp(context) ? exit('generic', { code: 'RECOVERY_TOO_LONG' }) : keepWaiting(awaited, context);
+}
+
+/** A primary that has crashed gets the time of one monitor, if a standby can take over. */
+function prefersFailover({ purpose }: Awaited, context: RuleArguments): boolean {
+  const hasCrashed = purpose === 'restart' && willBePrimary(context) && !isRestartUnderWay(context);
+  return hasCrashed && !context.call.probe && hasReadyStandby(context);
 }
 
 function removeObstacle({ purpose }: Awaited, { snapshot, call }: RuleArguments): Decision | undefined {

@@ -123,6 +123,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   SERVER_ENDED: [{ cause: long }, 'could not receive'],
   RECOVERING: [{ purpose: 'promotion' }, 'cfha status'],
   RECOVERY_STALLED: [{ cause: long, phase: 'replaying WAL' }, 'could not receive'],
+  RECOVERY_TOO_LONG: [{}, 'a standby can take over'],
   RECOVERY_REPEATS: [{ cause: long }, 'could not receive'],
   PEER_RECOVERING: [{ node }, node],
   TABLESPACE_MISSING: [{ directory: path, user }, `install -d -o ${user} -m 700 ${path}`],

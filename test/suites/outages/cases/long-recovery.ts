@@ -106,9 +106,7 @@ async function recoverAfterPowerCut(stage: Stage): Promise<void> {
   });
 }
 
-async function recoverInPlaceThenStall(stage: Stage): Promise<void> {
-  const primary = await untilPrimary(stage);
-  const standby = stage.otherThan(primary);
+async function crashBackend(stage: Stage, primary: string): Promise<void> {
   const postmaster = `$(head -n 1 ${stage.paths.data}/postmaster.pid)`;
   await attach(stage, primary, `${delay('fsync', 700)} -f -p ${postmaster}`);
   await shell(
@@ -116,11 +114,25 @@ async function recoverInPlaceThenStall(stage: Stage): Promise<void> {
     primary,
     `while grep -q 'TracerPid:.0' /proc/${postmaster}/status; do sleep 1; done; kill -KILL $(pgrep -f '^postgres: .*walwriter')`,
   );
+}
+
+async function failOverFromRecovery(stage: Stage): Promise<void> {
+  const primary = await untilPrimary(stage);
+  const standby = stage.otherThan(primary);
+  await crashBackend(stage, primary);
+  await until('the monitor fails', async () => (await countLogged(stage, primary, 'RECOVERY_TOO_LONG')) > 0);
+  await untilSaid(stage, standby, new RegExp(`Writable: +yes.*${standby}`));
+}
+
+async function recoverInPlaceThenStall(stage: Stage): Promise<void> {
+  const primary = await untilPrimary(stage);
+  const standby = stage.otherThan(primary);
+  await stage.must(primary, ['cfha', 'standby', standby, '--yes']);
+  await crashBackend(stage, primary);
   await untilMonitorsContinue(stage, primary);
   await untilSaid(stage, standby, new RegExp(`Writable: +not yet: ${primary} is restarting`));
   await shell(stage, primary, `kill -STOP ${startupPid}`);
   await untilSaid(stage, standby, /no progress: a signal has stopped the startup process/);
-  await untilSaid(stage, standby, new RegExp(`Writable: +yes.*${standby}`));
 }
 
 async function nameCauses(stage: Stage): Promise<void> {
@@ -150,6 +162,11 @@ export const longRecoveryCases: readonly RegionCase[] = [
     play: recoverAfterPowerCut,
   },
   { name: 'recovery: a switchover to a standby with a backlog', level: 'full', play: switchOverWithBacklog },
+  {
+    name: 'recovery: a ready standby replaces a primary that recovers for long',
+    level: 'full',
+    play: failOverFromRecovery,
+  },
   { name: 'recovery: the primary recovers in place until it stalls', level: 'full', play: recoverInPlaceThenStall },
   { name: 'recovery: an end and a failed start have their own causes', level: 'full', play: nameCauses },
 ];

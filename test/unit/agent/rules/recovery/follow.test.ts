@@ -82,7 +82,7 @@ it.each<[string, Action, Snapshot, RegExp]>([
     { ...stopped, lock: true, ...among(aNode('db1'), aNode('db2', promotion, { role: 'Promoted' })) },
     /^await primary/,
   ],
-])('%s', (_, ...[action, snapshot, told]) => expect(tell(action, snapshot)).toMatch(told));
+])('%s', (...[, action, snapshot, told]) => expect(tell(action, snapshot)).toMatch(told));
 
 it('a cleanup does not end a promotion', () => {
   const forgotten = among(aNode('db1', promotion, { role: undefined }));
@@ -99,4 +99,21 @@ it.each([
   expect(
     findRecoveringRival({ snapshot: { ...standby, ...among(aNode('db1', { dataStatus }), last) }, call: aCall() }),
   ).toBe(awaited);
+});
+
+const outlasts = /promoted, RECOVERING$/;
+
+it.each([
+  { name: 'uses the time of one monitor', remainingMs: 10_000, told: /look again$/ },
+  { name: 'then yields to a ready standby', told: /^generic, RECOVERY_TOO_LONG$/ },
+  { name: 'goes on after a requested restart', own: { restart: '1 from 0' }, told: outlasts },
+  { name: 'goes on beside an outdated standby', peer: { dataStatus: 'DISCONNECT' }, told: outlasts },
+  { name: 'goes on beside a locked standby', peer: { obstacle: 'LOGIN_REFUSED: no' }, told: outlasts },
+  { name: 'goes on beside a recovering standby', peer: { recovery: record('start') }, told: outlasts },
+])('a primary that recovers in place $name', ({ own = {}, peer = {}, remainingMs = 1000, told }) => {
+  const nodes = among(
+    aNode('db1', { recovery: record('restart'), ...own }, { role: 'Promoted' }),
+    aNode('db2', { dataStatus: 'STREAMING|ASYNC', ...peer }, { role: 'Unpromoted' }),
+  );
+  expect(tell('monitor', { ...starting, ...advancing, ...nodes, standbySignal: false, remainingMs })).toMatch(told);
 });
