@@ -8,7 +8,6 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { openExpiryFile } from '../../lib/host/storage/expiry-file.ts';
 import { openWriteCounter } from '../../lib/host/storage/write-counter.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
-import { findNode, findPrimaryNode, isStreaming } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { locateMonitorChannel, watcherDirectory } from '../../meta/watcher.ts';
 import { buildPrimaryTarget } from '../commit/primary-target.ts';
@@ -20,7 +19,14 @@ import { watchOwnStorage, type OwnStorage } from './own-storage.ts';
 import { followPrimaryWal } from './primary-wal.ts';
 import { findPrimaryStall } from './problems.ts';
 import { formatReport, publishReportArgv, readStorageReports } from './report.ts';
-import { findNodeToFence, shouldHoldMonitor, type StorageReport, type StorageReports } from './rules.ts';
+import {
+  findNodeToFence,
+  findWatchedPrimary,
+  isPositionCurrent,
+  shouldHoldMonitor,
+  type StorageReport,
+  type StorageReports,
+} from './rules.ts';
 
 type GuardOptions = { readonly resource: string | undefined; readonly limitSeconds: number };
 
@@ -34,7 +40,8 @@ type Guard = WatcherContext & {
   region: Region;
   reports: StorageReports;
   primaryWal: { readonly seconds: number; readonly atMs: number; readonly of?: string; readonly flushed?: unknown };
-  missingBytes: number;
+  /** Undefined until a measurement during the present stall has ended. */
+  missingBytes: StorageReport['missingBytes'];
 };
 
 const testPauseMs = 2000;
@@ -80,7 +87,7 @@ async function guardStorage(given: WatcherContext, { resource, limitSeconds }: G
     region,
     reports: {},
     primaryWal: { seconds: 0, atMs: 0 },
-    missingBytes: 0,
+    missingBytes: undefined,
   };
   const repeat = (task: () => Promise<void>, pauseMs: number): Promise<void> => repeatTask(task, () => pauseMs, guard);
   // These tasks may hang with the disk, so the end of the guard does not wait for them.
@@ -95,7 +102,7 @@ async function guardStorage(given: WatcherContext, { resource, limitSeconds }: G
   await exec({ argv: publishReportArgv(), timeoutMs: 2000 });
 }
 
-function buildOwnReport({ storage, limitSeconds, primaryWal, missingBytes }: Guard): StorageReport {
+function buildOwnReport({ storage, limitSeconds, primaryWal, missingBytes = 0 }: Guard): StorageReport {
   const primaryWalSeconds = monotonicMs() - primaryWal.atMs < maxWalAnswerAgeMs ? primaryWal.seconds : 0;
   return { ...storage.readCondition(), limitSeconds, primaryWalSeconds, missingBytes };
 }
@@ -139,29 +146,27 @@ function createJudge(guard: Guard): () => Promise<void> {
     const reports = await readStorageReports(guard.exec);
     if (Object.keys(reports).length === 0) return;
     guard.reports = reports;
-    const facts = { ...guard.region, reports: listReports(guard) };
+    const facts = {
+      ...guard.region,
+      reports: listReports({ ...guard, missingBytes: guard.missingBytes ?? 'unknown' }),
+    };
     const workingSeconds = guard.storage.readWorkingSeconds();
     const target = findNodeToFence({ ...facts, counting: followReport(facts), workingSeconds });
     if (target !== undefined && isCibFresh) await fence(target, facts.cib);
   };
 }
 
-/** Returns the primary from which this node streams. */
-function findUpstream({ view, node }: Region): string | undefined {
-  return isStreaming(view, findNode(view, node)) ? findPrimaryNode(view)?.name : undefined;
-}
-
 /** Each login that hangs leaves a process on the primary, so the pause after a failure grows. */
 function createWalWatch(guard: Guard): () => Promise<void> {
   let pauseMs = testPauseMs;
   return async () => {
-    if (findUpstream(guard.region) === undefined) return;
-    const upstream = findUpstream((guard.region = await guard.readRegion()));
+    if (findWatchedPrimary(guard.region) === undefined) return;
+    const upstream = findWatchedPrimary((guard.region = await guard.readRegion()));
     if (upstream === undefined) return;
     try {
       const target = await buildPrimaryTarget(readAgentParameters(guard.region.view), guard.user, readOwnFile);
-      for await (const answer of followPrimaryWal(target, guard.signal)) {
-        if (findUpstream(guard.region) !== upstream) return;
+      for await (const answer of followPrimaryWal(target, guard)) {
+        if (findWatchedPrimary(guard.region) !== upstream) return;
         [guard.primaryWal, pauseMs] = [{ ...answer, of: upstream, atMs: monotonicMs() }, testPauseMs];
       }
     } catch (error) {
@@ -177,8 +182,17 @@ function createWalWatch(guard: Guard): () => Promise<void> {
 /** While the primary hangs, measures what its fencing would lose. Its WAL sender may hang too, so the standby may never catch up. */
 async function measureLoss(guard: Guard): Promise<void> {
   const { region, primaryWal } = guard;
-  const isStalled = findPrimaryStall({ view: region.view, reports: listReports(guard) }) !== undefined;
-  if (!isStalled || primaryWal.of === undefined || primaryWal.of !== findUpstream(region)) guard.missingBytes = 0;
-  else if (guard.storage.readCondition().state === 'works')
-    guard.missingBytes = await measureMissingWal(primaryWal.flushed, readAgentParameters(region.view), guard);
+  const facts = { view: region.view, reports: listReports(guard) };
+  if (findPrimaryStall(facts) === undefined || guard.storage.readCondition().state !== 'works') {
+    guard.missingBytes = undefined;
+    return;
+  }
+  const isOfPrimary = primaryWal.of !== undefined && primaryWal.of === findWatchedPrimary(region);
+  let bytes: StorageReport['missingBytes'] = 'unknown';
+  try {
+    if (isOfPrimary && isPositionCurrent(facts, (monotonicMs() - primaryWal.atMs) / 1000))
+      bytes = await measureMissingWal(primaryWal.flushed, readAgentParameters(region.view), guard);
+  } finally {
+    guard.missingBytes = bytes;
+  }
 }

@@ -19,9 +19,11 @@ export function formatReport({
   return [state, seconds, limitSeconds, primaryWalSeconds, escaped, missingBytes].join();
 }
 
+const parseBytes = (text: string): number | 'unknown' => (text === 'unknown' ? text : Number(text));
+
 function parseReport(value: string): StorageReport | undefined {
   const [, word, seconds, limit, wal, escaped = '', missing = '0'] =
-    /^(\w+),(\d+),(\d+),(\d+),([^,]*)(?:,(\d+))?/.exec(value) ?? [];
+    /^(\w+),(\d+),(\d+),(\d+),([^,]*)(?:,(\d+|unknown))?/.exec(value) ?? [];
   const state = storageStates.find((one) => one === word);
   const detail = cleanLine(new URLSearchParams(`=${escaped}`).get('') ?? '', 300);
   return (
@@ -31,7 +33,7 @@ function parseReport(value: string): StorageReport | undefined {
       limitSeconds: Number(limit),
       primaryWalSeconds: Number(wal),
       detail,
-      missingBytes: Number(missing),
+      missingBytes: parseBytes(missing),
     }
   );
 }

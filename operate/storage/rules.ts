@@ -9,7 +9,7 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
-import { isSynchronousStatus } from '../../meta/attributes.ts';
+import { isSynchronousStatus, preventsPromotion } from '../../meta/attributes.ts';
 
 /**
  * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has returned an error.
@@ -30,8 +30,8 @@ export type StorageReport = StorageCondition & {
   readonly limitSeconds: number;
   /** How long the primary has flushed none of its waiting WAL, as this standby sees it; otherwise 0. */
   readonly primaryWalSeconds: number;
-  /** How much of the WAL that a stalled primary has flushed this standby is known to lack. */
-  readonly missingBytes?: number;
+  /** How much of the WAL that a stalled primary has flushed this standby lacks; 0 until it has noticed a stall. */
+  readonly missingBytes?: number | 'unknown';
 };
 
 export type StorageReports = Readonly<Record<string, StorageReport>>;
@@ -49,7 +49,7 @@ export function findReport(reports: StorageReports, node: NodeView | undefined):
   return node?.online === true ? findValueForNode(reports, node.name) : undefined;
 }
 
-function isUnmanaged({ maintenance, meta }: View, { attributes }: NodeView): boolean {
+export function isUnmanaged({ maintenance, meta }: View, { attributes }: NodeView): boolean {
   return (
     maintenance || isTrue(meta['maintenance']) || !isTrue(meta['is-managed'], true) || isTrue(attributes['maintenance'])
   );
@@ -68,8 +68,8 @@ function isCurrentStandby(view: View, node: NodeView): boolean {
     node.pendingOperation !== undefined,
     (node.attributes['shutdown'] ?? '0') !== '0',
     isUnmanaged(view, node),
-    getAttribute(view, node, 'obstacle') !== undefined,
-    view.bans.some((ban) => ban.avoids && findNode(view, ban.node ?? '') === node),
+    preventsPromotion(getAttribute(view, node, 'obstacle')),
+    view.bans.some((ban) => ban.avoids && ban.isAdvisory !== true && findNode(view, ban.node ?? '') === node),
   ];
   return !objections.includes(true);
 }
@@ -80,7 +80,22 @@ const defaultMaxLossBytes = 16 * 1024 ** 2;
 function canTakeOver({ parameters }: View, report: StorageReport | undefined): boolean {
   if (report?.state !== 'works') return false;
   const limit = Number(parameters['maximum_lag_on_failover']) || defaultMaxLossBytes;
-  return parameters['rep_mode'] === 'sync' || (report.missingBytes ?? 0) <= limit;
+  const { missingBytes = 0 } = report;
+  return parameters['rep_mode'] === 'sync' || (missingBytes !== 'unknown' && missingBytes <= limit);
+}
+
+/** Returns true if a position of the primary of this age shows what its fencing would lose: it is from the start of the stall, or later. */
+export function isPositionCurrent({ view, reports }: StorageFacts, ageSeconds: number): boolean {
+  const report = findReport(reports, findPrimaryNode(view));
+  // The position, the test write and the report each come at an interval.
+  return ageSeconds <= (report?.state === 'stalled' ? report.seconds : 0) + 2 * noticeSeconds;
+}
+
+/** Returns the primary on which this node keeps a session. There is none during maintenance, which that session could block. */
+export function findWatchedPrimary({ view, node }: Pick<Evidence, 'view' | 'node'>): string | undefined {
+  const primary = findPrimaryNode(view);
+  if (primary === undefined || isUnmanaged(view, primary)) return undefined;
+  return isStreaming(view, findNode(view, node)) ? primary.name : undefined;
 }
 
 /** Returns the current standbys whose storage works; none if they are too few for an election with `synchronous_standbys`. */
@@ -88,9 +103,13 @@ export function listSuccessors({ view, reports }: StorageFacts): readonly NodeVi
   const able = view.nodes.filter(
     (node) => isCurrentStandby(view, node) && canTakeOver(view, findReport(reports, node)),
   );
+  return canElect(view, able) ? able : [];
+}
+
+function canElect(view: View, standbys: readonly NodeView[]): boolean {
   const confirmations = Number(view.parameters['synchronous_standbys'] ?? 0);
   const voters = view.nodes.filter((node) => isSynchronous(view, node)).length;
-  return confirmations > 0 && able.length <= voters - confirmations ? [] : able;
+  return standbys.length > 0 && (confirmations === 0 || standbys.length > voters - confirmations);
 }
 
 /** Returns why a fencing of the primary would not lead to a failover; undefined if it would. */
@@ -115,10 +134,13 @@ export type Evidence = StorageFacts & {
 };
 
 /** Returns for how long the primary's storage is proven to have made no progress. */
-function measureStall({ reports, counting }: Evidence, primary: NodeView, own: StorageReport): number {
+function measureStall({ view, reports, counting }: Evidence, primary: NodeView, own: StorageReport): number {
   const report = findReport(reports, primary);
+  // Pacemaker counts a fencing by watchdog as done after a time (remote_op_watchdog_done in fenced_remote.c). A member with quorum resets
+  // only if its own Pacemaker still works, and the sign of that is a report that counts on.
+  const unreportedSeconds = view.fenceSetup.watchdog ? 0 : own.primaryWalSeconds;
   // A guard that reports knows better than the WAL, because it also counts the other writes of a slow disk.
-  if (report === undefined || counting[primary.name] === undefined) return own.primaryWalSeconds;
+  if (report === undefined || counting[primary.name] === undefined) return unreportedSeconds;
   return report.state === 'stalled' && counting[primary.name] === 'now' ? report.seconds : 0;
 }
 
@@ -167,13 +189,24 @@ export function findNodeToFence(evidence: Evidence): string | undefined {
 /**
  * Returns true if this node's monitor must report an unchanged role. A failed monitor would start a stop on the disk that hangs, and a
  * failover even if all disks hang. The monitor keeps its timeout where only that can end an outage: on a standby that an election waits
- * for, and on a primary whose current standbys have no guard to fence it.
+ * for, and on a primary whose current standbys have no guard that can decide on its fencing.
  */
 export function shouldHoldMonitor({ view, reports }: StorageFacts, node: string): boolean {
   const [primary, own] = [findPrimaryNode(view), findNode(view, node)];
   const report = findReport(reports, own);
   if (report?.state !== 'stalled' || report.seconds < holdSeconds || primary === undefined) return false;
+  return own !== primary || !needsMonitorTimeout({ view, reports });
+}
+
+function needsMonitorTimeout({ view, reports }: StorageFacts): boolean {
   const standbys = view.nodes.filter((one) => isCurrentStandby(view, one));
-  const isGuarded = (one: NodeView): boolean => (findReport(reports, one)?.limitSeconds ?? 0) > 0;
-  return own !== primary || standbys.length === 0 || standbys.some(isGuarded);
+  const measured = standbys.filter((one) => isConclusive(view, findReport(reports, one)));
+  const isGuarded = measured.some((one) => (findReport(reports, one)?.limitSeconds ?? 0) > 0);
+  return canElect(view, standbys) && !(isGuarded && canElect(view, measured));
+}
+
+/** Returns true if a standby's report shows either that it can take over, or that it cannot. */
+function isConclusive({ parameters }: View, report: StorageReport | undefined): boolean {
+  if (report === undefined || report.state === 'failed' || report.state === 'idle') return false;
+  return report.state !== 'works' || parameters['rep_mode'] === 'sync' || report.missingBytes !== 'unknown';
 }

@@ -65,6 +65,8 @@ export type Constraint = {
   readonly node: string | undefined;
   /** True if a negative score keeps the resource or its promotion away from a node; false for a preference. */
   readonly avoids: boolean;
+  /** Set if the constraint avoids the node by a finite score, which other scores may outweigh. */
+  readonly isAdvisory?: true;
   /** True if the resource must not run on the node at all; false for a preference, or if only the promotion is forbidden. */
   readonly bans: boolean;
 };
@@ -265,12 +267,15 @@ function listLocationConstraints(constraints: Element | undefined, clone: string
   return locations.map((one) => {
     const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');
     const { id = '', node = named?.attributes['value'] } = one.attributes;
-    return { id, node, avoids: hasNegativeScore(one), bans: isBanForAllRoles(one) };
+    return { id, node, ...readAvoidance(one), bans: isBanForAllRoles(one) };
   });
 }
 
-function hasNegativeScore(location: Element): boolean {
-  return [location, ...descendants(location, 'rule')].some((one) => (parseScore(one.attributes['score']) ?? 0) < 0);
+function readAvoidance(location: Element): Pick<Constraint, 'avoids' | 'isAdvisory'> {
+  const scores = [location, ...descendants(location, 'rule')].map((one) => parseScore(one.attributes['score']) ?? 0);
+  const least = Math.min(...scores);
+  // Pacemaker's INFINITY is a million.
+  return least < 0 && least > -1_000_000 ? { avoids: true, isAdvisory: true } : { avoids: least < 0 };
 }
 
 /** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */

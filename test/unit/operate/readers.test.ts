@@ -99,6 +99,7 @@ describe('the region in a CIB', () => {
 
   it.each([
     ['node="db1" score="50"/>', { avoids: false, bans: false }],
+    ['node="db1" role="Promoted" score="-50"/>', { avoids: true, isAdvisory: true }],
     ['node="db1" score="-INFINITY"/>', { avoids: true, bans: true }],
     ['node="db1" role="Promoted" score="-INFINITY"/>', { avoids: true, bans: false }],
     ['><rule id="r" score="50"/><rule id="s" role="Promoted" score="-INFINITY"/></rsc_location>', { avoids: true }],

@@ -15,6 +15,8 @@ type Scene = Readonly<{ stage: Stage; primary: string; standby: string }>;
 /** The length of a fault that must not cause a failover: well beyond the limit of 30 s. */
 const beyondLimitMs = 45_000;
 
+const guardSessionsSql = "select count(*) from pg_stat_activity where application_name = 'cfha storage guard'";
+
 const diskOf = ({ testbed }: Stage, node: string) => dataDiskOf(testbed, node);
 
 const countFencings = ({ testbed }: Stage): number =>
@@ -82,11 +84,7 @@ async function freezePrimary(scene: Scene): Promise<void> {
 /** As if the system disk hung too: no process of cfha on the primary does anything. */
 async function freezeSilentPrimary(scene: Scene): Promise<void> {
   const { stage, primary, standby } = scene;
-  await untilAnswer(
-    scene,
-    [primary, "select count(*) from pg_stat_activity where application_name = 'cfha storage guard'"],
-    '1',
-  );
+  await untilAnswer(scene, [primary, guardSessionsSql], '1');
   await expectReplacement(scene, async () => {
     await shell(stage, primary, 'systemctl kill --signal=STOP cfha-watcher');
     await diskOf(stage, primary).freeze();
@@ -157,6 +155,7 @@ async function whileFrozen(stage: Stage, node: string, work: () => Promise<unkno
 
 async function freezeDuringPause({ stage, primary, standby }: Scene): Promise<void> {
   await shell(stage, primary, 'cfha pause --for 30m --why test --yes');
+  await untilAnswer({ stage, primary, standby }, [primary, guardSessionsSql], '0');
   await whileFrozen(stage, primary, () =>
     Promise.all([untilAllSay(stage, /^To do: +repair .* paused/m), sleep(beyondLimitMs)]),
   );
@@ -189,6 +188,7 @@ async function freezeUndroppedStandby({ stage, primary, standby }: Scene): Promi
 }
 
 async function freezeFarAhead({ stage, primary, standby }: Scene): Promise<void> {
+  await untilAnswer({ stage, primary, standby }, [primary, guardSessionsSql], '1');
   await configure(stage, standby, 'set wal_receiver_timeout = 0');
   const sender = (
     await sql(stage, primary, `select pid from pg_stat_replication where application_name = '${standby}'`)

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { findNfsWrittenBytes, formatDeviceNumbers } from '../../../../lib/host/storage/write-counter.ts';
 import { watchOwnStorage } from '../../../../operate/storage/own-storage.ts';
-import { createStallTimer } from '../../../../operate/storage/primary-wal.ts';
+import { createStallTimer, doesCommitWait } from '../../../../operate/storage/primary-wal.ts';
 
 describe('the test of a node’s storage', () => {
   let data: string;
@@ -61,8 +61,8 @@ describe('the test of a node’s storage', () => {
 });
 
 it.each([
-  ['hangs', { waits: true, hangs: true, step: 0 }, [0, 0, 20, 30]],
-  ['hangs, and admits no commit', { waits: true, hangs: false, step: 0 }, [0, 0, 0, 30]],
+  ['hangs', { waits: true, hangs: true, step: 0 }, [0, 0, 14, 24]],
+  ['has unflushed WAL, and admits no commit', { waits: true, hangs: false, step: 0 }, [0, 0, 0, 0, 0, 0]],
   ['is slow', { waits: true, hangs: true, step: 1 }, [0, 0, 0, 0]],
   ['is idle, or waits for a standby', { waits: false, hangs: true, step: 0 }, [0, 0, 0, 0]],
 ])('times the WAL of a primary that %s', async (_, { waits, hangs, step }, wanted) => {
@@ -73,6 +73,31 @@ it.each([
   );
   while (seen.length < wanted.length) seen.push(await measure({ flushed: seen.length * step, waits }));
   expect(seen).toEqual(wanted);
+});
+
+it('repeats a commit that proves nothing, and counts from the one that waits', async () => {
+  let [nowMs, seconds] = [0, 0];
+  const tried: number[] = [];
+  const measure = createStallTimer(
+    () => Promise.resolve(tried.push(nowMs / 1000) === 5),
+    () => nowMs,
+  );
+  for (; nowMs <= 66_000; nowMs += 2000) seconds = await measure({ flushed: 1, waits: true });
+  expect([tried, seconds]).toEqual([[4, 8, 16, 32, 64], 6]);
+});
+
+it.each([
+  ['commit', 'Query read timeout', true],
+  ['commit', 'Connection terminated unexpectedly', false],
+  ['login', 'timeout expired', false],
+])('takes a %s that ends with "%s" as a proof: %s', async (step, message, isProof) => {
+  const fail = () => Promise.reject(new Error(message));
+  const session = { query: fail, end: () => undefined, destroy: () => undefined };
+  const logged: string[] = [];
+  expect(
+    await doesCommitWait(step === 'login' ? fail : () => Promise.resolve(session), (line) => logged.push(line)),
+  ).toBe(isProof);
+  expect(logged).toHaveLength(isProof ? 0 : 1);
 });
 
 it('finds the kernel’s counts of writes', () => {

@@ -7,6 +7,8 @@ import { findPrimaryStall } from '../../../../operate/storage/problems.ts';
 import { formatReport, readStorageReports } from '../../../../operate/storage/report.ts';
 import {
   findNodeToFence,
+  findWatchedPrimary,
+  isPositionCurrent,
   shouldHoldMonitor,
   type Evidence,
   type StorageReport,
@@ -23,6 +25,10 @@ const evidence: Evidence = {
 };
 const inRegion = (changes: Partial<View>) => ({ view: aView(changes) });
 const withStandby = (changes: Partial<NodeView>) => inRegion({ nodes: [primary('db1'), standby('db2', changes)] });
+const withObstacle = (code: string) =>
+  withStandby({ attributes: { ...standby('db2').attributes, 'pg-obstacle': `${code}: why` } });
+const withWatchdog = inRegion({ fenceSetup: { ...aView().fenceSetup, watchdog: true } });
+const unknownLoss = { reports: { db1: stalled(99), db2: { ...works, missingBytes: 'unknown' } } } as const;
 const voter = (name: string) => standby(name, { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
 const quorum = inRegion({
   parameters: { rep_mode: 'sync', synchronous_standbys: '1' },
@@ -32,6 +38,15 @@ const quorum = inRegion({
 describe('a primary whose storage hangs', () => {
   it.each<[string, Partial<Evidence>]>([
     ['at the limit', {}],
+    ['by its report, with a watchdog', withWatchdog],
+    ['for a standby whose replay is paused', withObstacle('REPLAY_PAUSED')],
+    ['for a standby with lower limits', withObstacle('LIMITS_BELOW')],
+    ['for a full standby', withObstacle('FULL')],
+    [
+      'for a less preferred standby',
+      inRegion({ bans: [{ id: 'x', node: 'db2', avoids: true, isAdvisory: true, bans: false }] }),
+    ],
+    ['for synchronous standbys, whatever their lag', { ...quorum, reports: { ...unknownLoss.reports, db3: works } }],
     [
       'during a demotion',
       inRegion({ nodes: [primary('db1', { pendingOperation: 'demote', monitored: false }), standby('db2')] }),
@@ -45,6 +60,9 @@ describe('a primary whose storage hangs', () => {
     ['without a limit', { reports: { db1: stalled(99), db2: { ...works, limitSeconds: 0 } } }],
     ['while other writes complete', { reports: { db1: { ...stalled(99), state: 'slow' }, db2: seesWal } }],
     ['if that would lose much WAL', { reports: { db1: stalled(99), db2: { ...works, missingBytes: 2 ** 25 } } }],
+    ['if the loss is unknown', unknownLoss],
+    ['for a locked standby', withObstacle('LOGIN_REFUSED')],
+    ['by its WAL alone, with a watchdog', { ...withWatchdog, reports: { db1: works, db2: seesWal }, counting: {} }],
     ['on an old report', { counting: {} }],
     ['between two reports', { counting: { db1: 'recently' } }],
     ['if both hang', { reports: { db1: stalled(99), db2: stalled(4) } }],
@@ -87,11 +105,37 @@ it.each([
   expect(['db1', 'db2'].map((node) => shouldHoldMonitor({ view: aView(), reports }, node))).toEqual(held),
 );
 
-it('reads a report with any path, and no withdrawn one', async () => {
-  const report = { ...stalled(7), detail: '/srv/"a, b" & ü%', missingBytes: 5 };
-  const stdout = `name="x" host="db1" value="${formatReport(report)}"\nname="x" host="db2" value="withdrawn"\n`;
-  expect(await readStorageReports(() => Promise.resolve({ code: 0, stdout, stderr: '' }))).toEqual({ db1: report });
+it.each<[Partial<StorageReport>, boolean]>([
+  [{}, true],
+  [{ missingBytes: 2 ** 30 }, true],
+  [{ missingBytes: 'unknown' }, false],
+  [{ state: 'failed' }, false],
+  [{ state: 'idle' }, false],
+])('beside a standby that reports %j, holds the monitor: %s', (changes, isHeld) =>
+  expect(
+    shouldHoldMonitor({ view: aView(), reports: { db1: stalled(99), db2: { ...works, ...changes } } }, 'db1'),
+  ).toBe(isHeld),
+);
+
+it('does not hold the monitor if the election needs a voter without a guard', () =>
+  expect(shouldHoldMonitor({ ...evidence, ...quorum }, 'db1')).toBe(false));
+
+it('measures no loss by a position from before the stall', () =>
+  expect([2, 32, 60].map((age) => isPositionCurrent(evidence, age))).toEqual([true, true, false]));
+
+it('keeps no session on the primary during maintenance', () => {
+  expect(findWatchedPrimary(evidence)).toBe('db1');
+  expect(findWatchedPrimary({ ...evidence, ...inRegion({ maintenance: true }) })).toBeUndefined();
 });
+
+it.each([5, 'unknown'] as const)(
+  'reads a report with any path and the loss %s, and no withdrawn one',
+  async (missingBytes) => {
+    const report = { ...stalled(7), detail: '/srv/"a, b" & ü%', missingBytes };
+    const stdout = `name="x" host="db1" value="${formatReport(report)}"\nname="x" host="db2" value="withdrawn"\n`;
+    expect(await readStorageReports(() => Promise.resolve({ code: 0, stdout, stderr: '' }))).toEqual({ db1: report });
+  },
+);
 
 it.each<[CommitResult, number, RegExp]>([
   [{ outcome: 'committed', readOnly: [] }, 0, /^yes/],
