@@ -19,7 +19,8 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
         .option('report-only', {
           type: 'boolean',
           default: false,
-          describe: 'Kill no frozen server, and fence no node before Pacemaker does',
+          describe:
+            'Kill no frozen server, and skip no fencing delay. The guards against suspended machines still act, and so does a given --storage-limit',
         })
         .option('power-on', {
           type: 'boolean',

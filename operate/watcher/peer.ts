@@ -1,6 +1,7 @@
 // Fences the primary's node without priority-fencing-delay if that node is powered off. That delay only decides which node wins when two
 // nodes try to fence each other. A node without power cannot fence, so the delay is needless. Pacemaker merges its own fencing request with
 // the watcher's request. Also keeps a suspended machine from passing as fenced. See docs/decisions/0029.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
@@ -8,24 +9,19 @@ import { followLines } from '../../lib/host/processes/long-running.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
 import { watcherDirectory, watcherName } from '../../meta/watcher.ts';
-import { findNode, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { listPowerQueries, queryPower, type PowerAnswer, type PowerQuery } from '../fencing/power-query.ts';
 import { fenceIfSurvived } from '../fencing/survivor.ts';
 import { endSuspension, hidesSuspension } from '../fencing/suspended-machine.ts';
+import { createLossQueue } from './loss-queue.ts';
 import { hasRecentFencing, listPowerOffProofQueries } from './power-proof.ts';
 import type { WatcherContext } from './region.ts';
-import { findFenceablePrimary, parseLinkChange, type LocalView } from './rules.ts';
+import { findFenceablePrimary, findLostPrimary, parseLinkChange, type LocalView } from './rules.ts';
 
 /**
  * The value of `stonith_admin --tolerance`. If Pacemaker has fenced the node within this time, stonith_admin does not fence it again,
  * because the node is booting already.
  */
 const toleranceSeconds = 10;
-/**
- * After a fence device has refused a query, the watcher sends no power query for this time. Frequent logins with a wrong password would lock
- * the account on the device.
- */
-const retryMs = 600_000;
 /** The limit for ending a suspension. A vCenter permits many sessions, so a long query does not hinder Pacemaker. */
 const suspensionSeconds = 60;
 
@@ -39,16 +35,16 @@ export async function watchPeer(context: WatcherContext, skipsDelay: boolean): P
   // ID than Corosync, so no line would appear.
   const argv = ['journalctl', '--follow', '--merge', '--lines=0', '--output=cat', '--unit=corosync.service'] as const;
   const lostSince = new Map<string, number>();
-  let dueMs = 0;
   const report = (error: unknown): void => context.log(`the state of another node is unknown: ${String(error)}`);
+  const enqueue = createLossQueue({
+    examine: (id) => examineLostNode(context, { id, skipsDelay, isStillLost: () => lostSince.has(id) }),
+    pause: (ms) => sleep(ms, undefined, { ref: false }),
+    report,
+  });
   const handlers = {
     lost: (id: string): void => {
       lostSince.set(id, timeOfDayMs());
-      if (monotonicMs() < dueMs) return;
-      dueMs = Infinity;
-      void examineLostNode(context, { id, skipsDelay, isStillLost: () => lostSince.has(id) })
-        .catch(report)
-        .then((answers) => (dueMs = answers?.some(isRefusal) === false ? 0 : monotonicMs() + retryMs));
+      void enqueue(id);
     },
     back: (id: string): void => {
       const lostMs = lostSince.get(id);
@@ -62,10 +58,6 @@ export async function watchPeer(context: WatcherContext, skipsDelay: boolean): P
   }
 }
 
-/** A query that has not reached the device, as during a short cut of this node's network, locks no account. */
-const isRefusal = ({ problem }: PowerAnswer): boolean =>
-  problem !== undefined && !/timed out|unreachable|no route/i.test(problem);
-
 /** Ignores the error that the cluster does not answer. Corosync also logs a lost link when it starts, before Pacemaker answers. */
 function ignoreUnavailableCluster(error: unknown): undefined {
   if (!(error instanceof OperationalError)) throw error;
@@ -78,22 +70,22 @@ type Loss = { readonly id: string; readonly skipsDelay: boolean; readonly isStil
 /** Returns the answers of the fence devices that were asked. */
 async function examineLostNode(context: WatcherContext, loss: Loss): Promise<readonly PowerAnswer[]> {
   const region = await context.readRegion().catch(ignoreUnavailableCluster);
-  if (region === undefined) return [];
+  if (region === undefined || !loss.isStillLost()) return [];
   const target = loss.skipsDelay ? findFenceablePrimary(region) : undefined;
   const queries = target === undefined ? [] : listPowerOffProofQueries(region.cib, target);
   if (target !== undefined && queries.length > 0) return fenceIfPoweredOff(context, { target, queries }, loss);
   const answers = await Promise.all(listSuspensionQueries(region, loss).map((query) => ask(query, context)));
-  for (const { problem } of answers)
-    if (problem !== undefined) context.log(`the primary's machine might be suspended: ${problem}`);
+  for (const problem of answers.flatMap((answer) => answer.problem ?? []))
+    context.log(`the primary's machine might be suspended: ${problem}`);
   return answers;
 }
 
 function listSuspensionQueries({ view, node }: LocalView, { id }: Loss): readonly PowerQuery[] {
-  const primary = findPrimaryNode(view);
-  if (primary?.corosyncId !== id || primary === findNode(view, node) || view.maintenance || !view.stonith) return [];
+  const primary = findLostPrimary({ view, node }, id);
+  if (primary === undefined) return [];
   return listPowerQueries(
     view.fenceSetup.devices.filter((device) => hidesSuspension(device) && !device.disabled),
-    [primary.name],
+    [primary],
   );
 }
 

@@ -2,6 +2,7 @@
 // the same node, some seconds later.
 import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue, parseScore } from '../../lib/pacemaker/cib/values.ts';
+import { isUnmanaged } from '../storage/rules.ts';
 
 /** The state of the region, and the name of this node in it. */
 export type LocalView = { readonly view: View; readonly node: string };
@@ -44,8 +45,15 @@ export function findReasonNotToReport(local: LocalView): string | undefined {
 export function findFenceablePrimary({ view, node }: LocalView): string | undefined {
   const target = findPrimaryNode(view)?.name;
   if (target === undefined || findNode(view, target) === findNode(view, node)) return undefined;
-  const isFenceable = view.nodes.length === 2 && view.stonith;
+  const isFenceable = view.nodes.length === 2 && view.stonith && view.quorate;
   return isFenceable && findUnmanagedReason({ view, node: target }) === undefined ? target : undefined;
+}
+
+/** Returns the primary if it is the other node with this Corosync id, and if this node may switch its suspended machine off. */
+export function findLostPrimary({ view, node }: LocalView, id: string): string | undefined {
+  const primary = findPrimaryNode(view);
+  if (primary?.corosyncId !== id || primary === findNode(view, node)) return undefined;
+  return view.quorate && view.stonith && !isUnmanaged(view, primary) ? primary.name : undefined;
 }
 
 /** Returns what a line of Corosync's log reports about the other node; undefined for all other lines. */

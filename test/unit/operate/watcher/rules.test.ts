@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import {
   findFenceablePrimary,
+  findLostPrimary,
   findReasonNotToReport,
   findReasonNotToAct,
   parseLinkChange,
@@ -86,3 +87,16 @@ it.each([
 ])('the line "%s" of Corosync reports: %s', (line, change) => {
   expect(parseLinkChange(line)).toBe(change);
 });
+
+it.each<[Partial<NodeView>, Partial<View>, string | undefined]>([
+  [{}, {}, 'db1'],
+  [{ corosyncId: '3' }, {}, undefined],
+  [{ attributes: { maintenance: 'true' } }, {}, undefined],
+  [{}, { quorate: false }, undefined],
+  [{}, { meta: { 'is-managed': 'false' } }, undefined],
+])('with the primary %j in the region %j, ends the suspension of %s', (primary, more, target) =>
+  expect(findLostPrimary({ view: buildView({ corosyncId: '1', ...primary }, more), node: 'DB2' }, '1')).toBe(target),
+);
+
+it('skips no delay without quorum', () =>
+  expect(findFenceablePrimary({ view: buildView({}, { quorate: false }), node: 'DB2' })).toBeUndefined());
