@@ -28,6 +28,7 @@ import { confinedData, locateRestoredData, type RecoveryPlan } from './plan.ts';
 import { estimateRelations, restoredServerPort } from './settings.ts';
 import type { PrivateTablespaces } from './tablespaces.ts';
 import { openWalFeed, type WalRequests } from './wal-feed.ts';
+import { isTrueSetting } from '../../lib/postgres/settings/config-text.ts';
 
 /** A backup that was copied into the work directory, and what its recovery has learnt. */
 export type RestoredData = {
@@ -78,7 +79,7 @@ async function deriveSettings(job: Job, restored: RestoredData): Promise<ServerS
   return {
     ...deriveSecondServerSettings(facts),
     // The WAL may turn this setting on. With `off`, the end of the recovery would then erase the commit timestamps.
-    ...(/^(on|t|y|1)/i.test(facts.configured['track_commit_timestamp'] ?? '') ? { track_commit_timestamp: 'on' } : {}),
+    ...(isTrueSetting(facts.configured['track_commit_timestamp']) ? { track_commit_timestamp: 'on' } : {}),
     ...(facts.major < 17 ? {} : { event_triggers: 'off' }), // a login trigger would change the data
     ...(['trial', 'temporary'].includes(restored.plan.purpose) ? { fsync: 'off' } : {}),
   };

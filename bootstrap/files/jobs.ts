@@ -10,6 +10,7 @@ import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
+import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 
 /**
  * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.
@@ -30,8 +31,6 @@ export const jobs = [
 export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): boolean {
   return key === 'watcher' ? spec.cluster.watcher : spec[key] !== undefined;
 }
-
-export const unitFilePath = (name: string): string => `/etc/systemd/system/${name}`;
 
 /**
  * The paths of all unit files and settings files that bootstrap can write for the jobs. Bootstrap removes such a file if the region file

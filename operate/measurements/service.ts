@@ -8,7 +8,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import { notifyWatchdog } from '../../lib/host/processes/systemd.ts';
+import { notifyWatchdog, unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
@@ -20,7 +20,7 @@ import { createRegionReader } from '../watcher/region.ts';
 import { createMeasurers } from './measurers.ts';
 import { publishMeasurements } from './publisher.ts';
 
-const locateUnit = (name: string): string => `/etc/systemd/system/${name}.service`;
+const watcherUnitFile = unitFilePath(`${watcherName}.service`);
 
 /** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher runs. */
 export async function runMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1 | 3> {
@@ -60,7 +60,7 @@ function formatUnit(executable: string, resource: string): string {
 Description=cfha measurements, which show whether a failover to this node works
 After=pacemaker.service
 StartLimitIntervalSec=0
-ConditionPathExists=!${locateUnit(watcherName)}
+ConditionPathExists=!${watcherUnitFile}
 ConditionFileIsExecutable=${executable}
 
 [Service]
@@ -85,13 +85,17 @@ async function writeUnit(resource: string | undefined, exec: Exec): Promise<void
   if (!/^[\w/.+-]+$/.test(executable) || !isRootControlledFile(executable))
     throw new OperationalError(`a service of root must not run ${executable}; install the package of cfha first`);
   const view = await readRegion(exec, resource);
-  replaceFile(locateUnit(measurerName), formatUnit(executable, view.resource), { uid: 0, gid: 0, mode: 0o644 });
+  replaceFile(unitFilePath(`${measurerName}.service`), formatUnit(executable, view.resource), {
+    uid: 0,
+    gid: 0,
+    mode: 0o644,
+  });
 }
 
 /** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
 export async function installMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
   const exec = createSpawnExec();
-  const name = exists(locateUnit(watcherName)) ? watcherName : measurerName;
+  const name = exists(watcherUnitFile) ? watcherName : measurerName;
   try {
     if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
     if (name === measurerName) await writeUnit(resource, exec);

@@ -2,10 +2,11 @@
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
-import { isJobWanted, jobFilePaths, jobs, unitFilePath } from '../../files/jobs.ts';
+import { isJobWanted, jobFilePaths, jobs } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
 
 export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);

@@ -3,11 +3,11 @@
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
+import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
 /** A check of one setting's value. `expected`: the text of the problem if `fits` returns false. */
 type SettingRule = { readonly fits: (value: string) => boolean; readonly expected: string };
 
-const isTrueSetting = (value: string): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);
 // A value that is not a number passes here, because PostgreSQL itself refuses it.
 const isAtLeast = (least: number) => (value: string) => (parseIntegerSetting(value) ?? least) >= least;
 

@@ -34,7 +34,8 @@ export function withRegularFile<T>(file: string, read: (handle: number, found: S
   }
 }
 
-function readOrUndefined<T>(read: () => T): T | undefined {
+/** Returns undefined if a system call fails, as it does when a file or a process has just gone. */
+export function readOrUndefined<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {

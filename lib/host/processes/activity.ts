@@ -1,6 +1,7 @@
 // Reads what a process is doing. Only /proc is read, so a disk that hangs delays nothing. proc_pid_io(5), proc_pid_status(5).
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import { readOrUndefined, type Process } from './processes.ts';
+import type { Process } from './processes.ts';
+import { readOrUndefined } from '../files/bounded-read.ts';
 
 export type ProcessActivity = {
   readonly pid: number;

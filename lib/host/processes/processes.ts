@@ -1,6 +1,7 @@
 // Finds processes of this host in /proc, and sends signals to them. https://man7.org/linux/man-pages/man5/proc.5.html
 import { existsSync, readFileSync, readdirSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
+import { readOrUndefined } from '../files/bounded-read.ts';
 
 /** A process of this host. `startTicks`: the start time in clock ticks since boot, which distinguishes two processes with the same pid. */
 export type Process = { readonly pid: number; readonly startTicks: string; readonly parent: number };
@@ -212,15 +213,6 @@ export function listStderrWriters(readers: readonly Process[], uid: number | und
 /** Sends a signal to a process. Does nothing if the process has ended, even if a later process has the same pid. */
 export function sendSignal(target: Process, name: NodeJS.Signals): void {
   if (isAlive(target)) readOrUndefined(() => process.kill(target.pid, name));
-}
-
-/** Returns undefined if a system call fails, because a process may end between two calls. */
-export function readOrUndefined<T>(look: () => T): T | undefined {
-  try {
-    return look();
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns the arguments with which a process was started; none if they cannot be read. */

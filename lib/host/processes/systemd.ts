@@ -68,3 +68,5 @@ export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
     ...argv,
   ];
 }
+
+export const unitFilePath = (name: string): string => `/etc/systemd/system/${name}`;

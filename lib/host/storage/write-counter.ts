@@ -3,6 +3,7 @@
 import { openSync, readFileSync, readSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readText, realPath } from '../files/disk.ts';
+import { decodeMountText, parseMountTable } from './mount-table.ts';
 
 /** Returns a text that changes with each completed write; undefined if the kernel does not count for this device. */
 export type WriteCounter = (device: bigint) => string | undefined;
@@ -12,11 +13,12 @@ export function openWriteCounter(): WriteCounter {
   const mountStats = openSync('/proc/self/mountstats', 'r');
   return (device) => {
     const numbers = formatDeviceNumbers(device);
-    const { path, source } = findMount(readFileSync('/proc/self/mountinfo', 'utf8'), numbers);
+    const mounts = parseMountTable(readFileSync('/proc/self/mountinfo', 'utf8'));
+    const { point, source } = mounts.find((one) => one.device === numbers) ?? { point: '', source: '' };
     // Btrfs has numbers of its own, but names its disk as the source.
     const disk = source.startsWith('/dev/') ? basename(realPath(source)) : 'none';
     const stat = readText(`/sys/dev/block/${numbers}/stat`) ?? readText(`/sys/class/block/${disk}/stat`);
-    return stat === undefined ? findNfsWrittenBytes(readFromStart(mountStats), path) : stat.trim().split(/\s+/)[4];
+    return stat === undefined ? findNfsWrittenBytes(readFromStart(mountStats), point) : stat.trim().split(/\s+/)[4];
   };
 }
 
@@ -25,15 +27,11 @@ export function formatDeviceNumbers(device: bigint): string {
   return [(device >> 8n) & 0xfffn, (device & 0xffn) | ((device >> 12n) & 0xfff00n)].join(':');
 }
 
-function findMount(mountInfo: string, numbers: string): { readonly path: string; readonly source: string } {
-  const [, path = '', source = ''] =
-    new RegExp(`^\\d+ \\d+ ${numbers} \\S+ (\\S+) .* - \\S+ (\\S+)`, 'm').exec(mountInfo) ?? [];
-  return { path, source };
-}
-
 /** Returns the bytes whose writing the server of an NFS mount has confirmed. */
 export function findNfsWrittenBytes(mountStats: string, path: string): string | undefined {
-  const section = mountStats.split(/^device /m).findLast((one) => one.includes(` mounted on ${path} with fstype nfs`));
+  const section = mountStats
+    .split(/^device /m)
+    .findLast((one) => decodeMountText(one).includes(` mounted on ${path} with fstype nfs`));
   return /^\s*bytes:\s+(?:\d+ ){5}(\d+)/m.exec(section ?? '')?.[1];
 }
 

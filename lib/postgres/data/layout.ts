@@ -3,6 +3,7 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isMissing } from '../../host/files/disk.ts';
+import { parseMountTable } from '../../host/storage/mount-table.ts';
 
 export type Tablespace = {
   readonly oid: string;
@@ -37,7 +38,7 @@ type StorageFacts = Pick<Storage, 'data' | 'tablespaces'> & {
 };
 
 export function describeStorage({ data, tablespaces, walLink, mountTable }: StorageFacts): Storage {
-  const mounts = parseMountPoints(mountTable).filter(
+  const mounts = [...new Set(parseMountTable(mountTable).map(({ point }) => point))].filter(
     (mount) => isWithin(mount, data) || tablespaces.some(({ location }) => mount.startsWith(`${location}/PG_`)),
   );
   const inside = join(data, 'pg_wal');
@@ -46,13 +47,6 @@ export function describeStorage({ data, tablespaces, walLink, mountTable }: Stor
       ? { kind: mounts.includes(inside) ? 'mount' : 'inside', path: inside }
       : { kind: walLink.exists ? 'link' : 'lost', path: walLink.target };
   return { data, wal, tablespaces: tablespaces.toSorted((a, b) => Number(a.oid) - Number(b.oid)), mounts };
-}
-
-/** The mount point is the fifth field, in which the kernel writes white space as an octal escape. proc_pid_mountinfo(5). */
-function parseMountPoints(mountTable: string): readonly string[] {
-  const fields = mountTable.split('\n').flatMap((line) => line.split(' ').slice(4, 5));
-  const decode = (_: string, octal: string): string => String.fromCharCode(parseInt(octal, 8));
-  return [...new Set(fields.map((field) => field.replaceAll(/\\([0-7]{3})/g, decode)))];
 }
 
 /** Returns the directories of a database on this host. The data directory may be empty or missing. The caller chooses the rights. */

@@ -1,6 +1,7 @@
 // Decides which file systems of a node are short of room, or accept no writes. Pure.
 import * as z from 'zod';
 import type { Topic } from '../../measurements/topic.ts';
+import { parseMountTable, type Mount } from '../../../lib/host/storage/mount-table.ts';
 
 const shortageSchema = z.object({
   mount: z.string(),
@@ -36,23 +37,8 @@ const limits = {
   inodes: { full: 32, low: Infinity },
 };
 
-type Mount = { readonly device: string; readonly point: string; readonly isReadOnly: boolean };
-
 /** After an error, newer versions of ext4 keep `rw`, and add one of the other options. */
 const readOnlyOptions = ['ro', 'emergency_ro', 'abort', 'shutdown'];
-
-/** proc_pid_mountinfo(5) */
-function parseMount(line: string): Mount {
-  const [, , device = '', , point = '', options = '', ...rest] = line.split(' ');
-  return {
-    device,
-    point: point.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8))),
-    isReadOnly: [options, rest.at(-1)]
-      .join()
-      .split(',')
-      .some((one) => readOnlyOptions.includes(one)),
-  };
-}
 
 function judgeAmount(room: DirectoryRoom, of: Shortage['of']): readonly Omit<Shortage, 'mount' | 'paths'>[] {
   const { total, free } = room[of];
@@ -62,19 +48,15 @@ function judgeAmount(room: DirectoryRoom, of: Shortage['of']): readonly Omit<Sho
   return [{ state: free < full ? 'full' : 'low', of, freePercent: Math.floor((100 * free) / total) }];
 }
 
-function judgeRoom(room: DirectoryRoom, { isReadOnly }: Mount): Omit<Shortage, 'mount' | 'paths'> | undefined {
-  if (isReadOnly) return { state: 'read-only', of: 'space', freePercent: 0 };
+function judgeRoom(room: DirectoryRoom, { options }: Mount): Omit<Shortage, 'mount' | 'paths'> | undefined {
+  if (options.some((one) => readOnlyOptions.includes(one))) return { state: 'read-only', of: 'space', freePercent: 0 };
   const found = [...judgeAmount(room, 'space'), ...judgeAmount(room, 'inodes')];
   return found.find(({ state }) => state === 'full') ?? found[0];
 }
 
 /** Returns one shortage for each file system that has one. `rooms` begin with the directories of PostgreSQL, whose limits are stricter. */
 export function findShortages(rooms: readonly DirectoryRoom[], mountinfo: string): Shortage[] {
-  const mounts = mountinfo
-    .trim()
-    .split('\n')
-    .map(parseMount)
-    .toSorted((a, b) => a.point.length - b.point.length);
+  const mounts = parseMountTable(mountinfo).toSorted((a, b) => a.point.length - b.point.length);
   const byDevice = new Map<string, Shortage>();
   for (const room of rooms) {
     const mount = mounts.findLast(({ point }) => point === '/' || `${room.path}/`.startsWith(`${point}/`));

@@ -3,6 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import type { ParameterValues } from '../../../meta/parameters.ts';
 import { readNextValue, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
 import type { Defect } from './topic.ts';
+import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
 /** A need is met if one of its `candidates` passes the test. `defect`: what is reported otherwise. */
 export type Need = {
@@ -89,8 +90,6 @@ export function splitList(value: string): readonly string[] {
     .filter(Boolean);
 }
 
-export const isOn = (value: string | undefined): boolean => /^(on|t|y|1)/i.test(value ?? '');
-
 const writtenDirectories = ['base', 'global', 'pg_wal', 'pg_wal/archive_status', 'pg_xact', 'pg_replslot'];
 
 /** Returns what the agent needs to promote the server, and the server to start and to open its databases. */
@@ -100,7 +99,9 @@ export function listStartNeeds(
 ): readonly Need[] {
   const next = (name: string): string => readNextValue(catalog, name);
   const programs = [pgctl, psql, ...['postgres', 'pg_controldata'].map((name) => `${dirname(pgctl)}/${name}`)];
-  const tlsFiles = isOn(next('ssl')) ? ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'].map(next).filter(Boolean) : [];
+  const tlsFiles = isTrueSetting(next('ssl'))
+    ? ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'].map(next).filter(Boolean)
+    : [];
   const files = tlsFiles.map((one) => resolve(pgdata, one));
   const tablespaces = catalog.tablespaces.map((oid) => `pg_tblspc/${oid}`);
   const directories = [...writtenDirectories, ...tablespaces].map((one) => resolve(pgdata, one));

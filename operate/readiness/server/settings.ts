@@ -4,8 +4,9 @@ import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../../status/agent-parameters.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
-import { isOn, splitList } from './needs.ts';
+import { splitList } from './needs.ts';
 import type { Defect, ServerFitness } from './topic.ts';
+import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
 type Rule = ServerCatalog['rules'][number];
 
@@ -18,7 +19,7 @@ const unfit = (says: string, todo: string, relative = false): Defect => ({
 const reload = 'then select pg_reload_conf()';
 
 export function findSettingDefects(catalog: ServerCatalog, view: View, node: string): readonly Defect[] {
-  const hasNoTls = !isOn(catalog.settings['ssl']) || !isOn(readNextValue(catalog, 'ssl'));
+  const hasNoTls = !isTrueSetting(catalog.settings['ssl']) || !isTrueSetting(readNextValue(catalog, 'ssl'));
   return [
     ...findInvalidLines(catalog),
     ...findReadOnlyDefault(catalog),
@@ -44,7 +45,7 @@ function findInvalidLines({ files, pending, rules, settings }: ServerCatalog): r
 
 function findReadOnlyDefault(catalog: ServerCatalog): readonly Defect[] {
   const name = 'default_transaction_read_only';
-  if (!isOn(catalog.settings[name]) && !isOn(readNextValue(catalog, name))) return [];
+  if (!isTrueSetting(catalog.settings[name]) && !isTrueSetting(readNextValue(catalog, name))) return [];
   return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, true)];
 }
 

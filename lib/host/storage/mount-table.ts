@@ -1,0 +1,17 @@
+// Parses the kernel's table of mounts. proc_pid_mountinfo(5). Pure.
+
+/** `device`: `MAJOR:MINOR`. `options`: those of the mount, and those of its file system. */
+export type Mount = Readonly<{ device: string; point: string; source: string; options: readonly string[] }>;
+
+/** The kernel writes white space and backslashes as octal escapes. */
+export function decodeMountText(text: string): string {
+  return text.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
+}
+
+export function parseMountTable(mountinfo: string): readonly Mount[] {
+  return mountinfo.split('\n').flatMap((line) => {
+    const [, , device = '', , point, ofMount = '', ...rest] = line.split(' ').map(decodeMountText);
+    const [, source = '', ofFileSystem = ''] = rest.slice(rest.indexOf('-') + 1);
+    return point === undefined ? [] : { device, point, source, options: `${ofMount},${ofFileSystem}`.split(',') };
+  });
+}
