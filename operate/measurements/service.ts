@@ -1,6 +1,6 @@
 // cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was built by hand.
 import { readlinkSync } from 'node:fs';
-import { exists, replaceFile } from '../../lib/host/files/disk.ts';
+import { exists, readText, replaceFile } from '../../lib/host/files/disk.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -11,7 +11,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { notifyWatchdog, unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { buildWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
+import { buildWatcherSandbox, renewWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
 import { readRegion } from '../command-run.ts';
@@ -20,6 +20,7 @@ import { createRegionReader } from '../watcher/region.ts';
 import { createMeasurers } from './measurers.ts';
 import { publishMeasurements } from './publisher.ts';
 
+const unitOwner = { uid: 0, gid: 0, mode: 0o644 };
 const watcherUnitFile = unitFilePath(`${watcherName}.service`);
 
 /** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher runs. */
@@ -92,6 +93,13 @@ async function writeUnit(resource: string | undefined, exec: Exec): Promise<void
   });
 }
 
+/** An upgrade of the package leaves the unit as it is. Its options come from the region file, and so are kept. */
+function renewWatcherUnit(): void {
+  const unit = readText(watcherUnitFile) ?? '';
+  const renewed = renewWatcherSandbox(unit);
+  if (renewed !== unit) replaceFile(watcherUnitFile, renewed, unitOwner);
+}
+
 /** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
 export async function installMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
   const exec = createSpawnExec();
@@ -99,6 +107,7 @@ export async function installMeasurements(resource: string | undefined, { out, e
   try {
     if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
     if (name === measurerName) await writeUnit(resource, exec);
+    else renewWatcherUnit();
     for (const words of [['daemon-reload'], ['enable', name], ['restart', name]]) {
       const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
       if (code !== 0) throw new OperationalError(`systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}`);

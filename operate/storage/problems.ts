@@ -53,6 +53,11 @@ function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number):
   return adviseWait({ step, seconds, limitSeconds: limit + fencingSeconds }, byHand);
 }
 
+/** A file system that is read-only outside the guard's sandbox too is DISK_READ_ONLY, whose remedy comes first. */
+function adviseOnSandbox(node: string): string {
+  return `cfha watcher --install, on ${node}. If this stays, add that directory to ReadWritePaths of the service`;
+}
+
 function judgeReport({ name: node }: NodeView, report: StorageCondition): readonly Problem[] {
   const todo = adviseRepair(node);
   switch (report.state) {
@@ -66,7 +71,7 @@ function judgeReport({ name: node }: NodeView, report: StorageCondition): readon
           code: 'NOT_MEASURED',
           node,
           says: `unknown: the test of the storage of ${node} fails: ${report.detail}`,
-          todo,
+          todo: report.detail.includes('EROFS') ? adviseOnSandbox(node) : todo,
         },
       ];
     default:

@@ -67,7 +67,12 @@ export async function runWatcher(
         ),
     repeat(() => watchPeer(context, !reportOnly)),
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
-    publishMeasurements(context, createMeasurers(), watcherDirectory),
+    // Measurements never act, so they also serve a region that has returned to the pgsql agent.
+    publishMeasurements(
+      { ...context, readRegion: createRegionReader(resource, exec, { anyAgent: true }) },
+      createMeasurers(),
+      watcherDirectory,
+    ),
   ]);
   return 0;
 }
