@@ -25,8 +25,9 @@ export async function commitOnPrimary(view: View, exec: Exec, reports: StorageRe
   if (reason !== undefined) return untested(reason);
   if (refusal.result !== undefined && monotonicMs() < refusal.untilMs) return refusal.result;
   const context = await createMonitorContext(view, exec);
-  if (context === undefined || ![0, context.user.uid].includes(getOwnIdentity().uid))
-    return untested('only root can log in as the agent does');
+  if (context === undefined) return untested('this node has no PostgreSQL');
+  if (![0, context.user.uid].includes(getOwnIdentity().uid))
+    return { outcome: 'untested', because: 'only root can log in as the agent does', todo: 'run cfha status as root' };
   const result = await commitFromNode(view, context);
   if (result.outcome === 'refused') refusal = { result, untilMs: monotonicMs() + refusalValidMs };
   return result;

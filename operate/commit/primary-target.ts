@@ -31,13 +31,15 @@ async function selectTls(
   options: Conninfo,
   { home }: User,
   read: ReadFile,
-): Promise<Pick<ConnectionTarget, 'ca' | 'prefersTls'>> {
+): Promise<Pick<ConnectionTarget, 'ca' | 'prefersTls' | 'requiresTlsOfAnyHost'>> {
   const { sslmode = 'prefer', sslrootcert = `${home}/.postgresql/root.crt` } = options;
   const unsupported = ['channel_binding', 'gssencmode'].find((name) => options[name] === 'require');
   if (unsupported !== undefined)
     throw new OperationalError(`cfha's own sessions do not support ${unsupported}=require`);
   if (['disable', 'allow', 'prefer'].includes(sslmode)) return { prefersTls: sslmode !== 'disable' };
   const ca = await read(sslrootcert);
-  if (ca === undefined) throw new OperationalError(`with sslmode=${sslmode}, cfha's own sessions need ${sslrootcert}`);
-  return { ca };
+  // As in libpq, `require` verifies the issuer only if there is a root certificate.
+  if (ca === undefined && sslmode !== 'require')
+    throw new OperationalError(`with sslmode=${sslmode}, cfha's own sessions need ${sslrootcert}`);
+  return { ca, requiresTlsOfAnyHost: ['require', 'verify-ca'].includes(sslmode) };
 }

@@ -15,7 +15,7 @@ export type CommitResult =
   | { readonly outcome: 'waits'; readonly seconds: number; readonly event: string | null }
   | { readonly outcome: 'full' }
   | { readonly outcome: 'read-only'; readonly databases: readonly string[] }
-  | { readonly outcome: 'failed' | 'untested' | 'refused'; readonly because: string };
+  | { readonly outcome: 'failed' | 'untested' | 'refused'; readonly because: string; readonly todo?: string };
 
 const application = 'cfha test commit';
 
@@ -32,6 +32,9 @@ const conditionsSql = `with databases as (select datname, exists (select from pg
     where name = 'default_transaction_read_only'),
   'readOnly', array(select datname from databases where read_only order by 1 limit 10),
   'areAllReadOnly', (select coalesce(bool_and(read_only), false) from databases),
+  'writesInPostgres', current_database() = 'postgres' and not current_setting('default_transaction_read_only')::bool
+    and exists (select from pg_class c where oid >= 16384 and relkind = 'r' and relpersistence <> 't' and relname !~ '^cfha_'
+     and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')),
   'isFull', current_setting('is_superuser')::bool and (select count(*) from pg_stat_activity where backend_type = 'client backend'
      and not (application_name in ('cfpgsql', '${application}') and backend_start > now() - interval '5 s'))
     >= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -47,8 +50,12 @@ const name = z.string().transform((text) => cleanLine(text, 64));
 const conditionsSchema = z.object({
   ...{ isStandby: z.boolean(), mayCommit: z.boolean(), isFull: z.boolean() },
   ...{ isReadOnly: z.boolean(), readOnly: z.array(name), areAllReadOnly: z.boolean() },
+  /** True if the database postgres is writable, and has a table that belongs neither to an extension nor to cfha. */
+  writesInPostgres: z.boolean(),
   earlier: z.object({ seconds: z.number(), event: name.nullable() }).nullable(),
 });
+
+type Conditions = z.infer<typeof conditionsSchema>;
 
 /** The time limit of the login, and of each statement. */
 const limitSeconds = 2;
@@ -76,11 +83,13 @@ function judgeFailedLogin(error: unknown, { user }: ConnectionTarget): CommitRes
   return { outcome: kind === 'refused' ? 'refused' : 'untested', because: `${user} cannot log in: ${message}` };
 }
 
-function findObstacle(found: z.infer<typeof conditionsSchema>, { user }: ConnectionTarget): CommitResult | undefined {
+const isApplicationReadOnly = (found: Conditions): boolean => found.areAllReadOnly && !found.writesInPostgres;
+
+export function findObstacle(found: Conditions, { user }: Pick<ConnectionTarget, 'user'>): CommitResult | undefined {
   if (found.isStandby) return { outcome: 'untested', because: 'the server is a standby' };
   if (found.earlier !== null && found.earlier.seconds >= limitSeconds) return { outcome: 'waits', ...found.earlier };
   if (found.isReadOnly) return { outcome: 'read-only', databases: [] };
-  if (found.areAllReadOnly) return { outcome: 'read-only', databases: found.readOnly };
+  if (isApplicationReadOnly(found)) return { outcome: 'read-only', databases: found.readOnly };
   if (found.isFull) return { outcome: 'full' };
   return found.mayCommit
     ? undefined

@@ -30,8 +30,12 @@ export function findCommitProblem(result: CommitResult, primary: string): Proble
         `admit that login on ${primary} (pg_hba.conf, password); for a region with a file: cfha bootstrap REGION.yaml`,
       );
     case 'untested':
-      return describeUnknown(`no test commit on ${primary}, because ${result.because}`, `cfha status, on ${primary}`);
+      return describeUntested(result, primary);
   }
+}
+
+function describeUntested({ because, todo }: Extract<CommitResult, { because: string }>, primary: string): Problem {
+  return describeUnknown(`no test commit on ${primary}, because ${because}`, todo ?? `cfha status, on ${primary}`);
 }
 
 function describeUnknown(says: string, todo: string): Problem {

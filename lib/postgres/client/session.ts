@@ -26,6 +26,8 @@ export type ConnectionTarget = {
   readonly ca?: string | undefined;
   /** If true and `ca` is not set, a session over TCP tries TLS first and accepts any certificate, as libpq's `sslmode=prefer` does. */
   readonly prefersTls?: boolean;
+  /** If true, the session is encrypted, and the certificate may be for any host: libpq's `verify-ca` with `ca`, and `require` without. */
+  readonly requiresTlsOfAnyHost?: boolean;
   /** The application_name of the session. */
   readonly application?: string;
   /** The operating system user that opens the connection. Peer authentication checks this user. */
@@ -128,6 +130,10 @@ async function connectWithTlsFallback(
 }
 
 function selectTls(target: ConnectionTarget): NonNullable<pg.ClientConfig['ssl']> {
+  if (target.requiresTlsOfAnyHost === true)
+    return target.ca === undefined
+      ? { rejectUnauthorized: false }
+      : { ca: target.ca, checkServerIdentity: () => undefined };
   if (target.ca !== undefined) return { ca: target.ca, host: target.host };
   return triesTls(target) && { rejectUnauthorized: false };
 }
