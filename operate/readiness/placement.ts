@@ -1,23 +1,17 @@
 // Whether Pacemaker would promote this node and could start the virtual IP there.
 import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { isExecutableFile, readText } from '../../lib/host/files/disk.ts';
 import { findEnclosingNetwork, isInNetwork } from '../../lib/host/network/address.ts';
 import { programPath } from '../../lib/host/processes/exec.ts';
-import {
-  children,
-  descendants,
-  getElementId,
-  readNvpairs,
-  type Element,
-  type Values,
-} from '../../lib/pacemaker/cib/element.ts';
+import { children, descendants, getElementId, readNvpairs, type Values } from '../../lib/pacemaker/cib/element.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { readPrimitive, type Primitive } from '../../lib/pacemaker/cib/sections.ts';
 import { isTrue, parseScore } from '../../lib/pacemaker/cib/values.ts';
 import { isPromotedRole } from '../../lib/pacemaker/dialect.ts';
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { findBan, listAncestries } from '../../lib/pacemaker/fencing/placement.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import type { Topic } from '../measurements/topic.ts';
 import { compareDefects, compareWithPrimary } from './server/problems.ts';
@@ -51,25 +45,27 @@ function listNeededResources({ cib, view }: Region): readonly NeededResource[] {
   });
 }
 
-function isBanOf(location: Element, node: string): boolean {
-  const isBan = ({ attributes }: Element): boolean => parseScore(attributes['score']) === -Infinity;
-  const selects = ({ attributes: { attribute, operation, value = '' } }: Element): boolean =>
-    attribute === '#uname' && isSameNode(value, node) === (operation === 'eq');
-  if (isBan(location)) return isSameNode(location.attributes['node'] ?? '', node);
-  return children(location, 'rule').some((rule) => isBan(rule) && children(rule, 'expression').some(selects));
-}
-
-function findAddressObstacles(
-  { cib, node }: Region,
-  { id, ids, meta }: NeededResource,
-  attributes: Values,
-): readonly Defect[] {
-  const bans = children(cib.constraints, 'rsc_location')
-    .filter((one) => ids.includes(one.attributes['rsc'] ?? '') && isBanOf(one, node))
-    .map(getElementId);
-  const threshold = (parseScore(meta['migration-threshold']) ?? 0) || Infinity;
+function findBans({ cib, view, node }: Region, id: string, present: Values): readonly Defect[] {
+  const ancestry = listAncestries(cib.resources).find(([primitive]) => getElementId(primitive) === id);
+  // A rule may tie the address to the agent's attributes, so these have the values that follow a promotion.
+  const promoted = { [`${view.resource}-status`]: 'PRI', [`${view.resource}-data-status`]: 'LATEST' };
+  const attributes = { ...present, ...promoted, '#uname': node, '#kind': 'cluster' };
+  const bans = ancestry && findBan(cib, ancestry, { attributes, resource: {}, now: timeOfDayMs() });
+  if (bans === undefined) return [];
   return [
     ...blockIf(bans.length > 0, `a constraint bans the resource ${id}`, `pcs constraint delete ${bans.join(' ')}`),
+    ...blockIf(
+      bans.length === 0,
+      `no constraint permits the resource ${id}`,
+      `pcs constraint location ${id} prefers ${node}=0`,
+    ),
+  ];
+}
+
+function findAddressObstacles(region: Region, { id, meta }: NeededResource, attributes: Values): readonly Defect[] {
+  const threshold = (parseScore(meta['migration-threshold']) ?? 0) || Infinity;
+  return [
+    ...findBans(region, id, attributes),
     ...blockIf(
       sumFailCounts(attributes, id) >= threshold,
       `the resource ${id} has failed too often to start`,

@@ -1,14 +1,17 @@
 // Reaches the files and the server of the service user for a measurement. Only child processes touch that user's disks, so a disk that
 // hangs stops one measurement and not the watcher.
+import { dirname } from 'node:path';
 import { readAgentCall } from '../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { findUser, type User } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { query, type ConnectionTarget, type Row } from '../../lib/postgres/client/session.ts';
+import { query, type ConnectionTarget, type QueryResult, type Row } from '../../lib/postgres/client/session.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { MeasureContext } from '../measurements/measurer.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
+import { findNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
+import { createRefusalMemory, hasRefusal, isRefusal } from './refusals.ts';
 
 type Access = Pick<MeasureContext, 'view' | 'exec' | 'node'>;
 
@@ -35,15 +38,22 @@ export async function runServiceScript(access: Access, script: string, lines: re
   return stdout;
 }
 
-const loginFilesScript = `read -r pidfile; read -r passfile
+const loginFilesScript = `read -r pidfile; read -r passfile; read -r rules
 show() { [ ! -f "$1" ] || while IFS= read -r line || [ -n "$line" ]; do printf '%s\\n' "$line"; done <"$1"; }
-show "$pidfile"; printf '\\0'; show "\${passfile:-$HOME/.pgpass}"`;
+show "$pidfile"; printf '\\0'; show "\${passfile:-$HOME/.pgpass}"; printf '\\0'
+stat -L -c %z "$rules/pg_hba.conf" "$rules/pg_ident.conf" 2>&1; true`;
+
+/** `monitor`: the login as monitor_user, if the agent has one. `stamp` changes with anything that may have repaired a refused login. */
+type LocalTarget = ConnectionTarget & { readonly monitor?: ConnectionTarget | undefined; readonly stamp?: string };
 
 /** Returns how to log in as the superuser; undefined unless the server accepts sessions, because it would log the refusal. */
-export async function findLocalTarget(access: Access): Promise<ConnectionTarget | undefined> {
-  const parameters = { ...readAgentParameters(access.view), monitor_user: '' };
-  const files = [`${parameters.pgdata}/postmaster.pid`, parameters.passfile];
-  const [pidText = '', passfile = ''] = (await runServiceScript(access, loginFilesScript, files)).split('\0');
+export async function findLocalTarget(access: Access): Promise<LocalTarget | undefined> {
+  const ofAgent = readAgentParameters(access.view);
+  const parameters = { ...ofAgent, monitor_user: '' };
+  const files = [`${parameters.pgdata}/postmaster.pid`, parameters.passfile, dirname(parameters.config)];
+  const [pidText = '', passfile = '', changeTimes] = (await runServiceScript(access, loginFilesScript, files)).split(
+    '\0',
+  );
   const pidFile = parsePidFile(pidText);
   if (pidFile?.status !== 'ready') return undefined;
   const call = { ...readAgentCall({}, parameters, limitMs), node: access.node };
@@ -54,16 +64,43 @@ export async function findLocalTarget(access: Access): Promise<ConnectionTarget 
     log_statement: 'none',
     log_min_duration_statement: '-1',
   };
-  return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings };
+  const monitor =
+    ofAgent.monitor_user === ''
+      ? undefined
+      : buildAgentConnectionTarget({ ...context, call: { ...call, parameters: ofAgent } }, pidFile, passfile);
+  const lockout = getAttribute(access.view, findNode(access.view, access.node), 'lockout');
+  const stamp = [pidText, passfile, changeTimes, ofAgent.monitor_password, lockout === undefined].join();
+  return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings, monitor, stamp };
+}
+
+const askUnlessRefused = createRefusalMemory(monotonicMs);
+
+/** Runs statements until one fails. If the superuser is refused, monitor_user is tried, whose rights suffice for some measurements. */
+export async function queryLocalTarget(
+  { monitor, stamp, ...target }: LocalTarget,
+  statements: readonly string[],
+): Promise<readonly QueryResult[]> {
+  const { database, otherDatabase } = target;
+  const ask = (login: ConnectionTarget) =>
+    askUnlessRefused({ key: [login.host, login.user, database, ...statements].join(), stamp }, () =>
+      query({ ...login, database, otherDatabase }, (done) => statements[done.length]),
+    );
+  const answers = await ask(target);
+  if (monitor === undefined || !hasRefusal(answers)) return answers;
+  const ofMonitor = await ask(monitor);
+  return hasRefusal(ofMonitor) ? answers : ofMonitor;
 }
 
 /** Returns the rows of each statement. Throws `OperationalError` if one fails. */
 export async function queryRows(
-  target: ConnectionTarget,
+  target: LocalTarget,
   statements: readonly string[],
 ): Promise<readonly (readonly Row[])[]> {
-  return (await query(target, (done) => statements[done.length])).map((answer) => {
-    if ('failure' in answer) throw new OperationalError(`database ${target.database}: ${answer.failure.message}`);
-    return answer.rows;
+  return (await queryLocalTarget(target, statements)).map((answer) => {
+    if ('rows' in answer) return answer.rows;
+    const remedy = isRefusal(answer.failure)
+      ? `. Admit ${target.user} to that database, by peer authentication or with a password in the agent's passfile`
+      : '';
+    throw new OperationalError(`database ${target.database}: ${answer.failure.message}${remedy}`);
   });
 }

@@ -11,6 +11,7 @@ import { digestClientRules, findSettingDefects } from './settings.ts';
 import { ownProblemsSchema, serverTopic, type Defect, type ServerFitness } from './topic.ts';
 import { findOwnServerProblems } from '../../status/advice/server-problems.ts';
 import { parseLocalReplication } from '../../status/local-server.ts';
+import { listNodeHosts, resolveListening } from './hosts.ts';
 
 const intervalMs = 15_000;
 const maxDefects = 30;
@@ -54,13 +55,11 @@ async function measureFitness(
     context,
     needs.flatMap((need) => listDatabaseNeeds(catalog, need)),
   );
+  const settingDefects = findSettingDefects(catalog, context, await resolveListening(catalog));
   return {
-    defects: [...startDefects, ...findSettingDefects(catalog, context.view, context.node), ...databaseDefects].slice(
-      0,
-      maxDefects,
-    ),
+    defects: [...startDefects, ...settingDefects, ...databaseDefects].slice(0, maxDefects),
     sorting: await readSortingVersions(context, catalog, needs),
-    rules: digestClientRules(catalog, parameters.repuser),
+    rules: digestClientRules(catalog, parameters.repuser, await listNodeHosts()),
     own: ownProblemsSchema.parse(
       findOwnServerProblems(context.view, {
         local: parseLocalReplication(catalog.replication),

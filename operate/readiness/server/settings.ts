@@ -1,10 +1,10 @@
 // Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the application.
 import { createHash } from 'node:crypto';
-import { isAddress, isLoopback } from '../../../lib/host/network/address.ts';
+import { isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../../status/agent-parameters.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
-import { splitList } from './needs.ts';
+import type { Listening } from './hosts.ts';
 import type { Defect, ServerFitness } from './topic.ts';
 import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
@@ -18,12 +18,16 @@ const unfit = (says: string, todo: string, relative = false): Defect => ({
 });
 const reload = 'then select pg_reload_conf()';
 
-export function findSettingDefects(catalog: ServerCatalog, view: View, node: string): readonly Defect[] {
+export function findSettingDefects(
+  catalog: ServerCatalog,
+  { view, node }: { readonly view: View; readonly node: string },
+  listening: Listening,
+): readonly Defect[] {
   const hasNoTls = !isTrueSetting(catalog.settings['ssl']) || !isTrueSetting(readNextValue(catalog, 'ssl'));
   return [
     ...findInvalidLines(catalog),
     ...findReadOnlyDefault(catalog),
-    ...findDeafness(catalog, view, node),
+    ...findDeafness(listening, view, node),
     ...(hasNoTls ? [unfit('TLS is off', `set ssl = on, ${reload}`, true)] : []),
     ...findMissingReplicationRule(catalog, readAgentParameters(view).repuser),
   ];
@@ -49,16 +53,15 @@ function findReadOnlyDefault(catalog: ServerCatalog): readonly Defect[] {
   return [unfit(`${name} is on`, `alter system set ${name} = off; select pg_reload_conf()`, true)];
 }
 
-function findDeafness(catalog: ServerCatalog, view: View, node: string): readonly Defect[] {
+function findDeafness(listening: Listening, view: View, node: string): readonly Defect[] {
   // A server that restarts at its promotion may listen at any name of the virtual IP.
   if (view.vip === undefined || readAgentParameters(view).restart_on_promote) return [];
   const { address } = view.vip;
   const fitting = ['*', address.includes(':') ? '::' : '0.0.0.0', address];
-  const values = [catalog.settings['listen_addresses'] ?? '', readNextValue(catalog, 'listen_addresses')];
-  const [now, next] = values.map((value) => splitList(value).some((one) => fitting.includes(one)));
+  const fits = (one: string): boolean => fitting.some((other) => isSameAddress(one, other));
   const says = `listen_addresses lacks ${address}`;
-  if (next !== true) return [unfit(says, "alter system set listen_addresses = '*'")];
-  return now === true ? [] : [unfit(says, `cfha restart ${node}`)];
+  if (!listening.next.some(fits)) return [unfit(says, "alter system set listen_addresses = '*'")];
+  return listening.now.some(fits) ? [] : [unfit(says, `cfha restart ${node}`)];
 }
 
 function isRemote({ type, address }: Rule): boolean {
@@ -75,17 +78,42 @@ function findMissingReplicationRule({ rules }: ServerCatalog, repuser: string): 
   return [unfit('pg_hba.conf admits no standby', `add a replication line for ${repuser} to pg_hba.conf, ${reload}`)];
 }
 
+/** Each node may name its peers, so the rules for single nodes lose their address, and then count once. */
+function mergeNodeRules(rules: readonly Rule[], nodeHosts: readonly string[]): readonly Rule[] {
+  const isForNode = ({ address, netmask }: Rule): boolean =>
+    nodeHosts.some((host) =>
+      netmask === null
+        ? host.toLowerCase() === address?.toLowerCase()
+        : isInNetwork(`${address ?? ''}/${netmask}`, host),
+    );
+  const seen = new Set<string>();
+  return rules.flatMap((rule) => {
+    if (!isForNode(rule)) return rule;
+    const general = { ...rule, address: 'a node', netmask: null };
+    if (seen.has(formatRule(general))) return [];
+    seen.add(formatRule(general));
+    return general;
+  });
+}
+
+const formatRule = (rule: Rule): string => JSON.stringify({ ...rule, line_number: 0, error: null });
+
 const maxRules = 200;
 
 /**
  * Returns the line and a short digest of each rule for clients on other hosts. Rules for replication are left out, because they may name
  * the other nodes. The last digest covers all rules beyond `maxRules`.
  */
-export function digestClientRules({ rules }: Pick<ServerCatalog, 'rules'>, repuser: string): ServerFitness['rules'] {
-  const forClients = rules.filter(
+export function digestClientRules(
+  { rules }: Pick<ServerCatalog, 'rules'>,
+  repuser: string,
+  nodeHosts: readonly string[],
+): ServerFitness['rules'] {
+  const remote = rules.filter(
     (rule) => isRemote(rule) && rule.database?.join() !== 'replication' && rule.user_name?.join() !== repuser,
   );
-  const texts = forClients.map((rule) => JSON.stringify({ ...rule, line_number: 0, error: null }));
+  const forClients = mergeNodeRules(remote, nodeHosts);
+  const texts = forClients.map(formatRule);
   return forClients.slice(0, maxRules).map(({ line_number: line }, n) => {
     const covered = texts.slice(n, n === maxRules - 1 ? undefined : n + 1);
     return [line, createHash('sha256').update(covered.join()).digest('hex').slice(0, 6)];

@@ -3,10 +3,9 @@ import { monotonicMs } from '../../../lib/host/clock.ts';
 import { descendants } from '../../../lib/pacemaker/cib/element.ts';
 import { readPrimitive } from '../../../lib/pacemaker/cib/sections.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
-import { query } from '../../../lib/postgres/client/session.ts';
 import type { MeasureContext, Measurer } from '../../measurements/measurer.ts';
 import { readAgentParameters } from '../../status/agent-parameters.ts';
-import { findLocalTarget, runServiceScript } from '../service-access.ts';
+import { findLocalTarget, queryLocalTarget, runServiceScript } from '../service-access.ts';
 import { createStepClock, listSteps, stepsTopic, type Step, type StepTimes } from './steps.ts';
 
 /** Prints the size of the server's log, and the last error of the WAL receiver after a former size. */
@@ -21,7 +20,7 @@ stat -L -c %s "$log"
 async function readReplayPosition(context: MeasureContext): Promise<string | undefined> {
   const target = await findLocalTarget(context);
   if (target === undefined) return undefined;
-  const [answer] = await query(target, (done) => ['select pg_last_wal_replay_lsn() as lsn'][done.length]);
+  const [answer] = await queryLocalTarget(target, ['select pg_last_wal_replay_lsn() as lsn']);
   // A server that does not answer shows no progress.
   return answer !== undefined && 'rows' in answer ? String(answer.rows[0]?.['lsn']) : undefined;
 }

@@ -86,6 +86,16 @@ describe('the standby that would be promoted', () => {
   };
   it('is a synchronous one', () => expect(judge('STREAMING|ASYNC', 'STREAMING|SYNC')).toMatch(/^yes: db3 streams/));
   it('is none before the return to synchronous mode', () => expect(judge('STREAMING|ASYNC')).toMatch(/^not yet/));
+  it.each([
+    [3, false],
+    [4, false],
+    [5, true],
+  ])('is ready among %i nodes with one offline: %s', (count, isReady) => {
+    const others = Array.from({ length: count - 2 }, (_, n) => standby(`db${n + 3}`));
+    const nodes = [primary('db1'), standby('db2', { online: false, role: undefined }), ...others];
+    const { failover } = judgeRegion(aView({ nodes }), { local: undefined, fencing: [], now: new Date() });
+    expect(failover.join().includes('ready: db3')).toBe(isReady);
+  });
   it('is named beside the problem of another', () =>
     expect(judge('DISCONNECT', 'STREAMING|SYNC')).toMatch(/^no: db2 .*ready: db3/));
 });
