@@ -33,7 +33,8 @@ const conditionsSql = `with databases as (select datname, exists (select from pg
   'readOnly', array(select datname from databases where read_only order by 1 limit 10),
   'areAllReadOnly', (select coalesce(bool_and(read_only), false) from databases),
   'writesInPostgres', current_database() = 'postgres' and not current_setting('default_transaction_read_only')::bool
-    and exists (select from pg_class c where oid >= 16384 and relkind = 'r' and relpersistence <> 't' and relname !~ '^cfha_'
+    and exists (select from pg_class c where oid >= 16384 and relkind = 'r' and relpersistence <> 't'
+     and relnamespace::regnamespace::text !~ '^cfha(_|$)'
      and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = c.oid and deptype = 'e')),
   'isFull', current_setting('is_superuser')::bool and (select count(*) from pg_stat_activity where backend_type = 'client backend'
      and not (application_name in ('cfpgsql', '${application}') and backend_start > now() - interval '5 s'))

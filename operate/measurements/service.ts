@@ -86,11 +86,7 @@ async function writeUnit(resource: string | undefined, exec: Exec): Promise<void
   if (!/^[\w/.+-]+$/.test(executable) || !isRootControlledFile(executable))
     throw new OperationalError(`a service of root must not run ${executable}; install the package of cfha first`);
   const view = await readRegion(exec, resource);
-  replaceFile(unitFilePath(`${measurerName}.service`), formatUnit(executable, view.resource), {
-    uid: 0,
-    gid: 0,
-    mode: 0o644,
-  });
+  replaceFile(unitFilePath(`${measurerName}.service`), formatUnit(executable, view.resource), unitOwner);
 }
 
 /** An upgrade of the package leaves the unit as it is. Its options come from the region file, and so are kept. */
@@ -98,6 +94,13 @@ function renewWatcherUnit(): void {
   const unit = readText(watcherUnitFile) ?? '';
   const renewed = renewWatcherSandbox(unit);
   if (renewed !== unit) replaceFile(watcherUnitFile, renewed, unitOwner);
+}
+
+async function restartService(name: string, exec: Exec): Promise<void> {
+  for (const words of [['daemon-reload'], ['enable', name], ['restart', name]]) {
+    const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
+    if (code !== 0) throw new OperationalError(`systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}`);
+  }
 }
 
 /** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
@@ -108,10 +111,7 @@ export async function installMeasurements(resource: string | undefined, { out, e
     if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
     if (name === measurerName) await writeUnit(resource, exec);
     else renewWatcherUnit();
-    for (const words of [['daemon-reload'], ['enable', name], ['restart', name]]) {
-      const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
-      if (code !== 0) throw new OperationalError(`systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}`);
-    }
+    await restartService(name, exec);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     err(`cfha watcher: ${error.message}\n`);

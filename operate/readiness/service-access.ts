@@ -68,8 +68,8 @@ export async function findLocalTarget(access: Access): Promise<LocalTarget | und
     ofAgent.monitor_user === ''
       ? undefined
       : buildAgentConnectionTarget({ ...context, call: { ...call, parameters: ofAgent } }, pidFile, passfile);
-  const lockout = getAttribute(access.view, findNode(access.view, access.node), 'lockout');
-  const stamp = [pidText, passfile, changeTimes, ofAgent.monitor_password, lockout === undefined].join();
+  const obstacle = getAttribute(access.view, findNode(access.view, access.node), 'obstacle');
+  const stamp = [pidText, passfile, changeTimes, ofAgent.monitor_password, obstacle].join();
   return { ...buildAgentConnectionTarget(context, pidFile, passfile), settings, monitor, stamp };
 }
 

@@ -300,7 +300,7 @@ function waitForAnyPrimary(view: View, { sinceMs }: CommandProgress, { old, targ
 /** `cfha switchover` prints these words after a lossless switchover, and the drills of `cfha verify` expect them. */
 export const losslessMessage = 'no data is lost';
 /** The same, if the region has unlogged tables with rows. */
-export const loggedDataMessage = 'unlogged tables are empty now, and all other tables are complete';
+export const loggedDataMessage = 'any unlogged tables are empty now, and all other tables are complete';
 
 /**
  * Ends a successful switchover, and reports whether data loss is ruled out. The old primary has published its last LSN in the attribute

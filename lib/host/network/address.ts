@@ -112,6 +112,11 @@ export function formatUrlHost(host: string): string {
   return findAddressFamily(host) === 'ipv6' ? `[${normalizeAddress(host)}]` : host;
 }
 
+/** Returns what a server listens at to get all addresses of this one's family. */
+export function findWildcard(address: string): string {
+  return findAddressFamily(address) === 'ipv6' ? '::' : '0.0.0.0';
+}
+
 /** Returns the address at which this host reaches a server that listens at `address`. */
 export function replaceWildcard(address: string): string {
   if (address === '::') return '::1';

@@ -75,7 +75,7 @@ export function describeUnloggedLoss({ tables, failures }: UnloggedSurvey): read
     ...(failures.length === 0
       ? []
       : [
-          `unlogged tables lose all their rows, and not every database could be searched for them (${formatList(failures)})`,
+          `any unlogged tables lose all their rows, and not every database could be searched for them (${formatList(failures)})`,
         ]),
   ];
 }

@@ -1,6 +1,6 @@
 // Finds the settings and the rules of pg_hba.conf with which a server would not start, or would not serve the application.
 import { createHash } from 'node:crypto';
-import { isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
+import { findWildcard, isAddress, isInNetwork, isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { readAgentParameters } from '../../status/agent-parameters.ts';
 import { readNextValue, type ServerCatalog } from './catalog.ts';
@@ -57,7 +57,7 @@ function findDeafness(listening: Listening, view: View, node: string): readonly 
   // A server that restarts at its promotion may listen at any name of the virtual IP.
   if (view.vip === undefined || readAgentParameters(view).restart_on_promote) return [];
   const { address } = view.vip;
-  const fitting = ['*', address.includes(':') ? '::' : '0.0.0.0', address];
+  const fitting = ['*', findWildcard(address), address];
   const fits = (one: string): boolean => fitting.some((other) => isSameAddress(one, other));
   const says = `listen_addresses lacks ${address}`;
   if (!listening.next.some(fits)) return [unfit(says, "alter system set listen_addresses = '*'")];

@@ -12,6 +12,7 @@ import {
   type CheckVerdict,
 } from '../check.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
+import { isOwnAgent } from '../../../meta/agent-names.ts';
 
 const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
 
@@ -187,16 +188,17 @@ export const settingChecks: readonly Check[] = [
     code: 'RECOVERY_TIME',
     severity: 'warning',
     asks: 'nodes',
-    says: 'PostgreSQL can finish crash recovery within the timeout of the start operation',
+    says: 'the timeout of the start operation does not abort a crash recovery',
     source: 'PostgreSQL manual, max_wal_size; assumed: 32 MB of WAL per second',
     judge: ({ nodes, cib }) => {
+      if (isOwnAgent(cib.postgres.agent)) return judgeEachServer(nodes, () => undefined, 'the agent lets a recovery continue while it advances');
       const start = parseDurationSeconds(readOperationTimeout(cib, cib.postgres.operations.find(({ name }) => name === 'start'))) ?? 0;
       return judgeEachServer(nodes, (server) => {
         const needed = estimateRecoverySeconds(server);
         return needed <= start ? undefined : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;
       }, `the start timeout is ${String(start)} s`);
     },
-    remedy: 'raise agent.timeouts.start in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op start timeout=…; or lower max_wal_size',
+    remedy: 'only the pgsql agent needs this: pcs resource update RESOURCE op start timeout=…; or lower max_wal_size',
   },
   {
     code: 'SAME_DATA',

@@ -209,6 +209,13 @@ const withoutFailover = (fault: (scene: Scene) => Promise<void>) => async (scene
 };
 
 async function refuseClients({ stage, primary, standby }: Scene): Promise<void> {
+  // Tables that other cases have left in the database postgres would count as an application that can write.
+  const left = await sql(
+    stage,
+    primary,
+    "select string_agg(tablename, ',') from pg_tables where schemaname = 'public'",
+  );
+  if (left.trim() !== '') await sql(stage, primary, `drop table ${left.trim()} cascade`);
   await sql(stage, primary, 'alter database vmdb_production set default_transaction_read_only = on');
   await untilAllSay(stage, /^Writable: +reads only[^]*To do: +alter database/m);
   await sql(stage, primary, 'alter database vmdb_production reset default_transaction_read_only');

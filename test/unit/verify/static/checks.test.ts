@@ -114,7 +114,6 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   SETTINGS_ALIKE: two({ server: aServer({ settings: { ...aServer().settings, max_connections: '500' } }) }),
   SETTINGS_OUTRANKED: both({ outranking: ['primary_conninfo in /data/postgresql.auto.conf line 3'] }),
   SETTINGS_RUNNING: both({ pendingRestart: ['shared_buffers'] }),
-  RECOVERY_TIME: setting('max_wal_size', '65536'),
   HEALTH_ROLE: two({}, { healthUser: 'postgres' }),
   PASSWORD_METHODS: both({ passwords: { roles: ['app'], lines: [] } }),
   SAME_DATA: two({ server: aServer({ timeline: 2 }) }),
@@ -129,6 +128,10 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
 };
 
 const others = {
+  RECOVERY_TIME: facts(
+    { nodes: setting('max_wal_size', '4096') },
+    recorded.replaceAll('type="cfpgsql"', 'type="pgsql"').replaceAll('provider="custom"', 'provider="heartbeat"'),
+  ),
   NODES_ANSWER: facts({ silent: { db2: 'the connection was closed' } }),
   COPY_POSSIBLE: facts(
     { nodes: two({ copyObstacle: '/data/pg_wal is a link' }) },
@@ -164,9 +167,13 @@ describe('the static checks', () => {
         .replace('name="start" interval="0s" timeout="60s"', 'name="start" interval="0s"')
         .replace('</configuration>', `<op_defaults><meta_attributes id="d">${rule}<nvpair id="t" name="timeout" value="${timeout}"/></meta_attributes></op_defaults></configuration>`);
     expect(broken(facts({}, withDefault('2min')))).toEqual([]);
-    expect(broken(facts({}, withDefault('5s')))).toEqual(['OPERATION_TIMEOUTS', 'RECOVERY_TIME']);
+    expect(broken(facts({}, withDefault('5s')))).toEqual(['OPERATION_TIMEOUTS']);
     expect(broken(facts({}, withDefault('2min', '<rule id="r"/>')))).toContain('OPERATION_TIMEOUTS');
   }); // prettier-ignore
+
+  it('accept a long recovery with cfpgsql', () => {
+    expect(broken(facts({ nodes: setting('max_wal_size', '4096') }))).toEqual([]);
+  });
 
   it('judge an archive that archive_library writes', () => {
     const settings = { ...aServer().settings, archive_command: '', archive_library: 'basic_archive' };
