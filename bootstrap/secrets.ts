@@ -1,5 +1,5 @@
 // Lists the secrets of a run, so that its output and its log can mask them.
-import { listFenceSecrets } from '../lib/pacemaker/fence-device.ts';
+import { listFenceSecrets } from '../lib/pacemaker/fencing/device.ts';
 import type { RegionContext } from './context.ts';
 import { listFenceDevices } from './inventory/fence-devices.ts';
 import { listPasswords } from './region-file/passwords.ts';

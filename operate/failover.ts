@@ -24,7 +24,7 @@ import {
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
-import { findStandbySiteObjection } from './status/remedies.ts';
+import { findStandbySiteObjection } from './status/advice/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 import { awaitsFencing, describeConfirmOff } from './status/fencing/failed-fencing.ts';
 

@@ -8,7 +8,7 @@ import { createBanArgv, deleteConstraintArgv } from '../lib/pacemaker/cib/tempor
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import type { RejoinMethod } from '../meta/parameter-types.ts';
-import { describeDivergedWal } from './status/refused-start.ts';
+import { describeDivergedWal } from './status/advice/refused-start.ts';
 import { listRejoins, formatRejoinProgress } from './status/rejoin-progress.ts';
 import {
   describeStandbyStopWait,

@@ -8,7 +8,7 @@ import { listArchiveMounts } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
 import { listFenceAgents } from './fence-devices.ts';
-import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
 
 /** What the survey script found on one host: distribution, installed programs, versions and locales. */
 export type Survey = {

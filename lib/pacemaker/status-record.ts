@@ -2,7 +2,7 @@
 // root can query the cluster. The unit cfha-status.service replaces the file every few seconds (docs/decisions/0025).
 import { readTimedRecord } from '../host/files/timed-record.ts';
 import type { Problem } from '../../meta/status-problems.ts';
-import type { FenceProof } from './fence-device.ts';
+import type { FenceProof } from './fencing/device.ts';
 
 /** Only root can write to this directory. The directory is gone after a reboot. */
 export const statusRecordDirectory = '/run/cfha-status';

@@ -1,6 +1,6 @@
 // The files on this node that a fence device depends on: its agent and its secrets.
 import { readFile } from 'node:fs/promises';
-import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import type { PlacedDevice } from '../../lib/pacemaker/fencing/setup.ts';
 
 export type Device = Pick<PlacedDevice, 'id' | 'agent' | 'attributes'>;

@@ -12,7 +12,7 @@ import { listPowerQueries, queryPower, type PowerQuery } from './power-query.ts'
 import { findTestDirectory, readAskedMs, saveFenceTestResult } from './test-files.ts';
 import { addToTally, calculateMaxAgeMs, graceMs, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from './topics.ts';
-import { reportsState } from '../../lib/pacemaker/fence-device.ts';
+import { reportsState } from '../../lib/pacemaker/fencing/device.ts';
 
 /** Pacemaker's default limit for a fencing. */
 const querySeconds = 60;

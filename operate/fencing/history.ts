@@ -1,7 +1,7 @@
 // Reads Pacemaker's history of fencing, and the error of a fence agent that has failed on this node.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { parseLoggedAgentError } from '../../lib/pacemaker/fencing/agent-error.ts';
 import type { Measurer } from '../measurements/measurer.ts';
 import {

@@ -1,7 +1,7 @@
 // Asks a fence device for the power state of a node, through the real fence agent.
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
-import { formatFenceOptions, listNodePlugs, reportsState, usesDisk } from '../../lib/pacemaker/fence-device.ts';
+import { formatFenceOptions, listNodePlugs, reportsState, usesDisk } from '../../lib/pacemaker/fencing/device.ts';
 import { summariseAgentError } from '../../lib/pacemaker/fencing/agent-error.ts';
 import { locateAgent, revealSecrets, type Device } from './device-files.ts';
 

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { findNode, type NodeView } from '../../lib/pacemaker/cib/region-view.ts';
-import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parseFenceHistory, type FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { WatcherContext } from '../watcher/region.ts';
 import { listNodeAddresses, readPostgresPort } from './signs-of-life.ts';

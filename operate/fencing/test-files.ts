@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { exists, setFileTime } from '../../lib/host/files/disk.ts';
-import type { FenceProof } from '../../lib/pacemaker/fence-device.ts';
+import type { FenceProof } from '../../lib/pacemaker/fencing/device.ts';
 import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
 import { readJsonFile, writeJsonIfChanged } from '../recorder/saved-files.ts';
 

@@ -4,7 +4,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { findLoss, type Loss } from './loss.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent, type Message } from './signs.ts';
-import { humanDelegate } from '../../lib/pacemaker/fence-history.ts';
+import { humanDelegate } from '../../lib/pacemaker/fencing/history.ts';
 
 /**
  * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line

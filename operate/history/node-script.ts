@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
-import { humanDelegate, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
+import { humanDelegate, parseFenceHistory } from '../../lib/pacemaker/fencing/history.ts';
 import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 

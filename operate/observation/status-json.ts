@@ -3,7 +3,7 @@ import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../l
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
 import { listBackupResults } from './job-findings.ts';
-import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
+import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { doesDeviceAnswer } from '../status/fencing/problems.ts';
 import { listReadyStandbys } from '../readiness/candidates.ts';
 

@@ -17,7 +17,7 @@ import { judgeRegion, selectExitCode, type FactsOutsideCib } from '../status/reg
 import { formatStatusJson } from '../observation/status-json.ts';
 import { parseJson } from '../../lib/json.ts';
 import { listBackupResults } from '../observation/job-findings.ts';
-import { isConfirmation } from '../../lib/pacemaker/fence-history.ts';
+import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { doesDeviceAnswer } from '../status/fencing/problems.ts';
 import { countShortDisks } from '../readiness/disks/problems.ts';
 

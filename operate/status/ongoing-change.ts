@@ -1,5 +1,5 @@
 // Finds the failover, switchover or restart that is under way, and its present step.
-import type { FenceEvent } from '../../lib/pacemaker/fence-history.ts';
+import type { FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { adviseWait } from './advice/wait.ts';

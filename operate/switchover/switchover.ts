@@ -1,7 +1,7 @@
 // cfha switchover: Pacemaker demotes the primary and promotes a standby, without data loss. A temporary constraint forbids the promotion of
 // the old primary. The constraint expires by itself if this process is killed.
 import { findMaintenanceObjection } from '../status/pause-text.ts';
-import { readPromotionObstacle } from '../status/standby-obstacle.ts';
+import { readPromotionObstacle } from '../status/advice/standby-obstacle.ts';
 import {
   describeRoleChangeWait,
   endCommand,

@@ -7,7 +7,7 @@ import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
-import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parseFenceHistory } from '../../lib/pacemaker/fencing/history.ts';
 import { watcherDirectory, watcherName } from '../../meta/watcher.ts';
 import { listPowerQueries, queryPower, type PowerAnswer, type PowerQuery } from '../fencing/power-query.ts';
 import { fenceIfSurvived } from '../fencing/survivor.ts';

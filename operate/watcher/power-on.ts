@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { followLines } from '../../lib/host/processes/long-running.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { fenceHistoryArgv, parsePowerHistory, type FenceEvent } from '../../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parsePowerHistory, type FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { WatcherContext } from './region.ts';

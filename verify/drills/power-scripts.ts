@@ -2,7 +2,7 @@
 // `on` are shell commands that call a fence agent. `status` and `on` act on that machine; `ownStatus` queries the machine on which the
 // script runs.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
+import { formatFenceOptions } from '../../lib/pacemaker/fencing/device.ts';
 
 export type PowerAction = 'on' | 'off' | 'status';
 type FenceDevice = { readonly agent: string; readonly attributes: Readonly<Record<string, string>> };

@@ -2,7 +2,7 @@
 // (cfha-watcher.service), which shortens failovers, the limits follow from the region's timeouts (docs/tuning.md). Other regions, such as
 // those with the pgsql agent, have wider limits.
 import { parseDurationSeconds } from '../../lib/pacemaker/cib/values.ts';
-import { isSbdDevice } from '../../lib/pacemaker/fence-device.ts';
+import { isSbdDevice } from '../../lib/pacemaker/fencing/device.ts';
 import { listFenceDevices, readFencingProperty } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 

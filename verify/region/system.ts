@@ -1,6 +1,6 @@
 // Lets the drills observe a region, and judge whether it is healthy.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
 import { clusterLogPatterns } from '../measure/phases.ts';

@@ -1,5 +1,5 @@
 // Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
-import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { remoteCommand } from '../../sites/paths.ts';
 import type { HostStates } from '../drills/drill.ts';
 import { pollUntilGood } from '../drills/polling.ts';

@@ -4,7 +4,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
-import { listFenceSecrets } from '../../lib/pacemaker/fence-device.ts';
+import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
 import type { CibFacts, VerifyFacts, NodeFacts } from './facts.ts';
 import {

@@ -16,7 +16,7 @@ import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
-import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fencing/device.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];

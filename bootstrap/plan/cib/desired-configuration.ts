@@ -1,7 +1,7 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import { formatHostMap } from '../../../lib/pacemaker/fence-host-map.ts';
+import { formatHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import type { ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';

@@ -1,6 +1,6 @@
 // Finds the fence devices of a region file that Pacemaker would not use, because they are disabled or banned.
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
-import { listNodePlugs } from '../../../lib/pacemaker/fence-device.ts';
+import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
 import type { PlacedDevice } from '../../../lib/pacemaker/fencing/setup.ts';
 import type { CibEditor } from '../../../lib/pacemaker/pcs.ts';
 import type { DesiredConfiguration } from './desired-configuration.ts';

@@ -1,5 +1,5 @@
 // Derives the region-file key `fencing` from the fence devices of a running cluster.
-import { parseHostMap } from '../../../lib/pacemaker/fence-host-map.ts';
+import { parseHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
 import { isSecretName } from '../../../lib/host/log.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';

@@ -1,5 +1,5 @@
 // Judges by the configuration alone whether other nodes can fence a node. A fencing succeeds if all devices of one level succeed. Pure.
-import { listNodePlugs } from '../fence-device.ts';
+import { listNodePlugs } from './device.ts';
 import type { FenceSetup, PlacedDevice } from './setup.ts';
 
 /** The id under which Pacemaker offers diskless sbd as a device. The device needs no resource. */

@@ -83,6 +83,8 @@ export function describeUnloggedLoss({ tables, failures }: UnloggedSurvey): read
 /** A running server: its data directory, its programs and its service user. */
 type ServerPlace = Readonly<Record<'data' | 'bindir' | 'user', string>>;
 
+const options = formatPgOptionsAssignment({ statement_timeout: '10s' });
+
 /** Lines 4 and 5 of postmaster.pid have the port and the socket. Unlike the option -d, PGDATABASE takes every name literally. */
 const psqlScript =
   'PGPORT=$(sed -n 4p "$1/postmaster.pid") PGHOST=$(sed -n 5p "$1/postmaster.pid") PGDATABASE=$3 exec "$2/psql" -XAtqw -c "$4"';
@@ -92,7 +94,6 @@ export async function findUnloggedLossOnHost(
   exec: Exec,
   { data, bindir, user }: ServerPlace,
 ): Promise<readonly string[]> {
-  const options = formatPgOptionsAssignment({ statement_timeout: '10s' });
   const ask: AskDatabase = async (database, sql) => {
     const psql = ['env', options, 'sh', '-c', psqlScript, 'unlogged', data, bindir, database, sql];
     const argv = rootScriptArgv('cd /; as_user "$@"', ['unlogged', user, ...psql]);

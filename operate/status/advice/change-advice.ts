@@ -3,7 +3,7 @@ import { findNode, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { FactsOutsideCib } from '../facts.ts';
 import { describeConfirmOff } from '../fencing/failed-fencing.ts';
 import type { OngoingChange } from '../ongoing-change.ts';
-import { findRemedyWithoutPrimary } from '../remedies.ts';
+import { findRemedyWithoutPrimary } from './remedies.ts';
 import { adviseOnOperation, adviseOnSilentServer } from './step-advice.ts';
 import { adviseOnStep } from './wait.ts';
 

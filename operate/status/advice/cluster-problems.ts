@@ -5,7 +5,7 @@ import type { FactsOutsideCib } from '../facts.ts';
 import { findOngoingChange } from '../ongoing-change.ts';
 import { predictReactionToResume } from '../pause-end.ts';
 import { findMaintenanceObjection } from '../pause-text.ts';
-import { findNodeProblems, findRemedyWithoutPrimary } from '../remedies.ts';
+import { findNodeProblems, findRemedyWithoutPrimary } from './remedies.ts';
 import { adviseOnChange } from './change-advice.ts';
 import { adviseOnOwnConstraint, adviseOnSilentServer } from './step-advice.ts';
 import { findAwaitedRecovery } from '../../recovery/steps.ts';

@@ -2,7 +2,7 @@
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { describeMissingDevice, listFenceLevels, type FenceStep } from '../../../lib/pacemaker/fencing/levels.ts';
 import type { Problem } from '../../../meta/status-problems.ts';
-import { reportsState } from '../../../lib/pacemaker/fence-device.ts';
+import { reportsState } from '../../../lib/pacemaker/fencing/device.ts';
 import { deviceTestsTopic, type DeviceTests } from '../../fencing/topics.ts';
 import { judgeTopic, type Measurements } from '../../measurements/topic.ts';
 

@@ -1,13 +1,13 @@
 // Finds the fencings that have failed, with the fence agent's error and the next step. Pure.
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
-import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
+import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Problem } from '../../../meta/status-problems.ts';
 import { agentErrorTopic } from '../../fencing/topics.ts';
 import { readTopic, type Measurements } from '../../measurements/topic.ts';
 import { formatLocalTime } from '../pause-text.ts';
-import { listNodePlugs } from '../../../lib/pacemaker/fence-device.ts';
+import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
 
 export type FenceHistoryFacts = {
   /** All recorded fencings, the oldest first. */

@@ -1,7 +1,7 @@
 // Whether a lost node could be fenced, for `cfha status`. Pure.
 import { findPrimaryNode, getNodeName, type View } from '../../../lib/pacemaker/cib/region-view.ts';
-import type { FenceProof } from '../../../lib/pacemaker/fence-device.ts';
-import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fence-history.ts';
+import type { FenceProof } from '../../../lib/pacemaker/fencing/device.ts';
+import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
 import type { Problem, Warning } from '../../../meta/status-problems.ts';
 import { deviceTestsTopic, type DeviceTest } from '../../fencing/topics.ts';

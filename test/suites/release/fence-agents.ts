@@ -7,7 +7,7 @@ import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts'
 import { listFenceDeviceFindings } from '../../../bootstrap/preflight/findings/fencing/devices.ts';
 import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
 import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
-import { parseFenceMetadata, type FenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata, type FenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { aFile, aSurvey } from '../../unit/bootstrap/pretend-hosts.ts';
 import { defineCase, unless } from './workshop.ts';

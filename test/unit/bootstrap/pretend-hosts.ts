@@ -12,7 +12,7 @@ import { regionFileSchema, type RegionSpec } from '../../../bootstrap/region-fil
 import type { Survey } from '../../../bootstrap/inventory/survey.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
 import type { Cluster } from '../../../lib/pacemaker/cib/state.ts';
-import { parseFenceMetadata } from '../../../lib/pacemaker/fence-metadata.ts';
+import { parseFenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';
 import { selectDialect } from '../../../lib/pacemaker/dialect.ts';
 import { emptyConfiguration, type Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';

@@ -6,7 +6,7 @@ import { parseLocalReplication } from '../../../operate/status/local-server.ts';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
-import { parseFenceHistory } from '../../../lib/pacemaker/fence-history.ts';
+import { parseFenceHistory } from '../../../lib/pacemaker/fencing/history.ts';
 import { describeCibQueryFailure } from '../../../operate/command-run.ts';
 
 const recorded = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');

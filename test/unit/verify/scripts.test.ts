@@ -13,7 +13,7 @@ import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node
 import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
 import { facts } from './pretend-nodes.ts';
-import { formatFenceOptions } from '../../../lib/pacemaker/fence-device.ts';
+import { formatFenceOptions } from '../../../lib/pacemaker/fencing/device.ts';
 
 const { cib } = facts();
 

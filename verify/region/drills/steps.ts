@@ -5,7 +5,7 @@ import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-
 import { listFenceDevices } from '../../static/cib-queries.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
-import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
 import { buildFenceAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
 
 /** Returns a step that waits until the nodes agree on a primary other than `primary`. */

@@ -3,7 +3,7 @@ import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker
 import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
-import { findFirstPlug } from '../../../lib/pacemaker/fence-device.ts';
+import { findFirstPlug } from '../../../lib/pacemaker/fencing/device.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
 
 const redHatPolicyCitation = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';

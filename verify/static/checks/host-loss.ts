@@ -1,5 +1,5 @@
 // Checks whether a failover needs an administrator if a hypervisor or a server's power fails, and takes the fence device with it.
-import { isSbdDevice } from '../../../lib/pacemaker/fence-device.ts';
+import { isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
 import { failIfProblems, passIf, type Check } from '../check.ts';
 import { listFenceDevices } from '../cib-queries.ts';
 import type { NodeFacts } from '../facts.ts';

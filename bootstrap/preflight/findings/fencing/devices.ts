@@ -1,7 +1,7 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { maskSecrets } from '../../../../lib/host/log.ts';
-import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fence-metadata.ts';
+import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
 import { listSecrets } from '../../../secrets.ts';
 import { listFenceDevices, type FenceDevice } from '../../../inventory/fence-devices.ts';

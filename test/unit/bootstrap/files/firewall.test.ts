@@ -56,7 +56,9 @@ describe('the firewall', () => {
     const hosts = new PretendHosts(aContext());
     await reachGoals(listGoals(aContext()), hosts.facts, hosts);
     expect(
-      hosts.story.filter((line) => /rules|systemd/.test(line)).filter((line) => !/access|watcher/.test(line)),
+      hosts.story
+        .filter((line) => /rules|systemd\/|firewall/.test(line))
+        .filter((line) => !/access|watcher|fence agents/.test(line)),
     ).toEqual([]);
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { formatHostMap, parseHostMap } from '../../../../lib/pacemaker/fence-host-map.ts';
+import { formatHostMap, parseHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 
 it.each(['db1:vm1;db2:1,2', 'db1=vm1 db2=1,2', ' db1:vm1;\n db2:1,2; '])(
   'reads the host map %j as Pacemaker does',

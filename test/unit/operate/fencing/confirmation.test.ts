@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
-import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
+import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import { promoteWithoutPrimary } from '../../../../operate/failover.ts';
 import { nextConfirmationStep, planConfirmation, type Confirmation } from '../../../../operate/fencing/confirmation.ts';
 import { describeReadyFencing, findFencingProblems } from '../../../../operate/status/fencing/problems.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
+import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import { countsAsFenced } from '../../../../operate/fencing/survivor.ts';
 
 const fenced: FenceEvent = {

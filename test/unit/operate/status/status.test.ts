@@ -3,7 +3,7 @@ import type { ChangePhase } from '../../../../operate/status/ongoing-change.ts';
 import { formatStatusJson } from '../../../../operate/observation/status-json.ts';
 import { parseExitReason } from '../../../../operate/status/exit-reason.ts';
 import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
-import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
+import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
 import { formatStatus } from '../../../../operate/status/status-text.ts';

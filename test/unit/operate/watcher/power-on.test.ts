@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import type { FenceEvent } from '../../../../lib/pacemaker/fence-history.ts';
+import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
 import { listUnfinishedReboots } from '../../../../operate/watcher/power-on.ts';
 
 const nowMs = 1_000_000;

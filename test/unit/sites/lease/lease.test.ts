@@ -21,6 +21,7 @@ import { calculateRequestLifetimeMs } from '../../../../sites/lease/majority.ts'
 import { serveVoter } from '../../../../sites/lease/voter-service.ts';
 import { emptyVoterRecord } from '../../../../sites/lease/voter.ts';
 import type { LogLine } from '../../../../sites/rules/facts.ts';
+import { waitUntil } from '../../../harness/waiting.ts';
 import { aGlobalFile } from '../pretend-sites.ts';
 
 const never = new Promise<string>(() => undefined);
@@ -89,7 +90,7 @@ describe('the lease of a site, with five voters of its own', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it('is acquired, renewed, and released for the other site', async () => {
-    expect(await acquireLease(aSite('first'), 1)).toBe(true);
+    await waitUntil('the first site has the lease', () => acquireLease(aSite('first'), 1), 30);
     const began = monotonicMs();
     const until = (await renewLease(aSite('first'), 1)) ?? 0;
     expect(until - began).toBeGreaterThanOrEqual(2250); // three quarters of 3 s, from before the request

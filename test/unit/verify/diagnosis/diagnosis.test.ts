@@ -34,14 +34,12 @@ describe('the steps of a diagnosis', () => {
 
   it('name the exact command of cfha status first', () => {
     const disconnected = recorded.replace('STREAMING|ASYNC', 'DISCONNECT');
+    const advice =
+      'if the return of db2 to streaming stands still for 30 s: cfha restart db2; if that does not help: cfha explain, on db2';
     expect(listBrokenSteps(facts({}, disconnected))).toEqual({
-      first: 'cfha explain, on db2',
+      first: advice,
       steps: [
-        [
-          'every standby receives and replays the primary’s WAL',
-          'cfha explain, on db2',
-          ['STANDBY_DISCONNECTED', 'STANDBYS_STREAM'],
-        ],
+        ['every standby receives and replays the primary’s WAL', advice, ['STANDBY_DISCONNECTED', 'STANDBYS_STREAM']],
       ],
     });
   });

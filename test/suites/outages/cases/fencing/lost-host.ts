@@ -1,5 +1,5 @@
 // A host is lost together with the path to its fence device.
-import { fenceHistoryArgv, parseFenceHistory } from '../../../../../lib/pacemaker/fence-history.ts';
+import { fenceHistoryArgv, parseFenceHistory } from '../../../../../lib/pacemaker/fencing/history.ts';
 import { dropPackets } from '../../../../harness/outages/fault.ts';
 import type { Stage } from '../../../../harness/region/stage.ts';
 import { untilMoreRows } from '../../../../harness/region/survived.ts';

@@ -1,7 +1,7 @@
 // Reads the options of a fence agent from its metadata (`AGENT -o metadata`).
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
-import { child, descendants, type Element } from './cib/element.ts';
-import { parseXmlIgnoringText } from './cib/xml-parser.ts';
+import { child, descendants, type Element } from '../cib/element.ts';
+import { parseXmlIgnoringText } from '../cib/xml-parser.ts';
 
 export type FenceOption = {
   readonly name: string;

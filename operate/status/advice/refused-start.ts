@@ -1,6 +1,6 @@
 // Reads from a node attribute why the agent refused to start a former primary: that node has WAL that the present primary lacks.
-import { unknownForkSuffix } from '../../agent/rules/rejoin/divergence.ts';
-import { getNodeName, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { unknownForkSuffix } from '../../../agent/rules/rejoin/divergence.ts';
+import { getNodeName, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 
 type RecordedDivergence = Readonly<Record<'bytes' | 'timeline' | 'from' | 'to', string>> & {
   /** False if the LSN of the divergence is unknown: then `from` is the earliest possible LSN, and `bytes` an upper limit. */

@@ -1,6 +1,11 @@
 // Reads why a standby cannot be promoted, from the node attribute that its agent writes as `CODE: cause`.
-import { getAttribute, type NodeView, type FailoverObjection, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { findLockout } from './advice/lockout.ts';
+import {
+  getAttribute,
+  type NodeView,
+  type FailoverObjection,
+  type View,
+} from '../../../lib/pacemaker/cib/region-view.ts';
+import { findLockout } from './lockout.ts';
 
 const obstacleRemedies: Readonly<Record<string, (node: string) => string>> = {
   REPLAY_PAUSED: (node) => `on ${node}: select pg_wal_replay_resume()`,

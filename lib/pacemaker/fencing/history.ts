@@ -1,7 +1,7 @@
 // Reads Pacemaker's history of fencing from `stonith_admin --history`.
-import type { Argv, Result } from '../host/processes/exec.ts';
-import { parseXmlDocument } from './cib/xml-parser.ts';
-import { descendants, type Values } from './cib/element.ts';
+import type { Argv, Result } from '../../host/processes/exec.ts';
+import { parseXmlDocument } from '../cib/xml-parser.ts';
+import { descendants, type Values } from '../cib/element.ts';
 
 /**
  * The command that prints the fencing history. Without `--verbose`, Pacemaker 2.1 prints only a few, possibly old, entries.

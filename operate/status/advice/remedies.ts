@@ -1,11 +1,11 @@
 // Finds why a node does not run PostgreSQL or cannot be promoted, and the remedy.
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { parseScore, parseRole, parseDurationSeconds, isTrue } from '../../lib/pacemaker/cib/values.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { parseScore, parseRole, parseDurationSeconds, isTrue } from '../../../lib/pacemaker/cib/values.ts';
 import { describeDivergedWal } from './refused-start.ts';
-import { parseExitReason, type ExitReason } from './exit-reason.ts';
+import { parseExitReason, type ExitReason } from '../exit-reason.ts';
 import { readPromotionObstacle } from './standby-obstacle.ts';
-import { listRejoins, formatRejoinProgress } from './rejoin-progress.ts';
-import { isRecordedEligible } from './promotion-loss.ts';
+import { listRejoins, formatRejoinProgress } from '../rejoin-progress.ts';
+import { isRecordedEligible } from '../promotion-loss.ts';
 import {
   findPrimaryNode,
   isStreaming,
@@ -13,12 +13,12 @@ import {
   type FailoverObjection,
   type NodeView,
   type View,
-} from '../../lib/pacemaker/cib/region-view.ts';
-import type { Problem } from '../../meta/status-problems.ts';
-import { diagnoseDisconnectedStandby } from './advice/disconnected-standby.ts';
-import { adviseOnStep, type StepFacts } from './advice/wait.ts';
-import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './advice/step-advice.ts';
-import { describeRecovery } from '../recovery/steps.ts';
+} from '../../../lib/pacemaker/cib/region-view.ts';
+import type { Problem } from '../../../meta/status-problems.ts';
+import { diagnoseDisconnectedStandby } from './disconnected-standby.ts';
+import { adviseOnStep, type StepFacts } from './wait.ts';
+import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './step-advice.ts';
+import { describeRecovery } from '../../recovery/steps.ts';
 
 type NodeFacts = StepFacts & { readonly now: Date };
 

@@ -1,9 +1,9 @@
 // Builds the input of a fence agent from the options of its fence device.
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
-import { isSecretName } from '../host/log.ts';
-import type { Primitive } from './cib/sections.ts';
-import { parseHostMap } from './fence-host-map.ts';
-import { isSameNode, findValueForNode } from './node-name.ts';
+import { isSecretName } from '../../host/log.ts';
+import type { Primitive } from '../cib/sections.ts';
+import { parseHostMap } from './host-map.ts';
+import { isSameNode, findValueForNode } from '../node-name.ts';
 
 type Device = Pick<Primitive, 'attributes'>;
 
