@@ -55,8 +55,8 @@ export function parseRecoveryRecord(text: string | undefined): RecoveryRecord | 
 const maxRecoveries = 3;
 
 /**
- * Returns a function for a command that waits. It takes the attribute of each node, and tells whether a recovery has advanced since the
- * last call. A server that fails and begins again for ever must not prolong the wait, so only the first recoveries count.
+ * Returns a function for a command that waits. The function takes the attribute of each node, and tells whether a recovery has advanced
+ * since the last call. A server that fails and begins again for ever must not prolong the wait, so only the first recoveries count.
  */
 export function watchRecoveryRecords(): (records: readonly (string | undefined)[]) => boolean {
   let last = '';

@@ -59,7 +59,7 @@ export type Preparation = { readonly successor?: NodeView | undefined };
 export type RegionCommand = {
   readonly plan: (view: View) => CommandPlan;
   readonly next: (view: View, progress: CommandProgress) => CommandStep;
-  /** Returns true if the command replaces a running primary. Its plan then also names the unlogged tables that are emptied. */
+  /** Returns true if the command replaces a running primary. The plan then also names the unlogged tables that are emptied. */
   readonly movesPrimary?: (view: View) => boolean;
   /** Returns undefined if there is nothing to prepare before the first step. */
   readonly preparation?: (view: View) => Preparation | undefined;

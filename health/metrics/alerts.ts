@@ -125,8 +125,11 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaDiskNearlyFull: {
     code: 'DISK_NEARLY_FULL',
-    ...{ severity: 'warning', seconds: 60, when: 'cfha_disks_nearly_full > 0' },
-    ...{ says: 'a disk that a failover needs is nearly full', drill: 'fill the data disk of a node to 95 %' },
+    severity: 'warning',
+    seconds: 60,
+    when: 'cfha_disks_nearly_full > 0',
+    says: 'a disk that a failover needs is nearly full',
+    drill: 'fill the data disk of a node to 95 %',
   },
   CfhaSettingsDrift: {
     code: 'SETTINGS_DRIFT',

@@ -1,4 +1,4 @@
-// Describes errors of the operating system, such as a full or read-only disk. They are faults of the host, and never a defect of cfha.
+// Describes errors of the operating system, such as a full or read-only disk. Such errors are faults of the host, never defects of cfha.
 import { constants } from 'node:os';
 
 const knownErrors: Readonly<Record<string, readonly [cause: string, remedy: string]>> = {

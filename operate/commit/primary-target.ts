@@ -21,8 +21,15 @@ export async function buildPrimaryTarget(p: ParameterValues, as: User, read: Rea
     (database) => findPassword(passwords, { host, port, database, user }) ?? [],
   );
   return {
-    ...{ host, port: Number(port), user, as, database: 'postgres', timeoutMs: 2000, maxBytes: 64 * 1024 },
-    ...{ password: options['password'] ?? password, passwords: p.password_auth },
+    host,
+    port: Number(port),
+    user,
+    as,
+    database: 'postgres',
+    timeoutMs: 2000,
+    maxBytes: 64 * 1024,
+    password: options['password'] ?? password,
+    passwords: p.password_auth,
     ...(await selectTls(options, as, read)),
   };
 }

@@ -1,4 +1,4 @@
-// Makes one commit on the primary, as an application would: flushed, and confirmed by the synchronous standbys. It changes no table.
+// Makes one commit on the primary, as an application would: flushed, and confirmed by the synchronous standbys. No table changes.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -20,7 +20,7 @@ export type CommitResult =
 const application = 'cfha test commit';
 
 // A commit that waits can be neither cancelled without a warning in the log, nor ended while the disk hangs. So it is left alone, and
-// later tests report its age instead of adding a process. Its server process would log the lost client, which only a superuser can
+// later tests report its age instead of adding a process. The waiting server process would log the lost client, which only a superuser can
 // prevent. Only a superuser can take a reserved connection, and so has to count the others; cfha's momentary sessions are left out.
 const conditionsSql = `with databases as (select datname, exists (select from pg_db_role_setting, unnest(setconfig) one
    where setdatabase = d.oid and setrole = 0 and one ~* '^default_transaction_read_only=(on|t|y|1)') as read_only
@@ -49,8 +49,12 @@ const conditionsSql = `with databases as (select datname, exists (select from pg
 const name = z.string().transform((text) => cleanLine(text, 64));
 
 const conditionsSchema = z.object({
-  ...{ isStandby: z.boolean(), mayCommit: z.boolean(), isFull: z.boolean() },
-  ...{ isReadOnly: z.boolean(), readOnly: z.array(name), areAllReadOnly: z.boolean() },
+  isStandby: z.boolean(),
+  mayCommit: z.boolean(),
+  isFull: z.boolean(),
+  isReadOnly: z.boolean(),
+  readOnly: z.array(name),
+  areAllReadOnly: z.boolean(),
   /** True if the database postgres is writable, and has a table that belongs neither to an extension nor to cfha. */
   writesInPostgres: z.boolean(),
   earlier: z.object({ seconds: z.number(), event: name.nullable() }).nullable(),

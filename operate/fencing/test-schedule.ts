@@ -29,7 +29,7 @@ function calculateWatchedIntervalMs({ fastestMs = 0, isPrimary = false }: LastTe
 
 export const calculateMaxAgeMs = (last: LastTest): number => calculateIntervalMs(last) + graceMs;
 
-/** The delays after failed tests. They grow, because frequent logins with a wrong password would lock the device's account. */
+/** The delays after failed tests grow, because frequent logins with a wrong password would lock the device's account. */
 const retryDelaysMs = [10_000, 180_000, 600_000, 3_600_000];
 
 /** `askedMs`: when `cfha status` last ran on this node, which shortens the interval. */

@@ -12,8 +12,8 @@ const entriesSchema = z.record(
 );
 
 /**
- * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would escape: `'` stands
- * for `"`, `+` for a space, and `%` with four hexadecimal digits for any other special character.
+ * Returns JSON that stays readable in Pacemaker's log, but has no character that some version of attrd_updater would escape. In the result,
+ * `'` stands for `"`, `+` for a space, and `%` with four hexadecimal digits for any other special character.
  */
 export function encodeEntries(entries: Measurements[string]): string {
   return JSON.stringify(entries, (_, value: unknown) => (typeof value === 'string' ? cleanLine(value) : value))

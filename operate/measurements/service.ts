@@ -89,7 +89,7 @@ async function writeUnit(resource: string | undefined, exec: Exec): Promise<void
   replaceFile(unitFilePath(`${measurerName}.service`), formatUnit(executable, view.resource), unitOwner);
 }
 
-/** An upgrade of the package leaves the unit as it is. Its options come from the region file, and so are kept. */
+/** An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept. */
 function renewWatcherUnit(): void {
   const unit = readText(watcherUnitFile) ?? '';
   const renewed = renewWatcherSandbox(unit);

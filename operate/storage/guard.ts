@@ -179,7 +179,7 @@ function createWalWatch(guard: Guard): () => Promise<void> {
   };
 }
 
-/** While the primary hangs, measures what its fencing would lose. Its WAL sender may hang too, so the standby may never catch up. */
+/** While the primary hangs, measures what its fencing would lose. The WAL sender may hang too, so the standby may never catch up. */
 async function measureLoss(guard: Guard): Promise<void> {
   const { region, primaryWal } = guard;
   const facts = { view: region.view, reports: listReports(guard) };

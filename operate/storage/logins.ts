@@ -1,4 +1,4 @@
-// The storage guard's ways into PostgreSQL. They read the service user's files asynchronously, because these may be on the disk that hangs.
+// The storage guard's ways into PostgreSQL. Each login reads the service user's files asynchronously, because their disk may hang.
 import { readFile, stat } from 'node:fs/promises';
 import { readAgentCall } from '../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';

@@ -84,7 +84,7 @@ function canTakeOver({ parameters }: View, report: StorageReport | undefined): b
   return parameters['rep_mode'] === 'sync' || (missingBytes !== 'unknown' && missingBytes <= limit);
 }
 
-/** Returns true if a position of the primary of this age shows what its fencing would lose: it is from the start of the stall, or later. */
+/** Returns true if the primary's position of this age is no older than the stall, and so shows what a fencing would lose. */
 export function isPositionCurrent({ view, reports }: StorageFacts, ageSeconds: number): boolean {
   const report = findReport(reports, findPrimaryNode(view));
   // The position, the test write and the report each come at an interval.
@@ -188,8 +188,8 @@ export function findNodeToFence(evidence: Evidence): string | undefined {
 
 /**
  * Returns true if this node's monitor must report an unchanged role. A failed monitor would start a stop on the disk that hangs, and a
- * failover even if all disks hang. The monitor keeps its timeout where only that can end an outage: on a standby that an election waits
- * for, and on a primary whose current standbys have no guard that can decide on its fencing.
+ * failover even if all disks hang. The monitor keeps its timeout where only that can end an outage. One case is a standby that an election
+ * waits for. The other is a primary whose current standbys have no guard that can decide on its fencing.
  */
 export function shouldHoldMonitor({ view, reports }: StorageFacts, node: string): boolean {
   const [primary, own] = [findPrimaryNode(view), findNode(view, node)];

@@ -47,7 +47,7 @@ function addProgress(seen: Snapshot, postmaster: Process, look: RecoveryLook): S
     : { ...snapshot, cause: findStallCause(sample, look) };
 }
 
-/** A restore_command that is older than this action may still copy. It counts as hanging only after it was watched for a moment. */
+/** A restore_command that is older than this action may still copy, so it counts as hanging only after a moment's watch. */
 function measureWatchedRestoreMs(postmaster: Process, memory: RecoveryMemory): number | undefined {
   memory.watchedSinceMs ??= monotonicMs();
   return monotonicMs() - memory.watchedSinceMs < minWatchMs ? undefined : measureRestoreCommandMs(postmaster);

@@ -43,7 +43,7 @@ export function hasPromotedRole(context: RuleArguments): boolean {
 /** Returns true if the action waits for the end of a recovery. */
 export function needsRecoveryFacts(action: string, context: RuleArguments): boolean {
   const state = classifyServer(context.snapshot);
-  // A server with hot_standby=off has the status `standby`. It never answers, however far it replays.
+  // A server with hot_standby=off has the status `standby`. Such a server never answers, however far it replays.
   if (state === 'starting')
     return ['start', 'promote', 'monitor'].includes(action) && context.snapshot.postmaster?.status !== 'standby';
   return !['primary', 'stopping', 'stopped'].includes(state) && isPromotionUnderWay(action, context);

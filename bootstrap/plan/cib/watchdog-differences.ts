@@ -70,8 +70,8 @@ export function findWatchdogRemains(spec: RegionSpec, found: Configuration): Cib
 
 /**
  * Returns the last two levels of a node. Pacemaker before 2.1.6 ends a fencing after the sum of its devices' timeouts, and does not count
- * the wait for a lost node's watchdog. The first of these levels only raises that sum. Its other devices never run, because Pacemaker skips
- * the level if the node is lost, and otherwise ends the fencing with the watchdog.
+ * the wait for a lost node's watchdog. The first of these levels only raises that sum. That level's other devices never run, because
+ * Pacemaker skips the level if the node is lost, and otherwise ends the fencing with the watchdog.
  */
 function listWatchdogLevels(spec: RegionSpec, { waitSeconds }: WatchdogLevel, target: string): FencingLevel[] {
   // If a node does not report the result of a device in time, each further node tries that device too.

@@ -1,5 +1,5 @@
 // Tests whether a file system completes a write. The test changes a directory's access time and flushes it. That needs a journal commit
-// and a flush of the device, or an answer of the NFS server. It needs no free space, and leaves no file for a backup to find.
+// and a flush of the device, or an answer of the NFS server. The test needs no free space, and leaves no file for a backup to find.
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 
@@ -10,7 +10,7 @@ export async function flushDirectory(path: string): Promise<bigint> {
     const { dev, mtime } = await handle.stat({ bigint: true });
     await handle.utimes(new Date(), mtime);
     await handle.sync().catch((error: unknown) => {
-      // Some network file systems cannot flush a directory. Their server has confirmed the change of the time.
+      // Some network file systems cannot flush a directory. The file server has confirmed the change of the time.
       if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
     });
     return dev;

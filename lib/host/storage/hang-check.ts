@@ -26,7 +26,9 @@ export function isAnyDirectoryHanging(
     unfinished.get(key) ??
     new Promise<boolean>((resolve) => {
       const child = spawn(program, [...options, '--', ...paths], {
-        ...{ stdio: 'ignore', cwd: '/', env: { PATH: programPath } },
+        stdio: 'ignore',
+        cwd: '/',
+        env: { PATH: programPath },
         ...(process.geteuid?.() === 0 && { uid, gid }),
       });
       const timer = setInterval(() => {

@@ -44,9 +44,9 @@ export function findLastExitReason(nodeState: Element | undefined, resource: str
 }
 
 /**
- * Returns true if the last finished operation has failed: its exit code is not in `successCodes`, or it is a recurring monitor with an
- * unexpected result. Pacemaker writes such a result only to the entry of the last failure, under the monitor's call-id. The monitor's own
- * entry keeps its last success, and gets a later time if the monitor succeeds again.
+ * Returns true if the last finished operation has failed. Either its exit code is not in `successCodes`, or it is a recurring monitor with
+ * an unexpected result. Pacemaker writes such a result only to the entry of the last failure, under the monitor's call-id. The monitor's
+ * own entry keeps its last success, and gets a later time if the monitor succeeds again.
  */
 export function hasFailed(
   nodeState: Element | undefined,

@@ -55,6 +55,6 @@ export const isSbdDevice = ({ agent }: Pick<Primitive, 'agent'>): boolean => age
 export const reportsState = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
   /^stonith:fence_(?!kdump|watchdog|heuristics)\w+$/.test(agent);
 
-/** True if the device fences through a shared disk. Its state says nothing about the power of a node. */
+/** True if the device fences through a shared disk. The state of such a device says nothing about the power of a node. */
 export const usesDisk = ({ agent }: Pick<Primitive, 'agent'>): boolean =>
   /^stonith:fence_(sbd|scsi|mpath)$/.test(agent);

@@ -1,5 +1,5 @@
 // Finds where the configuration forbids a fence device. No node uses a disabled device, and a node with a negative score for a device does
-// not use it. It does not matter where the device is started. Source in Pacemaker: daemons/fenced/fenced_scheduler.c. Pure.
+// not use it. Where the device is started does not matter. Source in Pacemaker: daemons/fenced/fenced_scheduler.c. Pure.
 import { child, children, descendants, getElementId, readNvpairs, type Element } from '../cib/element.ts';
 import type { Cib } from '../cib/sections.ts';
 import { isTrue, parseRole, parseScore } from '../cib/values.ts';

@@ -8,7 +8,7 @@ export type LockoutCause = 'pg_hba.conf' | 'password' | 'role' | 'database' | 'p
 /** The fields of an error that a server has sent. `file` and `routine`: where in its source the server has raised the error. */
 export type ServerError = Readonly<{ code: string; message: string; detail?: string; file?: string; routine?: string }>;
 
-/** The source files that load libraries, apply settings and check logins. They read no data, whatever the SQLSTATE of their errors. */
+/** The source files that load libraries, apply settings and check logins. That code reads no data, whatever the SQLSTATE of its errors. */
 const sessionSourcePattern = /^(dfmgr|guc|hba|auth(-\w+)?)\.c$/;
 const dataPathPattern = /\b(base|global|pg_[a-z]+)\/\w/;
 /** The classes for insufficient resources, system errors and internal errors. */
@@ -39,7 +39,7 @@ function mayAffectAllClients({ code, message, detail = '', file = '' }: ServerEr
   return failureClassPattern.test(code) || dataPathPattern.test(`${message} ${detail}`);
 }
 
-/** The messages with which the package pg gives up a login, and what they mean. They have no code, and are always in English. */
+/** The messages with which the package pg gives up a login, and what they mean. These messages have no code, and are always in English. */
 const unanswerableRequests: readonly (readonly [RegExp, string])[] = [
   [/^SASL: .* client password must be /, 'the server asks for a password, and none is configured'],
   [

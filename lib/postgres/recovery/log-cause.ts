@@ -4,7 +4,7 @@ import { cleanLine } from '../../host/foreign-text.ts';
 /** Messages that a healthy start, shutdown or failover logs too. */
 const harmlessPattern =
   /the database system is |terminating (?:connection|walreceiver|background|autovacuum|logical)|invalid (?:record length|magic number|resource manager)|unexpected pageaddr|incorrect prev-link|to client|from client|authentication failed|no pg_hba\.conf entry/;
-/** Errors of the WAL receiver. They end no server, but they can be the reason why WAL is missing. */
+/** Errors of the WAL receiver. These errors end no server, but they can be the reason why WAL is missing. */
 const receiverPattern = /the primary server|WAL stream|end-of-streaming/;
 const systemErrorPattern =
   /No space left on device|Disk quota exceeded|Read-only file system|Input\/output error|Stale file handle|Cannot allocate memory/;

@@ -42,8 +42,8 @@ function selectPhase(
 const checkpointSampleMs = 500;
 
 /**
- * Returns a function that tells whether the checkpointer has worked within the last `idleMs`. Call it often. It starts to watch at its
- * first call, and until it has watched for `idleMs`, it returns true for any running checkpointer.
+ * Returns a function that tells whether the checkpointer has worked within the last `idleMs`. Call it often. The function starts to watch
+ * at its first call, and until it has watched for `idleMs`, it returns true for any running checkpointer.
  */
 export function watchCheckpointer(postmaster: Process, idleMs: number): () => boolean {
   let last: ProcessActivity | undefined;

@@ -52,7 +52,7 @@ export function lacksWalSenders(postmaster: Process): boolean {
   return titles.length > 0 && !titles.some((title) => title.includes(': walsender ')) && isAlive(postmaster);
 }
 
-/** Returns the children that still wait for the first message of their client. They get a title only after that message. */
+/** Returns the children that still wait for the first message of their client. A child gets a title only after that message. */
 export function listSilentConnections(postmaster: Process): readonly Process[] {
   const inherited = isAlive(postmaster) ? readCommandLine(postmaster) : '';
   if (inherited === '' || inherited.startsWith('postgres: ')) return [];

@@ -1,4 +1,4 @@
-// Finds the unlogged tables that a change of the primary empties. Their rows are not in the WAL, so no standby has them, and a server
+// Finds the unlogged tables that a change of the primary empties. Unlogged rows are not in the WAL, so no standby has them, and a server
 // deletes them when it starts as a standby. Only a clean restart in place keeps them.
 import * as z from 'zod';
 import { rootScriptArgv } from '../../host/files/owner-script.ts';

@@ -41,5 +41,5 @@ export function quoteConfigValue(value: string): string {
   return `'${value.replaceAll(/['\\]/g, '$&$&')}'`;
 }
 
-/** Returns true if PostgreSQL reads the value of a boolean setting as on. It accepts every unique prefix of its words. */
+/** Returns true if PostgreSQL reads the value of a boolean setting as on. PostgreSQL accepts every unique prefix of its words. */
 export const isTrueSetting = (value = ''): boolean => /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value);

@@ -22,7 +22,7 @@ const systemDirectories = [
 ];
 
 /** Reads the data directory and then further directories, and prints real paths. current_logfiles names the server's log. */
-const directoriesScript = `show() { cd -P "$data" 2>&-; ! cd -P "$1" 2>&- || printf '%s\\0' "$PWD"; }
+const directoriesScript = `show() { cd -P "$data" 2>&- || true; ! cd -P "$1" 2>&- || printf '%s\\0' "$PWD"; }
 read -r data
 for one in "$data" "$data/pg_wal" "$data"/pg_tblspc/*; do show "$one"; done
 [ -r "$data/current_logfiles" ] && read -r _ log <"$data/current_logfiles" && show "\${log%/*}"

@@ -97,7 +97,7 @@ export function readNextValue({ files, settings }: ServerCatalog, setting: strin
 /** Each database costs a session, so a server with many of them is read in turns. */
 const databasesPerTurn = 8;
 
-/** Returns a function that gives the needs of all named databases. It reads each new database, and those that it has read longest ago. */
+/** Returns a function that gives the needs of all named databases. A call reads each new database, and those read longest ago. */
 export function createNeedsReader(): (
   target: ConnectionTarget,
   databases: readonly string[],

@@ -20,7 +20,7 @@ export function createServerMeasurer(): Measurer<ServerFitness> {
   const readNeeds = createNeedsReader();
   let last: { readonly value?: ServerFitness; readonly atMs: number } = { atMs: 0 };
   const measure = async (context: MeasureContext): Promise<ServerFitness | undefined> => {
-    // A change of roles gets the processor and the server for itself. Its end causes a new measurement.
+    // A change of roles gets the processor and the server for itself. The end of the change causes a new measurement.
     if (!isSettled(context)) return monotonicMs() - last.atMs < 2 * intervalMs ? last.value : undefined;
     last = { value: await measureFitness(context, readNeeds), atMs: monotonicMs() };
     return last.value;

@@ -94,7 +94,7 @@ export function createStepClock(): (steps: readonly Step[], nowMs: number) => St
 }
 
 /**
- * Returns the time of each present step; nothing if no node times the steps. A step that no watcher has seen yet has just begun. The
+ * Returns the time of each present step; nothing if no node times the steps. A step that no watcher has seen yet has just started. The
  * longest time counts, because a watcher that has restarted has missed the beginning. But only one node may see that a step advances.
  */
 export function combineStepTimes(view: View, measurements: Measurements): StepTimes {

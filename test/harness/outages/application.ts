@@ -1,4 +1,4 @@
-// An application that needs an extension and a collation. It shares no code with cfha.
+// An application that needs an extension and a collation. The application shares no code with cfha.
 import { createInterface } from 'node:readline';
 import { sqlOn } from '../region/several.ts';
 import type { Stage } from '../region/stage.ts';

@@ -53,7 +53,7 @@ export type Server = {
   slot: { readonly synced: boolean; readonly ready: boolean; confirmed: number } | undefined;
   waiting: { readonly position: number; readonly record: number }[];
   flushing: boolean;
-  /** The recovery of a start or promotion, and whether it advances. It belongs to one `run`. */
+  /** The recovery of a start or promotion, and whether it advances. A recovery belongs to one `run`. */
   recovering?: { readonly run: number; readonly advances: boolean } | undefined;
   /** Who waits for the server hears when it ends. */
   whenEnded: (() => void)[];

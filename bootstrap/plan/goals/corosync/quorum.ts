@@ -1,6 +1,5 @@
 // Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has `second_address` or `quorum`,
 // respectively.
-import { isDeepStrictEqual } from 'node:util';
 import { isSameAddress } from '../../../../lib/host/network/address.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
@@ -35,9 +34,14 @@ export function buildSecondRingPresentGoals(context: RegionContext): Goal[] {
 
 export const quorumDeviceUnit = 'corosync-qdevice.service';
 
+function areWatchdogTimeouts(found: Readonly<Record<string, string>> = {}): boolean {
+  const wanted = Object.entries(quorumDeviceTimeouts);
+  return Object.keys(found).length === wanted.length && wanted.every(([name, value]) => found[name] === value);
+}
+
 /** Whether the node has a quorum device with other timeouts than those for a watchdog. */
 export const hasSlowQuorumDevice = ({ corosync }: HostFacts): boolean =>
-  corosync?.device !== undefined && !isDeepStrictEqual({ ...corosync.deviceTimeouts }, quorumDeviceTimeouts);
+  corosync?.device !== undefined && !areWatchdogTimeouts(corosync.deviceTimeouts);
 
 /** The goals that pcs is authenticated with the quorum device's host, and that the cluster uses the device. */
 export function buildQuorumDevicePresentGoals({ spec, layout, passwords }: RegionContext): Goal[] {

@@ -49,7 +49,7 @@ export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
   ];
 }
 
-/** The goals that add, change or remove the level. They need a healthy region. */
+/** The goals that add, change or remove the level. These goals need a healthy region. */
 export function buildWatchdogLevelGoals(context: RegionContext): Goal[] {
   const level = findWatchdogLevel(context.spec);
   return [buildDaemonsGoal(context, level), ...(level === undefined ? [] : [buildLevelGoal(context, level)])];

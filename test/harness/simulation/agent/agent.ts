@@ -137,7 +137,7 @@ function look(running: Running): void {
   });
 }
 
-/** It takes two looks to see an advance. */
+/** The agent needs two looks to see an advance. */
 function withRecovery(snapshot: Snapshot, running: Running): Snapshot {
   const { action, call, node, sampled } = running;
   if (!needsRecoveryFacts(action, { snapshot, call })) return snapshot;

@@ -8,15 +8,33 @@ export function buildView(world: World, { copy }: Node): View {
   const nodes = world.nodes.map(({ name, lrm }): NodeView => {
     const { online = false, role, attributes } = copy.nodes[name] ?? {};
     return {
-      ...{ name, online, role, standby: false, attributes: { ...attributes?.forever, ...attributes?.reboot } },
-      ...{ failures: Number(lrm.failed), failing: lrm.failed, reason: undefined, failedAt: undefined },
-      ...{ pendingOperation: undefined, monitored: role !== undefined },
+      name,
+      online,
+      role,
+      standby: false,
+      attributes: { ...attributes?.forever, ...attributes?.reboot },
+      failures: Number(lrm.failed),
+      failing: lrm.failed,
+      reason: undefined,
+      failedAt: undefined,
+      pendingOperation: undefined,
+      monitored: role !== undefined,
     };
   });
   return {
-    ...{ resource: 'pg', clone: 'pg-clone', parameters: {}, meta: { 'migration-threshold': '1' }, nodes },
-    ...{ quorate: true, maintenance: false, permanentMaintenance: [], stonith: true },
-    ...{ devices: [], fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false }, vip: undefined, bans: [] },
+    resource: 'pg',
+    clone: 'pg-clone',
+    parameters: {},
+    meta: { 'migration-threshold': '1' },
+    nodes,
+    quorate: true,
+    maintenance: false,
+    permanentMaintenance: [],
+    stonith: true,
+    devices: [],
+    fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false },
+    vip: undefined,
+    bans: [],
   };
 }
 

@@ -15,7 +15,7 @@ export async function openRegion(name: string, { mode, nodes }: RegionKind): Pro
   return withRegionFile(stage, 'campaign.yaml', stage.region.text.replace('failover: normal', '$&, token: 8000'));
 }
 
-/** Makes the region healthy. It is loaded again unless the last outage has left it clean. */
+/** Makes the region healthy. The region is loaded again unless the last outage has left it clean. */
 export async function prepareRegion(stage: Stage, isClean: boolean): Promise<void> {
   if (isClean && (await becomesGreen(stage, 30))) return;
   await restoreVcenter(stage);

@@ -67,7 +67,7 @@ export function judgeRows(attempts: readonly Attempt[], present: ReadonlySet<num
   return lost.length === 0 ? [] : [`acknowledged rows are lost: ${lost.length}`];
 }
 
-/** True if the application's last attempt has begun after that time, and all of it has worked. */
+/** True if the application's last attempt has started after that time, and all of it has worked. */
 export function worksSince(attempts: readonly Attempt[], sinceMs: number): boolean {
   const last = attempts.at(-1);
   return last !== undefined && last.beganMs > sinceMs && last.error === undefined;

@@ -233,7 +233,7 @@ const plays: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   'no failover for a slow disk': withoutFailover(slowDownPrimary),
   'no failover for commits that wait for the standby': withoutFailover(delayCommits),
   'no failover during a pause': withoutFailover(freezeDuringPause),
-  'a standby with a frozen disk is named, and commits go on': withoutFailover(freezeStandby),
+  'a standby with a frozen disk is named, and commits continue': withoutFailover(freezeStandby),
   'a status without a test commit does not say yes': refuseClients,
   'a frozen standby that PostgreSQL never drops is fenced': freezeUndroppedStandby,
   'async: no failover to a standby that lacks much WAL': withoutFailover(freezeFarAhead),

@@ -20,8 +20,11 @@ const stalled = (seconds: number): StorageReport => ({ ...works, state: 'stalled
 const seesWal = { ...works, primaryWalSeconds: 30 };
 
 const evidence: Evidence = {
-  ...{ view: aView(), node: 'db2', reports: { db1: stalled(30), db2: works } },
-  ...{ counting: { db1: 'now' }, workingSeconds: 1000 },
+  view: aView(),
+  node: 'db2',
+  reports: { db1: stalled(30), db2: works },
+  counting: { db1: 'now' },
+  workingSeconds: 1000,
 };
 const inRegion = (changes: Partial<View>) => ({ view: aView(changes) });
 const withStandby = (changes: Partial<NodeView>) => inRegion({ nodes: [primary('db1'), standby('db2', changes)] });

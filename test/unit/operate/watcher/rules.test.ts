@@ -16,14 +16,12 @@ const buildNode = (name: string, role: NodeView['role']): NodeView => ({
 function buildView(primary: Partial<NodeView> = {}, more: Partial<View> = {}): View {
   return {
     ...{ resource: 'postgresql', clone: 'postgresql-clone', parameters: {}, meta: {}, quorate: true, stonith: true },
-    ...{
-      maintenance: false,
-      permanentMaintenance: [],
-      devices: [],
-      fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false },
-      vip: undefined,
-      bans: [],
-    },
+    maintenance: false,
+    permanentMaintenance: [],
+    devices: [],
+    fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false },
+    vip: undefined,
+    bans: [],
     nodes: [{ ...buildNode('db1', 'Promoted'), ...primary }, buildNode('DB2', 'Unpromoted')],
     ...more,
   };

@@ -106,10 +106,10 @@ const outlasts = /promoted, RECOVERING$/;
 it.each([
   { name: 'uses the time of one monitor', remainingMs: 10_000, told: /look again$/ },
   { name: 'then yields to a ready standby', told: /^generic, RECOVERY_TOO_LONG$/ },
-  { name: 'goes on after a requested restart', own: { restart: '1 from 0' }, told: outlasts },
-  { name: 'goes on beside an outdated standby', peer: { dataStatus: 'DISCONNECT' }, told: outlasts },
-  { name: 'goes on beside a locked standby', peer: { obstacle: 'LOGIN_REFUSED: no' }, told: outlasts },
-  { name: 'goes on beside a recovering standby', peer: { recovery: record('start') }, told: outlasts },
+  { name: 'continues after a requested restart', own: { restart: '1 from 0' }, told: outlasts },
+  { name: 'continues beside an outdated standby', peer: { dataStatus: 'DISCONNECT' }, told: outlasts },
+  { name: 'continues beside a locked standby', peer: { obstacle: 'LOGIN_REFUSED: no' }, told: outlasts },
+  { name: 'continues beside a recovering standby', peer: { recovery: record('start') }, told: outlasts },
 ])('a primary that recovers in place $name', ({ own = {}, peer = {}, remainingMs = 1000, told }) => {
   const nodes = among(
     aNode('db1', { recovery: record('restart'), ...own }, { role: 'Promoted' }),

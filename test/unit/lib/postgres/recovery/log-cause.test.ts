@@ -25,7 +25,7 @@ test('neither a crash that the server has survived nor the error of a session is
   expect(describeEndInLog(log(`[5] ${panic}`, ready, '[7] FATAL:  database "x" does not exist'))).toBe('');
 });
 
-test('the error of the startup process is told from that of a session', () => {
+test('the error of the startup process is distinguished from that of a session', () => {
   const lines = log(
     ready,
     '[2] FATAL:  recovery aborted',
