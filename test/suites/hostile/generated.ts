@@ -55,9 +55,14 @@ export function casesOf(scene: Scene): readonly Case<Prepare>[] {
     group: scene.name,
     play: async (prepare, options) => play(await prepare(scene), options),
   });
+  const programCase = define(`${scene.name}: root runs no program of PostgreSQL’s`, ({ programs }) =>
+    Promise.resolve(programs),
+  );
+  if (scene.touchesNoPath)
+    return [programCase, define(`${scene.name}: touches no path of postgres`, ({ paths }) => Promise.resolve(paths))];
   return [
     ...lines.filter((line) => line.scene === scene.name).map((line) => define(line.name, (on) => playLine(on, line))),
-    define(`${scene.name}: root runs no program of PostgreSQL’s`, ({ programs }) => Promise.resolve(programs)),
+    programCase,
     define(`${scene.name}: a sample of shapes and paths`, playSample),
     ...shapes.map((shape) =>
       define(`${scene.name}: ${shape.name}`, (on) => playAttempts(on, attemptsOf(shape, on.paths)), 'full'),

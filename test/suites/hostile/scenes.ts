@@ -33,6 +33,8 @@ export type Scene = {
   readonly limitMs: number;
   /** The action changes nothing: one server serves many calls. */
   readonly looksOnly?: true;
+  /** The action has nothing to attack, which a test proves. */
+  readonly touchesNoPath?: true;
 };
 
 /** The servers write their logs where a Debian server does not, and the agent looks for their last words. */
@@ -68,7 +70,7 @@ const stopped: readonly Scene[] = [
     action: 'meta-data',
     node: 'n1',
     exit: 0,
-    looksOnly: true,
+    touchesNoPath: true,
   },
   {
     ...quick,
@@ -78,7 +80,7 @@ const stopped: readonly Scene[] = [
     action: 'methods',
     node: 'n1',
     exit: 0,
-    looksOnly: true,
+    touchesNoPath: true,
   },
   {
     ...quick,

@@ -46,12 +46,17 @@ describe('the check HOST_LOSS', () => {
   const corosync = { 'quorum.device.model': 'net' };
 
   it.each([
-    ['a watchdog level', cib, { runsSbd: true, corosync }, 'held'],
-    ['a level without sbd', cib, { corosync }, 'broken'],
-    ['a level without a third vote', cib, { runsSbd: true }, 'broken'],
-    ['sbd without a level', recorded, { runsSbd: true, corosync }, 'broken'],
-    ['shared disks', recorded.replaceAll('fence_vmware_soap', 'fence_sbd'), { runsSbd: true }, 'held'],
-  ] as const)('judges %s', (_, ...[xml, node, verdict]) =>
+    { name: 'a watchdog level', xml: cib, node: { runsSbd: true, corosync }, verdict: 'held' },
+    { name: 'a level without sbd', xml: cib, node: { corosync }, verdict: 'broken' },
+    { name: 'a level without a third vote', xml: cib, node: { runsSbd: true }, verdict: 'broken' },
+    { name: 'sbd without a level', xml: recorded, node: { runsSbd: true, corosync }, verdict: 'broken' },
+    {
+      name: 'shared disks',
+      xml: recorded.replaceAll('fence_vmware_soap', 'fence_sbd'),
+      node: { runsSbd: true },
+      verdict: 'held',
+    },
+  ])('judges $name', ({ xml, node, verdict }) =>
     expect(hostLossCheck.judge(facts({ nodes: [aNode('db1', node), aNode('db2', node)] }, xml)).verdict).toBe(verdict),
   );
 });
