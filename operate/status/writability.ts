@@ -2,6 +2,7 @@
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
 import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
+import { doubtCommitOnDisk } from '../readiness/disks/problems.ts';
 import { isPrimaryCutOff } from '../readiness/reach.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
@@ -32,7 +33,12 @@ export function judgeRegionWritability(view: View, facts: FactsOutsideCib): Writ
   const known = findServerFault(view, facts) ?? judgeClusterState(view, facts);
   if (!known.yes || commit === undefined) return known;
   const tested = addCommit(known, commit, getNodeName(findPrimaryNode(view)));
-  return tested.yes ? (doubtLocalCommit(view, facts) ?? tested) : tested;
+  return tested.yes ? (doubtCommit(view, facts) ?? tested) : tested;
+}
+
+function doubtCommit(view: View, facts: FactsOutsideCib): Writability | undefined {
+  const disk = doubtCommitOnDisk(findPrimaryNode(view), facts);
+  return disk === undefined ? doubtLocalCommit(view, facts) : toWritability(disk);
 }
 
 /** On the primary the test commit uses the socket, so it says nothing about the clients' way to the server. */

@@ -54,6 +54,18 @@ export function findDiskWarnings({ nodes }: View, { measurements }: Facts): read
   });
 }
 
+/** A test commit needs only room in the current WAL segment, so it succeeds on a disk on which no table can grow. */
+export function doubtCommitOnDisk(primary: NodeView | undefined, { measurements }: Facts): Problem | undefined {
+  if (primary === undefined) return undefined;
+  const reading = readTopic(measurements, primary, disksTopic);
+  const shortage = ('value' in reading ? reading.value : []).find(
+    ({ holdsData, state }) => holdsData === true && state !== 'low',
+  );
+  if (shortage === undefined) return undefined;
+  const says = `unknown: a test commit succeeds, but ${describeDisk(primary, shortage)} is ${shortage.state}`;
+  return { code: 'WRITE_UNTESTED', says, todo: describeProblem(primary, shortage).todo };
+}
+
 /** Returns how many disks of a node are nearly full or full; undefined if they were not measured. */
 export function countShortDisks(node: NodeView | undefined, { measurements }: Facts): number | undefined {
   const reading = node && readTopic(measurements, node, disksTopic);

@@ -6,11 +6,18 @@ import { aView, primary, standby } from '../pretend-view.ts';
 
 const open = { reach: { value: { port: 5432, silent: {} } } };
 const closed = { reach: { value: { port: 5432, silent: { db1: 'ETIMEDOUT' } } } };
+const disk = (state: string, holdsData = true) => ({
+  disks: { value: [{ mount: '/srv', paths: ['/srv/data'], holdsData, state, of: 'space', freePercent: 0 }] },
+});
 
 it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   ['one standby reaches the port', { measurements: { db1: open, db2: closed, db3: open } }, /^yes/],
   ['no standby reaches the port', { measurements: { db1: open, db2: closed, db3: closed } }, /^unknown/],
   ['the virtual IP does not answer', { silent: { db1: 'no answer within 1.5 s' } }, /^unknown/],
+  ['the data disk is full', { measurements: { db1: disk('full') } }, /^unknown.*is full/],
+  ['a data disk is read-only', { measurements: { db1: disk('read-only') } }, /^unknown.*is read-only/],
+  ['the data disk is nearly full', { measurements: { db1: disk('low') } }, /^yes/],
+  ['other disks are full', { measurements: { db1: disk('full', false), db2: disk('full') } }, /^yes/],
 ])('judges a commit through the socket if %s', (_, facts, answer) => {
   const { says } = judgeRegionWritability(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
     local: { role: 'primary' } as LocalReplication,
