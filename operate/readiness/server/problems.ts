@@ -1,5 +1,11 @@
 // Compares what each standby has measured about itself with what the primary has. Pure.
-import { findPrimaryNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import {
+  findPrimaryNode,
+  getAttribute,
+  isStreaming,
+  type NodeView,
+  type View,
+} from '../../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../../meta/status-problems.ts';
 import { judgeTopic, readTopic, type Topic } from '../../measurements/topic.ts';
 import type { FactsOutsideCib } from '../../status/facts.ts';
@@ -22,8 +28,14 @@ export function compareWithPrimary<T>(
       judgeTopic(measurements, { node, topic }, (value) => find({ ...value, node: node.name }));
     return view.nodes
       .filter(({ online, role }) => online && role === 'Unpromoted')
+      .filter((node) => !isBeingRejoined(view, node))
       .flatMap((node) => judge(node, (own) => judge(primary, (other) => compare(own, other))));
   };
+}
+
+/** Pacemaker counts a node as a standby during its rewind or clone, although no server runs there. */
+function isBeingRejoined(view: View, node: NodeView): boolean {
+  return getAttribute(view, node, 'status') === 'STOP' && !isStreaming(view, node);
 }
 
 export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }> = ({ node, defects }, primary) =>
