@@ -39,7 +39,7 @@ export type PlaceFacts = {
   /** The major version and the region of the planned or else the newest backup; undefined if the tool hides that file. */
   readonly version: string | undefined;
   readonly region: string | undefined;
-  /** The addresses of that region's nodes at which PostgreSQL answers. Asked only for a region of the same name. */
+  /** The addresses of that region's nodes at which PostgreSQL's port is open. Asked only for a region of the same name. */
   readonly answering: readonly string[];
   /** The time of `to`, and a time after which the archive has no commit. */
   readonly targetMs: number | undefined;
@@ -79,6 +79,7 @@ fi
 `;
 
 // The node may not have cfha yet, so the executable comes on standard input, and is kept in memory.
+// The test of the former nodes sends no byte, because PostgreSQL would log a refused login.
 const printBackupsProgram = `cat >"$work/cfha"; chmod 755 "$work/cfha"
 ask() {
   answer=$1 failure=$2; shift 2
@@ -106,7 +107,7 @@ esac
 if [ "$(head -n 1 "$work/cfha.conf")" = "# cfha region $region" ]; then
   port=$(sed -n 's/^port = \\([0-9]*\\)$/\\1/p' "$work/cfha.conf" | head -n 1)
   for address in $(backup_file pg_hba.conf | sed -n 's|^host[sl]* replication,postgres [^ ]* \\([0-9a-f.:]*\\)/.* # cfha$|\\1|p' | head -n 16); do
-    as_user "$user" "$bindir/pg_isready" -q -t 2 -h "$address" -p "$port" || [ $? = 1 ] || continue
+    timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$address" "$port" 2>/dev/null || continue
     echo "answers $address"
   done
 fi
