@@ -67,8 +67,19 @@ export type DrillStep<State> =
   | { readonly do: 'healthy' }
   | { readonly do: 'load'; readonly turn: 'on' | 'off' };
 
-/** A script that undoes a failure. The script must succeed when it runs twice, and when there was no failure. */
-export type UndoScript = { readonly on: string; readonly script: string };
+/** Undoes one failure. A repair must succeed when it runs twice, and when there was no failure. */
+export type Repair = {
+  readonly script: string;
+  /**
+   * A command that succeeds only if it sees that the failure is gone. The exit code of `script` then does not count. Omit the proof only if
+   * `script` is one command that waits for its effect, and fails without it.
+   */
+  readonly proof?: string;
+  /** Tells the administrator what is left if the repair fails. */
+  readonly problem: string;
+};
+
+export type UndoScript = Repair & { readonly on: string };
 
 /** What must be true after a drill. `primary`: whether the same node must stay the primary, or another node must be promoted. */
 export type ExpectedOutcome<Baseline> = {

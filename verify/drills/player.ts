@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startWriteProber } from '../client/prober.ts';
 import { startWriter } from '../client/writer.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { selectPhaseLines } from '../measure/phases.ts';
 import { findWriteOverlap, listWritableSpans } from '../measure/writable-spans.ts';
 import type { DrillBaseline, Drill, DrillStep } from './drill.ts';
@@ -19,7 +20,7 @@ import {
 } from './drill-run.ts';
 import { loadClientCount, performDrillStep } from './steps.ts';
 import type { DrillContext, SystemUnderTest } from './system.ts';
-import { recordUndoScripts, runRecordedUndo, joinUndoScripts } from './undo.ts';
+import { recordUndoScripts, runRecordedUndo } from './undo.ts';
 
 export async function runDrill<S extends DrillBaseline, State>(
   drill: Drill<S, State>,
@@ -115,7 +116,7 @@ async function waitForFirstWrites<S extends DrillBaseline, State>(run: DrillRun<
 /** Undoes the failure, and waits until the system is healthy. `lacks` in the result lists the problems that remain after the time limit. */
 async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, State>) {
   const { drill, baseline, system } = run;
-  const open = new Set(joinUndoScripts(drill.undo(baseline)).keys());
+  const open = new Map(drill.undo(baseline).map(({ on }) => [on, '']));
   const end = monotonicMs() + (drill.seconds ?? system.limits.healthySeconds) * 1000;
   system.context.log(`undoing the failure, and waiting until the ${system.subject} is healthy`);
   for (;;) {
@@ -123,7 +124,7 @@ async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, St
     const { states, sinceAcknowledgedMs } = await observeSystem(run);
     const lacks = [
       ...system.problems(states, baseline),
-      ...[...open].map((host) => `${host}: the undo script has not succeeded`),
+      ...[...open].map(([host, cause]) => `${host}: the undo script has not succeeded: ${cause}`),
       ...(sinceAcknowledgedMs < system.limits.maxWriteGapMs ? [] : ['clients cannot write']),
     ];
     if (lacks.length === 0) return { healthyMs: timeOfDayMs(), lacks, states };
@@ -133,7 +134,11 @@ async function recoverSystem<S extends DrillBaseline, State>(run: DrillRun<S, St
   }
 }
 
-/** Runs the undo script on each host in `open`, and removes the host from `open` if the script succeeds. */
-async function runPendingUndos(open: Set<string>, { hosts }: DrillContext): Promise<void> {
-  for (const host of open) if ((await runRecordedUndo(hosts, host)).code === 0) open.delete(host);
+/** Runs the undo script on each host in `open`. Removes the host if the script succeeds, and otherwise stores the cause. */
+async function runPendingUndos(open: Map<string, string>, { hosts }: DrillContext): Promise<void> {
+  for (const host of open.keys()) {
+    const { code, stderr, failure = 'no answer' } = await runRecordedUndo(hosts, host);
+    if (code === 0) open.delete(host);
+    else open.set(host, cleanLine(stderr.trim() || failure, 600));
+  }
 }

@@ -28,6 +28,7 @@ export async function performDrillStep<S extends DrillBaseline, State>(
     case 'stays':
       return checkConditionStaysTrue(step, run);
     case 'undo':
+      // A host may be rebooting. A script that fails stays stored, and must succeed at the end of the drill.
       await Promise.all(hosts.names.map((host) => runRecordedUndo(hosts, host)));
       return;
     case 'healthy':

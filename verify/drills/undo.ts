@@ -5,36 +5,39 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import type { UndoScript } from './drill.ts';
+import { buildRepairScript } from './repairs.ts';
 
 const undoFolder = '/var/lib/cfha/verify';
 const undoFile = `${undoFolder}/undo.sh`;
 const undoUnit = 'cfha-verify-undo';
 const undoTimerMinutes = 20;
+const undoSeconds = 120;
+const stopTimersCommand = `systemctl --quiet stop '${undoUnit}*.timer' 2>/dev/null`;
 
 /**
  * Returns a script that stores `text` as the undo script, and starts a timer. The timer runs the undo script after 20 minutes, unless cfha
- * has already run it.
+ * has already run it. A script that an earlier run has left must succeed before it is replaced.
  */
 function buildStoreUndoScript(text: string): string {
   // Only root can read the file, because the scripts may contain a fence device's password.
-  return `umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile} || exit 1
-systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
-systemd-run --quiet --unit=${undoUnit} --on-active=${String(undoTimerMinutes)}min sh -c 'sh ${undoFile} && rm -f ${undoFile}' >/dev/null 2>&1 || true
+  // Each timer has its own name, because systemd refuses the name of a unit that is still loaded.
+  return `( ${runAndDeleteUndoScript} ) || { echo 'an earlier drill is not undone: repair that, then remove ${undoFile}' >&2; exit 1; }
+umask 077; mkdir -p ${undoFolder} && printf '%s\\n' ${quoted(text)} >${undoFile}.new && sync && mv ${undoFile}.new ${undoFile} || exit 1
+${stopTimersCommand}
+systemd-run --quiet --unit="${undoUnit}-$(date +%s)-$$" --on-active=${String(undoTimerMinutes)}min sh -c 'sh ${undoFile} && rm -f ${undoFile}'
 `;
 }
 
 const runAndDeleteUndoScript = `[ -e ${undoFile} ] || exit 0
 sh ${undoFile} || exit 1
 rm -f ${undoFile}; rmdir --ignore-fail-on-non-empty ${undoFolder}
-systemctl --quiet stop ${undoUnit}.timer 2>/dev/null
+${stopTimersCommand}
 echo undone
 `;
 
 /** Concatenates the undo scripts that belong to the same host. Returns one script for each host. */
 export function joinUndoScripts(undos: readonly UndoScript[]): ReadonlyMap<string, string> {
-  const scripts = new Map<string, string>();
-  for (const { on, script } of undos) scripts.set(on, `${scripts.get(on) ?? ''}${script}\n`);
-  return scripts;
+  return new Map([...Map.groupBy(undos, ({ on }) => on)].map(([on, repairs]) => [on, buildRepairScript(repairs)]));
 }
 
 /**
@@ -45,7 +48,10 @@ export async function recordUndoScripts(
   undos: readonly UndoScript[],
 ): Promise<string | undefined> {
   for (const [host, text] of joinUndoScripts(undos)) {
-    const { code, stderr } = await runScript(hosts, host, { text: buildStoreUndoScript(text), seconds: 20 });
+    const { code, stderr } = await runScript(hosts, host, {
+      text: buildStoreUndoScript(text),
+      seconds: undoSeconds + 20,
+    });
     if (code !== 0) return `${host}: the undo script could not be recorded: ${stderr.trim()}`;
   }
   return undefined;
@@ -53,5 +59,5 @@ export async function recordUndoScripts(
 
 /** Runs the recorded undo script of a host, if there is one. */
 export function runRecordedUndo(hosts: ReachableHosts, host: string): Promise<Result> {
-  return runScript(hosts, host, { text: runAndDeleteUndoScript, seconds: 120 });
+  return runScript(hosts, host, { text: runAndDeleteUndoScript, seconds: undoSeconds });
 }

@@ -1,6 +1,7 @@
 // The drills of a pair of sites, as data.
 import { remoteCommand } from '../../sites/paths.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { buildServerThaw, buildTableRemoval } from '../drills/repairs.ts';
 import {
   buildPromotionWaitStep,
   firewallTable,
@@ -30,7 +31,6 @@ table ip ${firewallTable} {
   chain out { type filter hook output priority -100; ip daddr ${address} tcp dport != ${sshPort} tcp sport != ${sshPort} drop; }
 }
 E`;
-const restoreLinkCommand = `nft delete table ip ${firewallTable} 2>/dev/null || true`;
 
 // prettier-ignore
 export const pairDrills: readonly PairDrill[] = [
@@ -78,7 +78,7 @@ export const pairDrills: readonly PairDrill[] = [
     source: 'docs/sites.md',
     refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate (its packet filter for clients), so that server could accept writes after SIGCONT'),
     steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
-    undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.user)} postgres || true` }],
+    undo: (s) => [{ on: s.primary, ...buildServerThaw(s.user) }],
     expected: { ...roleChangeOutcome, loss: 'async' },
   },
   {
@@ -103,7 +103,7 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the service is started',
     source: 'CloudForms reference architecture, 5.1.3.1',
     steps: (s) => [{ do: 'run', on: s.standby, says: `${s.service} is stopped on ${s.standby}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, buildStaysWritableStep(s, 10)],
-    undo: (s) => [{ on: s.standby, script: `systemctl start ${quoted(s.service)}` }],
+    undo: (s) => [{ on: s.standby, script: `systemctl start ${quoted(s.service)}`, problem: `${s.service} has not started` }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 5 },
   },
   {
@@ -115,7 +115,7 @@ export const pairDrills: readonly PairDrill[] = [
     source: 'docs/sites.md, Split brain',
     refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
     steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
-    undo: (s) => [{ on: s.standby, script: restoreLinkCommand }],
+    undo: (s) => [{ on: s.standby, ...buildTableRemoval(`ip ${firewallTable}`) }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },
   ...siteLossDrills,

@@ -1,7 +1,9 @@
 // The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
 // agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { buildFenceAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
 import type { PowerAction } from '../drills/power-scripts.ts';
+import { buildTableRemoval } from '../drills/repairs.ts';
 import {
   buildPromotionWaitStep,
   firewallTable,
@@ -52,8 +54,12 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
 
 /** Returns the undo script. The script switches both machines on, because `fencing.hosts` in global.yaml might have swapped their names. */
 function listPowerOnScripts(s: PairBaseline) {
-  const commands = [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'on')} >/dev/null 2>&1 || true`);
-  return [{ on: s.standby, script: commands.join('\n') }];
+  const callForBoth = (action: PowerAction) =>
+    [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, action)} >/dev/null 2>&1`);
+  // A site that answers is on, even if the fence device cannot be asked.
+  const answers = `timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try ${quoted(s.addresses[s.primary] ?? s.primary)} ${s.sshPort}`;
+  const proof = `${answers} || { ${callForBoth('status').join(' && ')}; }`;
+  return [{ on: s.standby, script: callForBoth('on').join('\n'), proof, problem: `${s.primary} may still be off` }];
 }
 
 /** Returns a command that drops all packets of a host, except loopback traffic and incoming ssh connections. */
@@ -86,7 +92,7 @@ export const siteLossDrills: readonly PairDrill[] = [
       buildPromotionWaitStep(s),
       { do: 'wait', says: `${s.primary} reports a closed gate: it blocks clients`, seconds: 60, until: ({ states }) => states[s.primary]?.here.gate === 'closed' && acceptsWrites(states[s.standby]) },
     ],
-    undo: (s) => [{ on: s.primary, script: `nft delete table inet ${firewallTable} 2>/dev/null || true` }],
+    undo: (s) => [{ on: s.primary, ...buildTableRemoval(`inet ${firewallTable}`) }],
     expected: { ...siteLossOutcome, rebooted: () => [] },
   },
   {

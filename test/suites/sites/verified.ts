@@ -36,7 +36,7 @@ async function verified(pair: Pair, more: string): Promise<Report> {
 const schemas = `runuser -u postgres -- psql -XAtq -d vmdb_production -c "select count(*) from pg_namespace where nspname = 'cfha_verify'"`;
 
 const leftOver = `ls -d /var/lib/cfha/verify 2>/dev/null || true; nft list tables | grep cfha_verify || true
-systemctl list-timers --no-legend cfha-verify-undo.timer`;
+systemctl list-timers --no-legend 'cfha-verify-undo*.timer'`;
 
 /** Nothing of the drills is left on the sites. */
 export async function nothingLeft(pair: Pair): Promise<void> {

@@ -55,7 +55,7 @@ describe('the drills of a region', () => {
 
   const scripts = regionDrills.flatMap((one) => [
     ...one.steps(baseline).flatMap((step) => ('script' in step ? [[one.name, step.says, step.script] as const] : [])),
-    ...one.undo(baseline).map(({ on, script }) => [one.name, `undo on ${on}`, script] as const),
+    ...[...joinUndoScripts(one.undo(baseline))].map(([on, script]) => [one.name, `undo on ${on}`, script] as const),
   ]);
   test.each(scripts)('%s: the script of the step “%s” has valid shell syntax', (_name, _says, script) => {
     expect(spawnSync('sh', ['-n'], { input: `${script}\n`, encoding: 'utf8' })).toMatchObject({

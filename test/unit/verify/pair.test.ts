@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, test } from '@jest/globals';
+import { buildRepairScript } from '../../../verify/drills/repairs.ts';
 import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
@@ -157,7 +158,7 @@ describe('the scripts', () => {
   };
   const texts = pairDrills.flatMap((drill) => [
     ...drill.steps(situation).flatMap((step) => (step.do === 'run' ? [step.script] : [])),
-    ...drill.undo(situation).map(({ script }) => script),
+    buildRepairScript(drill.undo(situation)),
   ]);
 
   test.each([...texts, siteInventoryScript])('have valid shell syntax: %s', (text) => {

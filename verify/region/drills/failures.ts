@@ -1,5 +1,6 @@
 // Drills in which PostgreSQL or its agent fails, and the node does not.
 import { quoted } from '../../../lib/host/processes/shell.ts';
+import { buildServerThaw } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { wrapAsServiceUser, buildSignalCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
@@ -63,7 +64,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
       { do: 'wait', says: `a node other than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.primary, script: `pkill -CONT -u ${quoted(s.place.pgdba)} postgres || true` }],
+    undo: (s) => [{ on: s.primary, ...buildServerThaw(s.place.pgdba) }],
     expected: { primary: 'moves', rebooted: () => 'any', loss: 'async', gapSeconds: (s) => s.gapLimits.freeze },
     seconds: 300,
   },

@@ -9,7 +9,7 @@ import {
   buildRebootWaitStep,
   buildWriteWaitStep,
   listFenceDeviceHosts,
-  unblockCorosyncCommand,
+  corosyncRepair,
 } from './steps.ts';
 
 /** The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device. */
@@ -35,11 +35,10 @@ function buildBlockDevicesStep(s: RegionBaseline, on: string): RegionStep {
   return { do: 'run', on, says: `packets from ${on} to the fence devices are dropped`, script };
 }
 
-/** A device whose monitor has failed during the drill would otherwise stay stopped. */
+/** A device whose monitor has failed during the drill would otherwise stay stopped. A node that has just rebooted needs no cleanup, and may refuse it. */
 const buildDeviceCleanupCommands = ({ cib }: RegionBaseline, node: string): string[] =>
   listFenceDevices(cib).map(
-    ({ id }) =>
-      `timeout 30 crm_resource --cleanup --resource=${quoted(id)} --node=${quoted(node)} >/dev/null 2>&1 || true`,
+    ({ id }) => `timeout 30 crm_resource --cleanup --resource=${quoted(id)} --node=${quoted(node)} >/dev/null 2>&1`,
   );
 
 function refuseHostLoss(s: RegionBaseline): string | undefined {
@@ -66,7 +65,7 @@ export const hostLossDrill: RegionDrill = {
       on: s.primary,
       says: `${s.primary} is cut off from the cluster`,
       breaks: true,
-      script: `set -e; ${buildBlockCorosyncCommand(['in', 'out'])}; ${blockQuorumDeviceCommand}`,
+      script: `${buildBlockCorosyncCommand(['in', 'out'])} && ${blockQuorumDeviceCommand}`,
     },
     buildFailoverWaitStep(s, 120 + s.gapLimits.nodeLoss),
     buildWriteWaitStep(),
@@ -74,7 +73,11 @@ export const hostLossDrill: RegionDrill = {
     buildRebootWaitStep(s.primary),
   ],
   undo: (s) =>
-    s.nodes.map((on) => ({ on, script: [unblockCorosyncCommand, ...buildDeviceCleanupCommands(s, on)].join('; ') })),
+    s.nodes.map((on) => ({
+      on,
+      ...corosyncRepair,
+      script: [corosyncRepair.script, ...buildDeviceCleanupCommands(s, on)].join('; '),
+    })),
   expected: {
     primary: 'moves',
     rebooted: ({ primary }) => [primary],

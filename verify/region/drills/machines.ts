@@ -1,5 +1,6 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
 import { buildPowerOnScript, buildWaitForPowerOffScript } from '../../drills/power-scripts.ts';
+import type { UndoScript } from '../../drills/drill.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary } from '../observation.ts';
 import { buildFenceCommand, buildFailoverWaitStep, buildRebootWaitStep, buildWriteWaitStep } from './steps.ts';
@@ -83,6 +84,14 @@ function buildPowerOffStep(s: RegionBaseline, from: string, target: string): Reg
   };
 }
 
+/** The output of the fence agent is dropped, because it may contain the password. */
+function listPowerOnScripts(s: RegionBaseline, on: string, target: string): readonly UndoScript[] {
+  const [start, status] = [buildFenceCommand(s, target, 'on'), buildFenceCommand(s, target, 'status')];
+  if (start === undefined || status === undefined) return [];
+  const problem = `the fence device does not report ${target} as on`;
+  return [{ on, script: `${start} >/dev/null 2>&1`, proof: `${status} >/dev/null 2>&1`, problem }];
+}
+
 function refuseWithoutPowerSwitch(s: RegionBaseline): string | undefined {
   const isMissing = s.nodes.some((node) => buildFenceCommand(s, node, 'off') === undefined);
   return isMissing ? 'not every node has a fence device that switches its power off and on' : undefined;
@@ -108,8 +117,8 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     ],
     undo: (s) => [
       // The undo script switches all machines on, because a wrong pcmk_host_map may have switched off any of them.
-      { on: s.primary, script: s.nodes.map((node) => `${buildFenceCommand(s, node, 'on') ?? 'true'} >/dev/null 2>&1 || true`).join('; ') },
-      ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand })),
+      ...s.nodes.flatMap((node) => listPowerOnScripts(s, s.primary, node)),
+      ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand, problem: 'Pacemaker does not run' })),
     ],
     expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
   },
@@ -133,7 +142,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       buildRebootWaitStep(s.primary),
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.standby, script: `${buildFenceCommand(s, s.primary, 'on') ?? 'true'} >/dev/null 2>&1 || true` }],
+    undo: (s) => listPowerOnScripts(s, s.standby, s.primary),
     expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
   },
   {
@@ -189,7 +198,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       { do: 'wait', says: 'there is a primary', seconds: 180, until: ({ states }) => findAgreedPrimary(states) !== undefined },
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.primary, script: 'pcs cluster start --all >/dev/null 2>&1' }],
+    undo: (s) => [{ on: s.primary, script: 'pcs cluster start --all', problem: 'the cluster has not started on all nodes' }],
     expected: { primary: 'either', rebooted: () => [], loss: 'never', gapSeconds: 300 },
   },
 ];

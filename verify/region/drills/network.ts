@@ -1,6 +1,7 @@
 // Drills in which the cluster network fails or the WAL disk is full, and a drill under write load.
 import { findEnclosingNetwork } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
+import { buildRepairScript, buildRouteRemoval } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionObservation, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
 import { buildKillPostmasterStep } from './failures.ts';
@@ -8,7 +9,7 @@ import { buildSwitchoverUndoScripts, buildSwitchoverStep } from './planned.ts';
 import {
   listFenceDeviceAddresses,
   buildBlockCorosyncCommand,
-  unblockCorosyncCommand,
+  corosyncRepair,
   buildPsqlCommand,
   buildFailoverWaitStep,
   buildAnyRebootWaitStep,
@@ -34,8 +35,6 @@ function buildNoFailoverCondition(s: RegionBaseline): (observation: RegionObserv
 }
 
 const buildBlockRouteCommand = (address: string) => `ip route add unreachable ${findEnclosingNetwork(address)}`;
-const buildUnblockRouteCommand = (address: string) =>
-  `ip route delete unreachable ${findEnclosingNetwork(address)} 2>/dev/null || true`;
 
 function refuseUnreachableDevice(s: RegionBaseline): string | undefined {
   if (s.cib.view.watchdogFencing === true) return 'a watchdog fences without the device: the drill host tests that';
@@ -64,7 +63,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
       buildPartitionStep(s, ['in']), buildRebootWaitStep(s.standby),
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.standby, script: unblockCorosyncCommand }],
+    undo: (s) => [{ on: s.standby, ...corosyncRepair }],
     expected: { primary: 'stays', rebooted: ({ standby }) => [standby], loss: 'never', gapSeconds: 60 },
   },
   {
@@ -78,14 +77,14 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     losesNode: true,
     refuse: refuseUnreachableDevice,
     steps: (s) => [
-      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join('; ') })),
+      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} cannot reach the fence device`, script: listFenceDeviceAddresses(s).map(buildBlockRouteCommand).join(' && ') })),
       buildPartitionStep(s, ['in', 'out']),
       { do: 'stays', says: 'no standby is promoted, no node is fenced', seconds: 30, while: buildNoFailoverCondition(s) },
-      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} reaches the fence device again`, script: listFenceDeviceAddresses(s).map(buildUnblockRouteCommand).join('; ') })),
+      ...s.nodes.map((on): RegionStep => ({ do: 'run', on, says: `${on} reaches the fence device again`, script: buildRepairScript(listFenceDeviceAddresses(s).map(buildRouteRemoval)) })),
       buildAnyRebootWaitStep(s),
       buildWriteWaitStep(),
     ],
-    undo: (s) => s.nodes.map((on) => ({ on, script: [...listFenceDeviceAddresses(s).map(buildUnblockRouteCommand), ...(on === s.standby ? [unblockCorosyncCommand] : [])].join('; ') })),
+    undo: (s) => [...s.nodes.flatMap((on) => listFenceDeviceAddresses(s).map((address) => ({ on, ...buildRouteRemoval(address) }))), { on: s.standby, ...corosyncRepair }],
     // All nodes retry the fencing. When the fence device answers again, any node's retry can come first, despite priority-fencing-delay. So
     // either node can end up as the primary.
     expected: { primary: 'either', rebooted: () => 'any', loss: 'async', gapSeconds: 240 },
@@ -107,7 +106,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
       buildFailoverWaitStep(s, 180),
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.primary, script: `rm -f ${buildFillerFilePath(s)}; sleep 1; crm_resource --cleanup --resource=${s.cib.view.clone} >/dev/null 2>&1 || true` }],
+    undo: (s) => [{ on: s.primary, script: `rm -f ${buildFillerFilePath(s)}; sleep 1; crm_resource --cleanup --resource=${s.cib.view.clone}`, proof: `[ -d ${quoted(`${s.place.pgdata}/pg_wal`)} ] && [ ! -e ${buildFillerFilePath(s)} ]`, problem: 'cfha-verify.filler may still fill the WAL disk' }],
     expected: { primary: 'moves', rebooted: () => 'any', loss: 'async', gapSeconds: 120 },
     seconds: 240,
   },

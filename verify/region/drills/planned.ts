@@ -8,6 +8,7 @@ import {
   losslessMessage,
   targetConstraintId,
 } from '../../../operate/switchover/switchover.ts';
+import { buildAbsenceProof } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
@@ -27,9 +28,10 @@ export function buildSwitchoverStep(node: string): RegionStep {
 
 /** Returns for each node a script that deletes the location constraints that an interrupted `cfha switchover` leaves behind. */
 export function buildSwitchoverUndoScripts({ nodes }: RegionBaseline) {
-  const commands = [targetConstraintId, constraintId].map((id) => formatCommandLine(deleteConstraintArgv(id)));
-  const script = commands.map((command) => `${command} >/dev/null 2>&1 || true`).join('; ');
-  return nodes.map((on) => ({ on, script }));
+  const ids = [targetConstraintId, constraintId];
+  const script = ids.map((id) => formatCommandLine(deleteConstraintArgv(id))).join('; ');
+  const proof = buildAbsenceProof('cibadmin --query --scope=constraints', ` id="(${ids.join('|')})"`);
+  return nodes.map((on) => ({ on, script, proof, problem: `the constraint ${ids.join(' or ')} may still exist` }));
 }
 
 /**
@@ -154,7 +156,7 @@ echo "$wal is not archived after 60 s"`,
       buildWriteWaitStep(),
       { do: 'undo', says: `${s.primary} leaves standby` },
     ],
-    undo: (s) => s.nodes.map((on) => ({ on, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete` })),
+    undo: (s) => s.nodes.map((on) => ({ on, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete`, problem: `${s.primary} may still be in standby mode` })),
     expected: switchoverOutcome,
   },
 ];

@@ -3,6 +3,7 @@ import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { listFenceDevices } from '../../static/cib-queries.ts';
+import { buildTableRemoval } from '../../drills/repairs.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
@@ -108,8 +109,8 @@ export function listFenceDeviceAddresses(baseline: RegionBaseline): readonly str
 /** Returns a command that drops corosync's incoming packets, its outgoing packets, or both. */
 export function buildBlockCorosyncCommand(directions: readonly ('in' | 'out')[]): string {
   const chain = (way: 'in' | 'out') =>
-    `nft add chain inet cfha_verify ${way} '{ type filter hook ${way}put priority -300; }'; nft add rule inet cfha_verify ${way} udp dport 5405-5412 drop`;
-  return `nft add table inet cfha_verify; ${directions.map(chain).join('; ')}`;
+    `nft add chain inet cfha_verify ${way} '{ type filter hook ${way}put priority -300; }' && nft add rule inet cfha_verify ${way} udp dport 5405-5412 drop`;
+  return `nft add table inet cfha_verify && ${directions.map(chain).join(' && ')}`;
 }
 
-export const unblockCorosyncCommand = 'nft delete table inet cfha_verify 2>/dev/null || true';
+export const corosyncRepair = buildTableRemoval('inet cfha_verify');
