@@ -1,7 +1,6 @@
 // Finds why the server has ended or stands still, from its log and its disks.
-import { statfsSync } from 'node:fs';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
-import { formatSize } from '../../../lib/host/size-text.ts';
+import { findDataDiskProblem } from '../../../lib/postgres/recovery/stall-cause.ts';
 import { markLog, readLogOfLastRun, readLogSince, type LogMark } from '../../../lib/postgres/server/server-log.ts';
 import type { ActionContext } from '../../context.ts';
 
@@ -18,20 +17,6 @@ export function readServerLog({ call, user }: ActionContext, mark: LogMark | und
 /** Puts a full or failed disk before the cause from the log. The log is often on that disk, and then lacks the error. */
 export function addDiskCause(logged: string, { call, user }: ActionContext): string {
   const { pgdata } = call.parameters;
-  const disk = asServiceUser(user, () => findDiskProblem(pgdata) ?? findDiskProblem(`${pgdata}/pg_wal`));
+  const disk = asServiceUser(user, () => findDataDiskProblem(pgdata));
   return [disk, logged].filter(Boolean).join('; ');
-}
-
-/** PostgreSQL removes a segment that it cannot complete, so a full disk has up to this much free. */
-const segmentBytes = 16 * 1024 * 1024;
-
-function findDiskProblem(directory: string): string | undefined {
-  try {
-    const { bavail, bsize, files, ffree } = statfsSync(directory);
-    if (files > 0 && ffree === 0) return `No space left on device: no free inode in ${directory}`;
-    const free = bavail * bsize;
-    return free < segmentBytes ? `No space left on device: ${formatSize(free)} free in ${directory}` : undefined;
-  } catch (error) {
-    return (error as Error).message;
-  }
 }

@@ -1,10 +1,11 @@
 // Adds to a snapshot how the server's recovery advances, or why the server has ended.
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
-import { findProcess, readCommandLine, readProcessState, type Process } from '../../../lib/host/processes/processes.ts';
+import type { Process } from '../../../lib/host/processes/processes.ts';
 import { trackRecovery, type RecoverySample, type RecoveryTrack } from '../../../lib/postgres/recovery/advance.ts';
 import { describeEndInLog, describeStallInLog } from '../../../lib/postgres/recovery/log-cause.ts';
 import { sampleRecovery } from '../../../lib/postgres/recovery/sample.ts';
+import { describeStartupProcess, getStartupPid } from '../../../lib/postgres/recovery/stall-cause.ts';
 import { measureWalFrom } from '../../../lib/postgres/recovery/wal-left.ts';
 import { measureRestoreCommandMs } from '../../../lib/postgres/server/children.ts';
 import type { LogMark } from '../../../lib/postgres/server/server-log.ts';
@@ -55,8 +56,6 @@ function measureWatchedRestoreMs(postmaster: Process, memory: RecoveryMemory): n
 
 const minWatchMs = 2000;
 
-const getStartupPid = ({ startup }: RecoverySample): number => startup?.pid ?? 0;
-
 function measureIdleMs(sample: RecoverySample, memory: RecoveryMemory): number | undefined {
   const nowMs = monotonicMs();
   memory.track = trackRecovery(memory.track, sample, nowMs);
@@ -77,14 +76,4 @@ function measureBytesLeft(
 function findStallCause(sample: RecoverySample, { context, memory }: RecoveryLook): string {
   const causes = [describeStartupProcess(sample), describeStallInLog(readServerLog(context, memory.logMark))];
   return addDiskCause(causes.filter(Boolean).join('; '), context);
-}
-
-function describeStartupProcess(sample: RecoverySample): string {
-  const startup = findProcess(getStartupPid(sample));
-  if (startup === undefined) return '';
-  const state = readProcessState(startup);
-  if (state?.toUpperCase() === 'T') return 'a signal has stopped the startup process';
-  if (state === 'D') return 'the startup process waits for its storage';
-  if (sample.commands.length > 0) return 'restore_command or recovery_end_command does not end';
-  return /(?:recovering|waiting for) [0-9A-F]{24}/.exec(readCommandLine(startup))?.[0] ?? '';
 }

@@ -1,0 +1,36 @@
+// Finds why a recovery stands still, from the server's disks and its startup process.
+import { statfsSync } from 'node:fs';
+import { findProcess, readCommandLine, readProcessState } from '../../host/processes/processes.ts';
+import { formatSize } from '../../host/size-text.ts';
+import type { RecoverySample } from './advance.ts';
+
+/** Describes a full or failed disk of the data or the WAL. Call it as the service user. */
+export function findDataDiskProblem(data: string): string | undefined {
+  return findDiskProblem(data) ?? findDiskProblem(`${data}/pg_wal`);
+}
+
+/** PostgreSQL removes a segment that it cannot complete, so a full disk has up to this much free. */
+const segmentBytes = 16 * 1024 * 1024;
+
+function findDiskProblem(directory: string): string | undefined {
+  try {
+    const { bavail, bsize, files, ffree } = statfsSync(directory);
+    if (files > 0 && ffree === 0) return `No space left on device: no free inode in ${directory}`;
+    const free = bavail * bsize;
+    return free < segmentBytes ? `No space left on device: ${formatSize(free)} free in ${directory}` : undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+export const getStartupPid = ({ startup }: RecoverySample): number => startup?.pid ?? 0;
+
+export function describeStartupProcess(sample: RecoverySample): string {
+  const startup = findProcess(getStartupPid(sample));
+  if (startup === undefined) return '';
+  const state = readProcessState(startup);
+  if (state?.toUpperCase() === 'T') return 'a signal has stopped the startup process';
+  if (state === 'D') return 'the startup process waits for its storage';
+  if (sample.commands.length > 0) return 'restore_command or recovery_end_command does not end';
+  return /(?:recovering|waiting for) [0-9A-F]{24}/.exec(readCommandLine(startup))?.[0] ?? '';
+}
