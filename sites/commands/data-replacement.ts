@@ -7,6 +7,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { buildDataPaths } from '../../lib/postgres/data/data-directory.ts';
 import { prepareArchiveOfStandby } from '../archive/commands.ts';
 import { waitUntil } from '../site/programs.ts';
+import { waitForRecovery } from '../site/recovery.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
 import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
 import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
@@ -49,12 +50,14 @@ export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
 }
 
 /**
- * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the standby does not
- * stream after 60 s.
+ * Waits until this site streams from the other site, then removes the replaced data. Returns the exit code: 1 if the standby neither
+ * streams nor catches up. A standby first replays the WAL that it has, and that of the archive.
  */
 export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 1> {
   const { old } = buildDataPaths(site.spec.postgres.data);
-  if (await waitUntil(() => isStreaming(site), 60)) {
+  const other = await lookAtOtherServer(site);
+  const cause = await waitForRecovery(site, () => isStreaming(site), other.answers ? (other.position ?? 0n) : 0n);
+  if (cause === undefined) {
     await removeReplacedSiteData(site);
     await saveStreamedEpoch(site);
     await prepareArchiveOfStandby(site);
@@ -62,7 +65,7 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
     return 0;
   }
   const kept = asServiceUser(site.user, () => exists(old)) ? `; the old data are in ${old}` : '';
-  site.log(['ERROR', `The database runs, but does not stream from the other site after 60 s (see its log)${kept}`]);
+  site.log(['ERROR', `The database does not stream from the other site: ${cause}${kept}`]);
   return 1;
 }
 

@@ -1,6 +1,7 @@
 // Collects the facts for `cfha sites status` on one site of the pair.
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { exists } from '../../lib/host/files/disk.ts';
+import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { isUnitActive } from '../../lib/host/processes/systemd.ts';
 import { readArchiveRemedies } from '../archive/records.ts';
 import { cronFile, watchUnitName } from '../rules/host-files.ts';
@@ -8,6 +9,8 @@ import { queryRetainedWal } from '../wal-retention/slot.ts';
 import { findStandbyWalEnd, lookAtSiteForCommand, lookAtOwnServer } from '../site/site-facts.ts';
 import { probeFromWitnesses } from '../lease/lease.ts';
 import { calculateLagBytes, summarizePairStatus, type PairStatus } from '../rules/pair-status.ts';
+import type { Facts } from '../rules/facts.ts';
+import { measureRecovery } from '../site/recovery.ts';
 import { findFlushedLsn } from '../rules/streaming.ts';
 import { listHostNames } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
@@ -42,6 +45,14 @@ async function readWatchState({ exec }: Site): Promise<PairStatus['watch']> {
   return isUnitActive(answer) && answer.stdout.trim() !== 'activating' ? 'runs' : 'stopped';
 }
 
+/** Whether the server starts or is being promoted. pg_ctl creates the file `promote`, and PostgreSQL removes it near the end of its WAL. */
+function isRecoveryAwaited({ server }: Facts, { spec, user }: Site): boolean {
+  return (
+    server === 'starting' ||
+    (server === 'standby' && asServiceUser(user, () => exists(`${spec.postgres.data}/promote`)))
+  );
+}
+
 export async function readPairStatus(site: Site): Promise<PairStatus> {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
@@ -55,6 +66,7 @@ export async function readPairStatus(site: Site): Promise<PairStatus> {
     watch: await readWatchState(site),
     witnessAddresses: site.spec.witnesses?.hosts,
     outside: await probeFromWitnesses(site),
+    recovery: isRecoveryAwaited(facts, site) ? await measureRecovery(site) : undefined,
     seconds: facts.server === 'standby' ? await queryReplayLag(site) : undefined,
   });
   return { ...status, archive: site.spec.archive === undefined ? [] : readArchiveRemedies() };

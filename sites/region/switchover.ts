@@ -1,15 +1,17 @@
 // The parts of `cfha sites switchover` and `cfha sites failover` that differ for a region.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { findNode, findPrimaryNode, getAttribute, isPrimary } from '../../lib/pacemaker/cib/region-view.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { switchoverAttribute } from '../../lib/pacemaker/cib/site-role.ts';
 import { findLastCheckpoint, wasShutDownCleanly } from '../../lib/postgres/data/controldata.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { findOwnHost } from '../config/site.ts';
-import { waitUntil } from '../site/programs.ts';
 import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
 
-/** Time limit for the restart of the standbys and the promotion, in seconds. */
+/** Time limit for the restart of the standbys and the promotion, in seconds. It counts from the last advance of a recovery. */
 const promotionTimeoutSeconds = 600;
 
 /**
@@ -36,13 +38,22 @@ export async function withoutTakeover<T>(site: RegionSite, work: () => Promise<T
 export async function promoteOwnNode(site: RegionSite): Promise<boolean> {
   const { host } = findOwnHost(site);
   await promoteRegion(site, host);
-  const hasPrimary = () => readRegionView(site).then((view) => isPrimary(view, findPrimaryNode(view)));
-  if (!(await waitUntil(hasPrimary, promotionTimeoutSeconds)))
+  if (!(await waitForPrimary(site)))
     throw new OperationalError(
       `this region has won the vote to become the primary site, but Pacemaker has promoted no node within ${promotionTimeoutSeconds} s: run cfha status`,
     );
   const view = await readRegionView(site);
   return isPrimary(view, findNode(view, host));
+}
+
+async function waitForPrimary(site: RegionSite): Promise<boolean> {
+  const hasAdvanced = watchRecoveryRecords();
+  for (let sinceMs = monotonicMs(); monotonicMs() - sinceMs < promotionTimeoutSeconds * 1000; await sleep(250)) {
+    const view = await readRegionView(site);
+    if (isPrimary(view, findPrimaryNode(view))) return true;
+    if (hasAdvanced(view.nodes.map((node) => getAttribute(view, node, 'recovery')))) sinceMs = monotonicMs();
+  }
+  return false;
 }
 
 /**

@@ -1,9 +1,10 @@
 // Selects the line `to do` of `cfha sites status`: the one thing that an administrator should do next. The first hint that applies wins.
 // The hints that only a region needs are in region.ts.
 import { findOtherSite } from '../config/site-name.ts';
-import { hasEnoughWitnessAnswers, isEpochSuperseded, isRenewalBlocked } from '../lease/majority.ts';
+import { hasEnoughWitnessAnswers, isEpochSuperseded, isLeaseRunning, isRenewalBlocked } from '../lease/majority.ts';
 import { isWaitingForConfirmation } from './classification.ts';
 import { answersAsPrimary, answersAsStandby, type Facts } from './facts.ts';
+import { standstillSeconds, type RecoveryReport } from './recovery-wait.ts';
 import type { ActionHint } from './region.ts';
 import { hasStreamedFromLastPrimary } from './role-change.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue, isRogue } from './step-down.ts';
@@ -16,6 +17,7 @@ export type PortReachability = { readonly reached: number; readonly tried: numbe
 type Symptoms = {
   readonly lag: bigint | undefined;
   readonly outside?: PortReachability | undefined;
+  readonly recovery?: RecoveryReport | undefined;
   readonly watch?: 'runs' | 'stopped' | 'cron' | undefined;
 };
 
@@ -51,8 +53,28 @@ function selectActionWithoutPrimary(facts: Facts): string {
   if (hasWitnessesForFailover(facts) && !hasStreamedFromLastPrimary(facts))
     return `bring ${there} back: this site has no record of streaming from ${there}, and is not promoted. If ${there} is lost, run cfha sites failover --accept-loss`;
   return site === 'second'
-    ? `wait for the promotion here, or bring ${there} back`
+    ? selectActionBeforePromotion(facts)
     : `bring ${there} back; if it is lost, run cfha sites failover here: the first site is never promoted automatically`;
+}
+
+/** Advises waiting only while the failed checks are still being counted. */
+function selectActionBeforePromotion(facts: Facts): string {
+  const { state, limit, reports, site } = facts;
+  const there = getOtherHostName(facts);
+  const log = '/var/log/pgsql-standby-check-promote.log';
+  if (state.failures < limit)
+    return `wait for the promotion here, or bring ${there} back: ${state.failures} of ${limit} checks have failed. If that count stands still, see ${log}`;
+  return reports !== undefined && isLeaseRunning(reports, findOtherSite(site), site)
+    ? `find out why ${there} does not answer this site: ${there} still holds the lease, so this site is not promoted`
+    : `bring ${there} back, or see in ${log} why this site is not promoted yet`;
+}
+
+function listRecoveryHints(recovery: RecoveryReport | undefined): readonly ActionHint[] {
+  if (recovery === undefined) return [];
+  return [
+    [recovery.advances, `wait: the recovery here advances: ${recovery.says}`],
+    [true, `find out why the recovery here has not advanced in the last second: ${recovery.says}`],
+  ];
 }
 
 const getOtherHostName = ({ hosts, site }: Facts): string => hosts[findOtherSite(site)];
@@ -97,7 +119,10 @@ const listStoppedServerHints = (facts: Facts): readonly ActionHint[] => {
   const { server, other, hosts, site } = facts;
   const byJob = describeStartCommand(facts);
   return [
-    [server === 'starting', 'the database here is starting or stopping: run cfha sites status again'],
+    [
+      server === 'starting',
+      `the database here is starting or stopping: if that lasts for ${standstillSeconds} s, check its log`,
+    ],
     [server === 'hung', 'the database here runs, but does not answer: check its log'],
     [server === 'stopped' && answersAsStandby(other), selectActionForStoppedSite(facts)],
     [
@@ -118,10 +143,11 @@ function describeConfirmationAdvice(facts: Facts): string {
 }
 
 /** Returns what an administrator should do next; `nothing` if the pair is healthy. */
-export function selectNextAction(facts: Facts, { lag, outside, watch }: Symptoms): string {
+export function selectNextAction(facts: Facts, { lag, outside, watch, recovery }: Symptoms): string {
   const { server, other, hosts, site, gate } = facts;
   const there = getOtherHostName(facts);
   const hints: readonly ActionHint[] = [
+    ...listRecoveryHints(recovery),
     ...listStoppedServerHints(facts),
     [
       isRogue(facts) && !other.answers,

@@ -11,6 +11,7 @@ import {
   type RetentionStatus,
 } from '../wal-retention/policy.ts';
 import type { VoterReports } from '../lease/voter.ts';
+import type { RecoveryReport } from './recovery-wait.ts';
 import { holdsUnusedEpoch, isOtherSiteRogue } from './step-down.ts';
 import { formatPairPromises, listPairPromises, type PairPromises } from './pair-promises.ts';
 import { canFollowOtherSite, isPeerAcceptingClients, isStandbyWithinRegion, selectRegionAction } from './region.ts';
@@ -89,6 +90,7 @@ type Measurements = {
   readonly outside?: PortReachability | undefined;
   readonly kept?: RetainedWal | undefined;
   readonly watch?: PairStatus['watch'];
+  readonly recovery?: RecoveryReport | undefined;
   readonly witnessAddresses?: readonly string[] | undefined;
 };
 

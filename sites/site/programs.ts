@@ -1,10 +1,14 @@
 // Runs the programs that the commands of a site need, and waits for their effects.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError, type Argv, type Exec, type Result } from '../../lib/host/processes/exec.ts';
 
 /** Runs a program for at most `seconds`, and returns its standard output. Throws `OperationalError` if the program fails. */
 export async function runProgram({ exec }: { readonly exec: Exec }, argv: Argv, seconds: number): Promise<string> {
-  const { code, stdout, stderr, failure } = await exec({ argv, timeoutMs: seconds * 1000 });
+  return expectProgramOutput(argv, await exec({ argv, timeoutMs: seconds * 1000 }));
+}
+
+/** Returns the standard output of a program. Throws `OperationalError` if the program has failed. */
+export function expectProgramOutput(argv: Argv, { code, stdout, stderr, failure }: Result): string {
   if (code === 0) return stdout;
   const message = stderr.trim().split('\n').pop() ?? '';
   throw new OperationalError(`${argv.join(' ')}: ${failure ?? (message === '' ? `exit code ${code}` : message)}`);

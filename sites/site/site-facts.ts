@@ -167,7 +167,7 @@ export async function lookAtSiteForCommand(site: Site): Promise<Facts> {
   return facts.other.answers && voters.every(Boolean) ? facts : lookAtSite(site);
 }
 
-function findStartRole(data: string): Facts['startsAs'] {
+export function findStartRole(data: string): Facts['startsAs'] {
   if (!exists(`${data}/PG_VERSION`)) return 'nothing';
   return exists(`${data}/standby.signal`) || exists(`${data}/recovery.signal`) ? 'standby' : 'primary';
 }

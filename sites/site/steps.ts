@@ -2,9 +2,9 @@
 // again at its next check. The gate is the packet filter that opens or closes PostgreSQL's port to clients.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
+import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { grantTicketArgv } from '../../lib/pacemaker/cib/site-role.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
-import { promoteServerArgv } from '../../lib/postgres/server/ctl.ts';
 import { query } from '../../lib/postgres/client/session.ts';
 import { closeGate, resetClientConnections, createGate, openGate } from '../gate/gate.ts';
 import { renewLease, acquireLease, releaseLease } from '../lease/lease.ts';
@@ -13,10 +13,12 @@ import type { LogLine, Step } from '../rules/facts.ts';
 import type { Site } from '../config/site.ts';
 import { isRegion } from '../config/site-hosts.ts';
 import { promoteRegion, runClusterProgram, startRegion, stopRegion } from '../region/cluster.ts';
-import { runProgram } from './programs.ts';
+import { expectProgramOutput, runProgram } from './programs.ts';
+import { waitForRecovery } from './recovery.ts';
+import { lookAtOwnServer } from './site-facts.ts';
 import { saveState } from './saved-state.ts';
 
-/** Time limit for a start or a stop of PostgreSQL, in seconds. A start may replay much WAL, and a stop may write many pages. */
+/** Time limit for a start or a stop of PostgreSQL, in seconds. The time of a recovery does not count. */
 const serverTimeoutSeconds = 600;
 
 /** Takes one step. Returns false if the remaining steps must be skipped. */
@@ -62,7 +64,7 @@ async function takeServerStep(step: DatabaseStep, site: Site): Promise<void> {
   const unit = `${site.spec.postgres.service}.service`;
   const systemctl = (...words: string[]) => runProgram(site, ['systemctl', ...words, unit], serverTimeoutSeconds);
   if (step.do === 'promote') await promoteServer(site);
-  else if (step.do === 'start server') await systemctl('start');
+  else if (step.do === 'start server') await startServer(site, unit);
   else if (step.do === 'stop server') await systemctl('stop');
   else if (step.do === 'start at boot') await systemctl(step.enabled ? 'enable' : 'disable', '--quiet');
 }
@@ -98,11 +100,34 @@ async function acquireEpoch(epoch: number, site: Site): Promise<boolean> {
   return isAcquired;
 }
 
+const startWaitSeconds = 10;
+
+/** The job of systemd outlives a `systemctl start` that has timed out, and the next call waits for the same job. */
+async function startServer(site: Site, unit: string): Promise<void> {
+  const argv: Argv = ['systemctl', 'start', unit];
+  for (let seconds = 0; seconds < serverTimeoutSeconds; seconds += startWaitSeconds) {
+    const result = await site.exec({ argv, timeoutMs: startWaitSeconds * 1000 });
+    if (result.failure !== 'timed out') expectProgramOutput(argv, result);
+    // Some units, such as Debian's, can report success before the recovery ends.
+    if (readLivePidFile(site)?.status === 'starting') await waitForStart(site);
+    if (result.code === 0) return;
+  }
+  throw new OperationalError(`${argv.join(' ')}: timed out`);
+}
+
+async function waitForStart(site: Site): Promise<void> {
+  const hasStarted = () => Promise.resolve(['ready', 'standby'].includes(readLivePidFile(site)?.status ?? ''));
+  const cause = await waitForRecovery(site, hasStarted);
+  if (cause !== undefined) throw new OperationalError(`The database has not started: ${cause}`);
+}
+
+/** The lease may expire during a long replay. That is safe, because the gate opens only after the voters have renewed the lease. */
 async function promoteServer(site: Site): Promise<void> {
   const { programs, data } = site.spec.postgres;
-  const argv = promoteServerArgv({ pgctl: `${programs}/pg_ctl`, data, seconds: 60 });
   site.log(['INFO', 'server promoting']);
-  await runProgram(site, asUserArgv(site.user, argv), 70);
+  await runProgram(site, asUserArgv(site.user, [`${programs}/pg_ctl`, '-D', data, '-W', 'promote']), 60);
+  const cause = await waitForRecovery(site, async () => (await lookAtOwnServer(site)).server === 'primary');
+  if (cause !== undefined) throw new OperationalError(`The promotion is requested, but not complete: ${cause}`);
   const target = buildLocalConnectionTarget(site, readLivePidFile(site));
   const failure = target && (await switchFirstSegment(target));
   if (failure !== undefined)

@@ -51,21 +51,25 @@ function logToSiteAndJobLogs(line: LogLine, site: Site, checks: LookLog): void {
 }
 
 /**
- * The time limit for one iteration of the service's loop, in ms: PostgreSQL may take ten minutes to start. If an iteration takes longer,
- * the service stops notifying the systemd watchdog, and systemd restarts the service.
+ * How long an iteration of the service's loop may be silent, in ms: PostgreSQL may take ten minutes to stop. After that time, the service
+ * stops notifying the systemd watchdog, and systemd restarts the service. A recovery that advances is not silent: it logs its progress.
  */
-const maxIterationMs = 700_000;
+const maxSilenceMs = 700_000;
 const watchdogIntervalMs = 15_000;
 
 /** Runs `cfha sites watch` until `stopping` returns true. `checkLog`: the log of the job `check-promote`, whose work this service does. */
 export async function watchSite(site: Site, stopping: () => boolean, checkLog: LogSink): Promise<number> {
-  const quiet: Site = { ...site, log: skipRepeatedLines(site.log) };
-  const last = { began: monotonicMs() };
-  const beat = (): void => void (monotonicMs() - last.began < maxIterationMs && notifyWatchdog(site.exec));
+  const last = { activeMs: monotonicMs() };
+  const logOnce = skipRepeatedLines(site.log);
+  const log = (line: LogLine): void => {
+    last.activeMs = monotonicMs();
+    logOnce(line);
+  };
+  const beat = (): void => void (monotonicMs() - last.activeMs < maxSilenceMs && notifyWatchdog(site.exec));
   beat();
   const beating = setInterval(beat, watchdogIntervalMs);
   try {
-    await runWatchLoop(quiet, last, { stopping, checks: createLookLog(checkLog) });
+    await runWatchLoop({ ...site, log }, last, { stopping, checks: createLookLog(checkLog) });
   } finally {
     clearInterval(beating);
   }
@@ -74,7 +78,7 @@ export async function watchSite(site: Site, stopping: () => boolean, checkLog: L
 
 async function runWatchLoop(
   site: Site,
-  last: { began: number },
+  last: { activeMs: number },
   { stopping, checks }: { stopping: () => boolean; checks: LookLog },
 ): Promise<void> {
   let wasOpen = false;
@@ -83,7 +87,7 @@ async function runWatchLoop(
   const { failover, witnesses } = site.spec;
   while (!stopping()) {
     const beganMs = monotonicMs();
-    last.began = beganMs;
+    last.activeMs = beganMs;
     const woken = readWakeRequestedMs();
     const counted = isFailureCountDue(failover, { beganMs, countedMs });
     const looked = await lookAndLogErrors(site, counted, checks);

@@ -115,7 +115,7 @@ describe('status', () => {
     [aPrimary, { ...seen, outside: { reached: 0, tried: 3 } }, 0, 'here', 'check the other firewalls'],
     [{ ...aPrimary, gate: 'closed' as const }, seen, 4, 'nowhere', 'the port of the primary is closed to clients'],
     [{ ...aPrimary, server: 'hung' as const }, seen, 4, 'nowhere', 'does not answer: check its log'],
-    [{ ...aPrimary, server: 'starting' as const }, seen, 4, 'nowhere', 'run cfha sites status again'],
+    [{ ...aPrimary, server: 'starting' as const }, seen, 4, 'nowhere', 'if that lasts for 60 s'],
     [{ ...aPrimary, server: 'stopped' as const }, { ...seen, lag: undefined }, 4, 'nowhere', 'start the database here'],
     [
       { ...aPrimary, server: 'stopped' as const, other: silent },

@@ -48,7 +48,7 @@ to do   nothing
       there: { host: 'db1', server: 'does not answer (connect ETIMEDOUT)' },
       promises: expect.anything(),
       writable: 'nowhere',
-      todo: 'wait for the promotion here, or bring db1 back',
+      todo: 'wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log',
       code: 4,
     });
     expect(Object.keys(status)).toEqual(['here', 'there', 'promises', 'writable', 'todo', 'code']);
@@ -61,7 +61,7 @@ promised   the second site takes over when its checks of the first site fail
 promised   when two primaries reach each other, the one with the older timeline stops
 not promised   one primary: two primaries are possible while the link is cut, and the writes of one are then lost
 not promised   the last commits before a takeover
-to do   wait for the promotion here, or bring db1 back
+to do   wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log
 `);
   });
 
@@ -147,7 +147,7 @@ describe('to do', () => {
   const by = 'db1: cfha sites check-start';
 
   it.each<[string, Facts, Partial<Parameters<typeof summarizePairStatus>[1]>]>([
-    ['the database here is starting or stopping: run cfha sites status again', { ...aPrimary, server: 'starting' }, {}],
+    ['the database here is starting or stopping: if that lasts for 60 s, check its log', { ...aPrimary, server: 'starting' }, {}],
     ['the database here runs, but does not answer: check its log', { ...aPrimary, server: 'hung' }, {}],
     [`start the database here (${by}), because db2 is a standby; if it cannot start, run cfha sites failover on db2`, stopped, {}],
     ['start the database here (db2: systemctl start, with the service in postgres.service), because db1 is a standby; if it cannot start, run cfha sites failover on db1', { ...stopped, site: 'second' }, {}],
@@ -155,6 +155,10 @@ describe('to do', () => {
     ['cfha sites failover on db2: it is a standby, and this site cannot be the primary', { ...stopped, startsAs: 'nothing' }, {}],
     ['both sites run as primaries: run cfha sites rejoin on the site with the lower epoch (cfha sites status --both), or on the second site if the epochs are equal', { ...aPrimary, gate: 'closed', other: promoted, reports: allSay(undefined) }, {}],
     ['the failover service does not run here: systemctl start cfha-global-watch', aStandby, { watch: 'stopped' }],
+    ['find out why db1 does not answer this site: db1 still holds the lease, so this site is not promoted', { ...away, reports: allSay(lent), state: { ...away.state, failures: 9 } }, {}],
+    ['bring db1 back, or see in /var/log/pgsql-standby-check-promote.log why this site is not promoted yet', { ...away, reports: undefined, state: { ...away.state, failures: 9 } }, {}],
+    ['wait: the recovery here advances: 9 MB left', away, { recovery: { advances: true, says: '9 MB left' } }],
+    ['find out why the recovery here has not advanced in the last second: no space', away, { recovery: { advances: false, says: 'no space' } }],
     ['nothing', aStandby, { watch: 'cron' }],
     ['the voter of this site does not answer: systemctl status cfha-global-keeper', { ...aStandby, reports: { ...later, own: undefined } }, {}],
     [`start the database here, because the witnesses name this site as the primary (${by}); then run cfha sites rejoin on db2, which was promoted outside cfha`, { ...stopped, other: promoted }, {}],
@@ -173,7 +177,7 @@ describe('to do', () => {
     ['nothing', aPrimary, { outside: { reached: 1, tried: 3 } }],
     ['find out why the witnesses do not answer: no failover is possible without them', { ...aPrimary, reports: allSay(undefined) }, {}],
     ['the port of the primary is closed to clients: journalctl -u cfha-global-watch shows why', { ...aPrimary, gate: 'closed' }, { outside: { reached: 0, tried: 3 } }],
-    ['wait for the promotion here, or bring db1 back', away, {}],
+    ['wait for the promotion here, or bring db1 back: 0 of 2 checks have failed. If that count stands still, see /var/log/pgsql-standby-check-promote.log', away, {}],
     ['bring db1 back: this site has no record of streaming from db1, and is not promoted. If db1 is lost, run cfha sites failover --accept-loss', { ...away, state: { ...away.state, followed: 0 } }, {}],
     ['bring db2 back; if it is lost, run cfha sites failover here: the first site is never promoted automatically', { ...away, site: 'first', reports: undefined }, {}],
     ['neither site is the primary: run cfha sites failover on the site with the newer WAL (db2 or db1)', { ...aStandby, other: aPrimary.other }, {}],
