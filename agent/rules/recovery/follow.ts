@@ -115,9 +115,13 @@ function leaveToNextAction({ action, purpose }: Awaited, context: RuleArguments)
   return exitAfter(code, [...record, ...score], { code: 'RECOVERING', purpose });
 }
 
-function keepWaiting({ purpose }: Awaited, context: RuleArguments): Decision {
+function keepWaiting(awaited: Awaited, context: RuleArguments): Decision {
+  const { purpose } = awaited;
   const { snapshot } = context;
   const record = isLongRecovery(context) ? recordRecovery(purpose, context) : [];
+  // The standby that could take over may be lost during this wait.
+  if (isLongRecovery(context) && prefersFailover(awaited, context))
+    return lookAgainAfter(...record, { do: 'wait', ms: 1000, rereadsCib: true });
   // After a second, a failed write is repeated with another value. The loop would end the action for the same step.
   const wait: Step = { do: 'wait', ms: record.length > 0 ? 1000 : 200 };
   if (purpose !== 'promotion' || classifyServer(snapshot) === 'starting') return lookAgainAfter(...record, wait);
