@@ -43,6 +43,8 @@ function strike(world: World, fault: Fault): void {
       return reportDeadPostmaster(world, node);
     case 'backend killed':
       return restartAfterCrash(world, node);
+    case 'long crash recovery':
+      return restartAfterCrash(world, node, fault.ms);
     case 'power lost':
       powerOff(world, node);
       fenceIfPoweredOff(world, node);
@@ -75,6 +77,8 @@ function strike(world: World, fault: Fault): void {
       return prolongRecoveries(world, fault.takes);
     case 'agent locked out':
       return during(world, fault.ms, (on) => (node.lockedOut = on));
+    case 'connections used up':
+      return during(world, fault.ms, (on) => (node.full = on));
     case 'clean shutdown':
       return leave(world, node, fault.ms);
     case 'moved by an administrator':

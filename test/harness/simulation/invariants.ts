@@ -14,6 +14,7 @@ export const rules = {
   waits: 'a subscriber waits for a standby that is fenced',
   outranks: 'a synchronous standby changes the configuration',
   aborted: 'an action fails although the recovery advances',
+  noSuccessor: 'a primary gives up its recovery although no standby runs',
   lockout: 'a monitor fails because it cannot log in',
   endless: 'the schedule does not end',
   stuck: 'the faults have stopped, and it does not recover',

@@ -21,7 +21,11 @@ export type Fault = { readonly at: number } & (
       readonly node: Target;
       readonly ms: number;
     }
-  | { readonly kind: 'agent locked out'; readonly node: Target; readonly ms: number }
+  | {
+      readonly kind: 'agent locked out' | 'connections used up' | 'long crash recovery';
+      readonly node: Target;
+      readonly ms: number;
+    }
   | { readonly kind: 'clean shutdown'; readonly node: Target; readonly ms: number }
   | {
       readonly kind: 'cut off' | 'cluster network cut';
@@ -179,6 +183,43 @@ function drawLockouts(random: Random, nodes: number, until: number): readonly Fa
   return targets.map((node) => ({ at, kind: 'agent locked out', node, ms }));
 }
 
+/** In every thirteenth schedule a standby loses its stream while the primary gives its agent no session. One more fault follows. */
+function drawUnseenCut(
+  random: Random,
+  { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>,
+  until: number,
+): readonly Fault[] {
+  if (seed % 13 !== 2) return [];
+  const at = between(random, calmMs, until + 60_000);
+  const kind = pick(random, ['agent locked out', 'connections used up'] as const);
+  const how = pick(random, ['both ways', 'in', 'out'] as const);
+  return [
+    { at, kind, node: 'the primary', ms: between(random, 50_000, 100_000) },
+    {
+      at: at + between(random, 0, 10_000),
+      kind: 'replication cut',
+      node: 'a standby',
+      how,
+      ms: between(random, 30_000, 90_000),
+    },
+    aFault(random, nodes, at + between(random, 35_000, 80_000)),
+  ];
+}
+
+/** In every thirteenth schedule the primary recovers from a crash for about a monitor's timeout, or longer. One more fault follows. */
+function drawLongCrash(
+  random: Random,
+  { seed, nodes }: Pick<Schedule, 'seed' | 'nodes'>,
+  until: number,
+): readonly Fault[] {
+  if (seed % 13 !== 12) return [];
+  const at = between(random, calmMs, until + 60_000);
+  return [
+    { at, kind: 'long crash recovery', node: 'the primary', ms: between(random, 45_000, 100_000) },
+    aFault(random, nodes, at + between(random, 20_000, 70_000)),
+  ];
+}
+
 /** Every fourth schedule has one. That is not drawn, so the others stay as they were. */
 function hasSubscriber(seed: number, { subscriber }: Wanted): boolean {
   return subscriber ?? seed % 4 === 0;
@@ -205,6 +246,7 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawHangs(random, seed, at));
   if (wanted.longRecoveries !== false) faults.push(...drawLongRecoveries(random, nodes, at));
   faults.push(...drawLockouts(random, nodes, at));
+  faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
   return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
 }

@@ -168,6 +168,8 @@ export type Node = {
   nextRecoveryMs?: number | undefined;
   /** The server refuses the agent's login. */
   lockedOut?: boolean;
+  /** Clients hold all connections. WAL senders have their own. */
+  full?: boolean;
   /** At its next boot a unit starts the server before the cluster does. */
   startsServer: boolean;
   attributesLate: boolean;
@@ -195,6 +197,10 @@ export type Counts = {
   byAdministrator: number;
   /** Subscribers that found no slot on a new primary. */
   subscribersRepaired: number;
+  /** Standbys that a primary without a session recorded as out, only because they had reported a lost WAL receiver. */
+  lostReceivers: number;
+  /** Monitors that ended with RECOVERY_TOO_LONG. */
+  recoveriesTooLong: number;
 };
 
 /** Outside the region: what it has received, and since when it waits for a fenced standby. */
@@ -312,6 +318,8 @@ export function aWorld({ schedule, variant, told }: Frame, nodes: readonly Node[
       watcherFencings: 0,
       byAdministrator: 0,
       subscribersRepaired: 0,
+      lostReceivers: 0,
+      recoveriesTooLong: 0,
     },
     over: false,
     violation: undefined,

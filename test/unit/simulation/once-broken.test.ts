@@ -89,3 +89,10 @@ it.each([
 ])('a standby that is promoted by hand %s is a rogue (seed %i)', (_, seed) =>
   expect(simulate(scheduleOf(seed, {})).violation).toBeUndefined(),
 );
+
+it.each([
+  ['has no connection for its agent', 2628],
+  ['has storage that hangs', 8036],
+])('a subscriber may wait for a fenced standby while the primary %s (seed %i)', (_, seed) =>
+  expect(simulate(scheduleOf(seed)).violation).toBeUndefined(),
+);

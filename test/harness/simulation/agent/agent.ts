@@ -18,6 +18,7 @@ import { powerOff } from '../cluster/power.ts';
 import { rules } from '../invariants.ts';
 import { findRecovery } from '../postgres/recovery.ts';
 import { broken, onNode, span, tell, type Node, type World } from '../world.ts';
+import { countLostReceivers } from './lost-receivers.ts';
 import { shown } from './rules.ts';
 import { askMembers, clusterOf, localOf, sessionOf, withOwnWal } from './snapshots.ts';
 import { carryOut, type Carried } from './steps.ts';
@@ -48,6 +49,8 @@ export type Running = {
   /** The run of the server whose recovery the last look has seen, and how many looks have seen it. */
   sampled?: number;
   looks: number;
+  /** For how many looks in a row the node's CIB has had no running standby, whether the agent has read it or not. */
+  looksAlone: number;
   over: boolean;
 };
 
@@ -69,6 +72,7 @@ export function perform(world: World, node: Node, work: { order: Order; done: (o
     cluster: undefined,
     again: false,
     looks: 0,
+    looksAlone: 0,
     over: false,
   };
   after(running, span(world, 10, 60), () => advance(running, undefined));
@@ -92,6 +96,7 @@ function end(running: Running, outcome: Outcome): void {
   if (running.over) return;
   running.over = true;
   checkNotAborted(running, outcome.code);
+  if (outcome.code === 'RECOVERY_TOO_LONG') checkSuccessor(running);
   if (running.node.power) running.done(outcome);
 }
 
@@ -105,6 +110,7 @@ function advance(running: Running, reply: LoopReply): void {
     if (turn.turn !== 'report' && isKilled(running)) return end(running, { exit: 'generic', code: 'KILLED' });
     if (turn.turn === 'look') return look(running);
     if (turn.turn === 'act') return act(running, turn.step);
+    running.world.counts.lostReceivers += countLostReceivers(turn, running.call);
     given = undefined;
   }
 }
@@ -112,7 +118,7 @@ function advance(running: Running, reply: LoopReply): void {
 function outcomeOf({ world, node, action, call }: Running, { exit, because }: ActionResult): Outcome {
   if (because !== undefined && exit !== 'success' && exit !== 'promoted') {
     tell(world, node.name, `${action} ends with ${exit}: ${because.code}`);
-    if (action === 'monitor' && !call.probe && because.code === 'LOGIN_REFUSED')
+    if (action === 'monitor' && !call.probe && ['LOGIN_REFUSED', 'FULL'].includes(because.code))
       broken(world, rules.lockout, `on ${node.name}`);
   }
   return because === undefined ? { exit } : { exit, code: because.code };
@@ -144,6 +150,8 @@ function withRecovery(snapshot: Snapshot, running: Running): Snapshot {
   const { run } = node.server;
   running.sampled = run;
   running.looks = sampled === run ? running.looks + 1 : 1;
+  const hasStandby = Object.values(node.copy.nodes).some(({ online, role }) => online && role === 'Unpromoted');
+  running.looksAlone = hasStandby ? 0 : running.looksAlone + 1;
   const idleMs = sampled === run && findRecovery(node.server)?.advances === true ? 0 : undefined;
   return { ...snapshot, recovery: { pid: run, phase: 'replay', bytesLeft: undefined, idleMs } };
 }
@@ -152,6 +160,12 @@ function withRecovery(snapshot: Snapshot, running: Running): Snapshot {
 function checkNotAborted({ world, node, action, looks }: Running, code: string | undefined): void {
   if (code === 'RECOVERY_STALLED' && looks > 1 && findRecovery(node.server)?.advances === true)
     broken(world, rules.aborted, `${action} on ${node.name}`);
+}
+
+/** The last standby may be lost during the last look, after the agent has read the CIB. */
+function checkSuccessor({ world, node, looksAlone }: Running): void {
+  world.counts.recoveriesTooLong++;
+  if (looksAlone > 1) broken(world, rules.noSuccessor, `on ${node.name}`);
 }
 
 function seen(running: Running, found: Snapshot): void {

@@ -59,6 +59,7 @@ export function sessionOf(world: World, node: Node): StatusQueryResult | undefin
   const { server } = node;
   if (!server.up) return undefined;
   if (server.status !== 'ready') return { failure: { kind: 'starting', message: `it is ${server.status}` } };
+  if (node.full === true) return { failure: { kind: 'full', message: 'too many clients' } };
   if (node.lockedOut === true) return { failure: { kind: 'refused', message: 'rejected', lockout: 'pg_hba.conf' } };
   return { answer: answerOf(world, node) };
 }
@@ -90,8 +91,8 @@ export function localOf(world: World, node: Node, remainingMs: number): Local {
   };
 }
 
-function inspectWalSenders({ lockedOut, server }: Node): Pick<Snapshot, 'sendsNoWal'> {
-  return lockedOut === true && server.up && server.status === 'ready'
+function inspectWalSenders({ lockedOut, full, server }: Node): Pick<Snapshot, 'sendsNoWal'> {
+  return (lockedOut === true || full === true) && server.up && server.status === 'ready'
     ? { sendsNoWal: server.senders.length === 0 }
     : {};
 }

@@ -74,7 +74,7 @@ export function losePower(world: World, node: Node): void {
 }
 
 /** A backend died: the postmaster restarts all, in place. */
-export function restartAfterCrash(world: World, node: Node): void {
+export function restartAfterCrash(world: World, node: Node, recoveryMs?: number): void {
   const { server } = node;
   if (!server.up || server.recovery || server.status !== 'ready') return;
   const { names } = server;
@@ -82,7 +82,7 @@ export function restartAfterCrash(world: World, node: Node): void {
   server.up = true;
   server.status = 'starting';
   server.names = server.checked = names;
-  recover(world, node, { ms: span(world, 200, 2000), run: () => ready(world, node) });
+  recover(world, node, { ms: recoveryMs ?? span(world, 200, 2000), run: () => ready(world, node) });
 }
 
 function ready(world: World, node: Node): void {

@@ -82,11 +82,14 @@ function listAwaited(world: World, { awaited }: Server): readonly Node[] {
 
 /**
  * Whether the agent has to leave a standby in synchronized_standby_slots. That holds while attributes are lost, commits wait for the same
- * proof, or the checkpointer lacks the present synchronous_standby_names.
+ * proof, the checkpointer lacks the present synchronous_standby_names, or the agent has no session (docs/operations.md).
  */
-function mustWait({ server, attributesLost, lockedOut = false }: Node): boolean {
-  return attributesLost || lockedOut || server.waiting.length > 0 || server.checked !== server.names;
+function mustWait({ server, attributesLost, lockedOut = false, full = false }: Node): boolean {
+  return attributesLost || lockedOut || full || server.waiting.length > 0 || server.checked !== server.names;
 }
+
+/** A primary whose storage hangs flushes no WAL to send, and the guard holds its monitors. */
+const hasHungStorage = ({ now }: World, { hang }: Node): boolean => hang !== undefined && now < hang.until;
 
 /**
  * A fenced standby must not stop the subscriber for long. Time in which the primary is frozen does not count. The loss of another
@@ -103,7 +106,13 @@ function checkWait(world: World, primary: Node): void {
   const waitsOn = `${primary.server.run} ${absent}`;
   const wasFrozen = world.now - subscriber.checkedAt > 2 * everyMs;
   subscriber.checkedAt = world.now;
-  if (absent === '' || wasFrozen || mustWait(primary) || subscriber.waitsOn !== waitsOn)
+  if (
+    absent === '' ||
+    wasFrozen ||
+    hasHungStorage(world, primary) ||
+    mustWait(primary) ||
+    subscriber.waitsOn !== waitsOn
+  )
     Object.assign(subscriber, { waitsOn, waitsSince: world.now });
   else if (world.now - subscriber.waitsSince > longestWaitMs)
     broken(world, rules.waits, `${primary.name} holds back its WAL for ${absent}, which is fenced`);
