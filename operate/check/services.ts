@@ -4,6 +4,7 @@ import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isUnknown, readAnswer, readCause } from '../status/answer.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
 import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
@@ -11,7 +12,6 @@ import type { Figure } from './threshold.ts';
 import { findBlockingFencings } from '../status/fencing/failed-fencing.ts';
 import { doesDeviceAnswer, findFencingProblems, findFencingWarnings } from '../status/fencing/problems.ts';
 import { findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
-import { isUnknown } from '../status/findings.ts';
 
 /** The input of all checks of `cfha check`. `view`: the state of the region according to the CIB. */
 export type ServiceFacts = {
@@ -232,7 +232,7 @@ function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
 function measureFencing({ view, facts }: ServiceFacts): Measurement {
   const [blocking] = findBlockingFencings(view, facts);
   const all = [...findFencingProblems(view, facts), ...findFencingWarnings(view, facts)];
-  const worst = blocking ?? all.find(({ says }) => says.startsWith('no: '));
+  const worst = blocking ?? all.find((one) => readAnswer(one) === 'no');
   const devices = createFigure('devices', view.devices.filter(({ id }) => doesDeviceAnswer(view, id, facts)).length);
   if (worst !== undefined) return createMeasurement('critical', worst.says, devices);
   const [doubt] = all;
@@ -263,5 +263,5 @@ function measureDisks({ view, facts }: ServiceFacts): Measurement {
   const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);
   const count = createFigure('disks', found.critical.length + found.warning.length);
   if (state === undefined) return createMeasurement('ok', 'all disks have room', count);
-  return createMeasurement(state, found[state].map(({ says }) => says.replace(/^\w+: /, '')).join('; '), count);
+  return createMeasurement(state, found[state].map(readCause).join('; '), count);
 }

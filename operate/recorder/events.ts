@@ -4,6 +4,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
+import { readCause } from '../status/answer.ts';
 
 export type RegionEvent = {
   /** The ID stays the same if the event is delivered again, so that the receiver can drop duplicates. */
@@ -173,7 +174,7 @@ function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServer
 
 function createProblemEvent(event: 'problem' | 'solved', problem: PresentProblem, atMs: number): RegionEvent {
   const { code, node = null } = problem;
-  const cause = problem.says.replace(/^(no|not yet|unsure): /, '');
+  const cause = readCause(problem);
   const todo = event === 'solved' || problem.todo === '' ? null : problem.todo;
   const text = `${event}: ${cause}${todo === null ? '' : `. To do: ${todo}`}`;
   return {

@@ -12,6 +12,7 @@ import { createMonitorContext } from '../local-query.ts';
 import { readMeasurements } from '../measurements/exchange.ts';
 import { readTopic } from '../measurements/topic.ts';
 import { buildRefusal, type CommandPlan, type Preparation } from '../region-command.ts';
+import { readCause } from '../status/answer.ts';
 import { backlogTopic, describeBacklog, type Backlog } from './backlog.ts';
 
 type PreparationWorld = {
@@ -44,7 +45,7 @@ async function awaitReplay(
     const backlog = await readLongBacklog(node, exec);
     const [problem] = describeBacklog(node.name, backlog);
     if (backlog === undefined || problem === undefined) break;
-    const says = problem.says.replace(/^[a-z ]+: /, '');
+    const says = readCause(problem);
     if (backlog.bytes < least.bytes) least = { bytes: backlog.bytes, atMs: monotonicMs() };
     if (monotonicMs() - least.atMs > maxIdleMs)
       return buildRefusal(says, `${problem.todo}; or let the clients wait for the replay: cfha switchover --force`);

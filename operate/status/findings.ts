@@ -20,6 +20,7 @@ import {
 } from './advice/cluster-problems.ts';
 import { findLockouts } from './advice/lockout.ts';
 import { findOwnServerProblems, findOwnServerWarnings } from './advice/server-problems.ts';
+import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
@@ -62,11 +63,6 @@ const warningFinders: readonly Finder<Warning>[] = [
   findFailedScans,
   findFencingWarnings,
 ];
-
-/** True if the problem is only that something could not be measured. No command refuses to work because of such a problem. */
-export function isUnknown({ says }: Pick<Problem, 'says'>): boolean {
-  return says.startsWith('unknown: ');
-}
 
 /** Returns every reason why a failover would fail or lose data, each once. What is merely unknown comes last. */
 export function findFailoverProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {

@@ -1,11 +1,12 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
 import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
 import { describePause, describeScheduledSwitchover } from './pause-text.ts';
-import { findFailoverProblems, findWarnings, isUnknown } from './findings.ts';
+import { findFailoverProblems, findWarnings } from './findings.ts';
 import {
   findPrimaryNode,
   isStreaming,

@@ -2,6 +2,7 @@
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
+import { readCause } from '../status/answer.ts';
 import { formatBytes } from '../status/rejoin-progress.ts';
 import { describeVerdict, type StatusObject } from '../observation/status-object.ts';
 
@@ -105,7 +106,7 @@ function listRows({ problems, warnings, todo, ...report }: StatusObject): readon
   return [
     ['Writable', describeWritability(report)],
     ['Would lose', describeLoss(report)],
-    ...problems.map(({ code, says }): Row => ['Problem', `${says.replace(/^(no|not yet|unsure): /, '')} (${code})`]),
+    ...problems.map(({ code, says }): Row => ['Problem', `${readCause({ says })} (${code})`]),
     ...warnings.map(({ code, says }): Row => ['Warning', `${says} (${code})`]),
     ['To do', todo],
   ];

@@ -1,5 +1,6 @@
 // Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. No function here does I/O.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { readAnswer, readCause } from '../../operate/status/answer.ts';
 import { judgeRegion, type RegionStatus } from '../../operate/status/region-status.ts';
 import { isFailedCheck, judgeStaticChecks } from '../static/checks.ts';
 import type { VerifyFacts } from '../static/facts.ts';
@@ -66,7 +67,7 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
   );
   const worst = status.problems.find(({ todo }) => todo !== '')?.todo;
   const first = worst ?? steps.find(({ command }) => command !== undefined)?.command;
-  const blocking = facts.reported?.find(({ code, says }) => code === 'FENCING_FAILED' && says.startsWith('no: '));
+  const blocking = facts.reported?.find((one) => one.code === 'FENCING_FAILED' && readAnswer(one) === 'no');
   return blocking === undefined
     ? { steps, first }
     : { steps: steps.map((step) => deferTo(blocking, step)), first: blocking.command };
@@ -101,7 +102,7 @@ function listStatusProblems(
       (one, n) =>
         ![...problems, ...reported.slice(0, n)].some(({ code, node }) => code === one.code && node === one.node),
     ),
-  ].map((one) => ({ ...one, says: one.says.replace(/^(no|not yet|unsure): /, '') }));
+  ].map((one) => ({ ...one, says: readCause(one) }));
 }
 
 /** Returns the node that a line such as `db2: …`, `db2 has …` or `db1 → db2: …` is about. In all three examples that node is db2. */

@@ -6,6 +6,7 @@ import { listFenceLevels, watchdogDeviceId } from '../../../lib/pacemaker/fencin
 import type { Problem, Warning } from '../../../meta/status-problems.ts';
 import { deviceTestsTopic, type DeviceTest } from '../../fencing/topics.ts';
 import { readTopic, type Measurements } from '../../measurements/topic.ts';
+import { readCause } from '../answer.ts';
 import { formatLocalTime } from '../pause-text.ts';
 import { judgeFencingOf } from './devices.ts';
 import { findBlockingFencings, findPastFencingFailures, type FenceHistoryFacts } from './failed-fencing.ts';
@@ -38,7 +39,7 @@ export function findFencingWarnings(view: View, { measurements }: FencingFacts):
   return removeRepeated(defects).map((defect) => ({
     ...defect,
     code: 'FENCING_DEGRADED',
-    says: `${defect.says.replace(/^no: /, '')}; another fencing level still works`,
+    says: `${readCause(defect)}; another fencing level still works`,
   }));
 }
 
