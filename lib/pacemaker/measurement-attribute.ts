@@ -1,20 +1,18 @@
-// The private node attribute in which a node publishes what it has measured about itself. Pacemaker copies such an attribute to all nodes,
-// never writes it to the CIB, and forgets it when the node leaves. Pacemaker logs each change, so the value has no heartbeat. Instead the
-// publisher renews a stamp on its own node, and the agent's monitor withdraws the value if the stamp is old.
+// The private node attribute in which a node publishes what it has measured about itself. Pacemaker logs each change, so the value has no
+// heartbeat. Instead the publisher renews a stamp on its own node, and the agent's monitor withdraws the value if the stamp is old.
 import { existsSync, statSync } from 'node:fs';
 import { measurerDirectory, watcherDirectory } from '../../meta/watcher.ts';
 import { monotonicMs } from '../host/clock.ts';
 import { deleteFile, replaceFile, setFileTime } from '../host/files/disk.ts';
 import { getOwnIdentity } from '../host/identity.ts';
 import type { Argv, Exec } from '../host/processes/exec.ts';
+import { publishPrivatelyArgv } from './private-attributes.ts';
 
-const nameOption = '--name=cfha-measured';
+export const measurementAttribute = 'cfha-measured';
 const maxStampAgeMs = 15_000;
 
-export const queryMeasurementsArgv: Argv = ['attrd_updater', nameOption, '--query', '--all'];
-
 export function publishMeasurementsArgv(value: string): Argv {
-  return ['attrd_updater', nameOption, '--private', `--update=${value}`];
+  return publishPrivatelyArgv(measurementAttribute, value);
 }
 
 export const withdrawMeasurementsArgv = publishMeasurementsArgv('withdrawn');

@@ -3,7 +3,8 @@ import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
-import { queryMeasurementsArgv } from '../../lib/pacemaker/measurement-attribute.ts';
+import { measurementAttribute } from '../../lib/pacemaker/measurement-attribute.ts';
+import { readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
 import type { Measurements } from './topic.ts';
 
 const entriesSchema = z.record(
@@ -31,12 +32,6 @@ function decodeEntries(value: string): Measurements[string] | undefined {
 }
 
 /** Returns the measurements of all nodes. Without an answer of Pacemaker the result is empty, so every topic is unknown. */
-export async function readMeasurements(exec: Exec): Promise<Measurements> {
-  const { stdout } = await exec({ argv: queryMeasurementsArgv, timeoutMs: 5000 });
-  return Object.fromEntries(
-    [...stdout.matchAll(/ host="([^"]+)" value="([^"]*)"/g)].flatMap(([, node = '', value = '']) => {
-      const entries = decodeEntries(value);
-      return entries === undefined ? [] : [[node, entries] as const];
-    }),
-  );
+export function readMeasurements(exec: Exec): Promise<Measurements> {
+  return readPrivateAttribute(exec, { name: measurementAttribute, timeoutMs: 5000, parse: decodeEntries });
 }

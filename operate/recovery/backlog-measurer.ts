@@ -10,6 +10,7 @@ import { findNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { readOptionalLsn, requireRow } from '../../lib/postgres/client/row.ts';
 import type { ConnectionTarget, Row } from '../../lib/postgres/client/session.ts';
 import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import { walPageBytes } from '../../lib/postgres/wal/lsn.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import { findLocalTarget, queryRows } from '../readiness/service-access.ts';
 import {
@@ -25,8 +26,6 @@ import {
 const replaySql = `select pg_last_wal_receive_lsn()::text as received, pg_last_wal_replay_lsn()::text as replayed, pid,
  wait_event = 'RecoveryWalStream' as idle, wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin') as blocked
  from (select) one left join pg_stat_get_activity(null) on backend_type = 'startup'`;
-
-const walPageBytes = 8192n;
 
 async function takeSample(target: ConnectionTarget): Promise<ReplaySample> {
   const row = requireRow((await queryRows(target, [replaySql]))[0]?.[0]);

@@ -2,9 +2,10 @@
 // watcher itself reads the data disk, and may hang with it.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
+import { publishPrivatelyArgv, readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
 import { storageStates, type StorageReport, type StorageReports } from './rules.ts';
 
-const nameOption = '--name=cfha-storage';
+const name = 'cfha-storage';
 
 /** Returns the value of the attribute. The value has no character that attrd_updater would escape. Later versions may append fields. */
 export function formatReport({
@@ -39,16 +40,10 @@ function parseReport(value: string): StorageReport | undefined {
 }
 
 export function publishReportArgv(value = 'withdrawn'): Argv {
-  return ['attrd_updater', nameOption, '--private', `--update=${value}`];
+  return publishPrivatelyArgv(name, value);
 }
 
 /** Returns the reports of all nodes; none if Pacemaker does not answer. */
-export async function readStorageReports(exec: Exec): Promise<StorageReports> {
-  const { stdout } = await exec({ argv: ['attrd_updater', nameOption, '--query', '--all'], timeoutMs: 2000 });
-  return Object.fromEntries(
-    [...stdout.matchAll(/ host="([^"]+)" value="([^"]*)"/g)].flatMap(([, node = '', value = '']) => {
-      const report = parseReport(value);
-      return report === undefined ? [] : [[node, report] as const];
-    }),
-  );
+export function readStorageReports(exec: Exec): Promise<StorageReports> {
+  return readPrivateAttribute(exec, { name, timeoutMs: 2000, parse: parseReport });
 }

@@ -1,6 +1,6 @@
 // Limits the loss of a failover with asynchronous replication. Each monitor of the primary records its end of WAL in a node attribute. A
 // standby must not be more than maximum_lag_on_failover bytes behind the last recorded value.
-import { selectLaterLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
+import { formatLsnDigits, selectLaterLsn, walPageBytes } from '../../../lib/postgres/wal/lsn.ts';
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { Reason } from '../../reasons.ts';
@@ -54,8 +54,6 @@ export function readAcceptedLoss(snapshot: Snapshot, call: AgentCall): number {
   if (consent === 'all') return Infinity;
   return /^\d{1,15}$/.test(consent ?? '') ? Number(consent) : -1;
 }
-
-const walPageBytes = 8192n;
 
 /**
  * Returns true if this standby has the complete last record of the primary's WAL, which starts at `at`. The record is complete if the

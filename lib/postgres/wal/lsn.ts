@@ -29,3 +29,5 @@ export function selectLaterLsn(a: Lsn | undefined, b: Lsn | undefined): Lsn | un
   if (a === undefined || b === undefined) return a ?? b;
   return a > b ? a : b;
 }
+
+export const walPageBytes = 8192n;
