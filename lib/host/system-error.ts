@@ -75,3 +75,9 @@ export function withErrorPath<T>(path: string, work: () => T): T {
     throw error;
   }
 }
+
+/** For `catch`: turns a missing file into undefined, and throws any other error again. */
+export function ignoreMissing(error: unknown): undefined {
+  if (!['ENOENT', 'ENOTDIR'].includes(getErrorCode(error) ?? '')) throw error;
+  return undefined;
+}

@@ -4,6 +4,7 @@ import { readAgentCall } from '../../agent/invocation.ts';
 import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { ignoreMissing } from '../../lib/host/system-error.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { openSession, type Session } from '../../lib/postgres/client/session.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
@@ -11,7 +12,7 @@ import type { ParameterValues } from '../../meta/parameters.ts';
 import { maxCredentialBytes } from '../commit/primary-target.ts';
 
 export async function readOwnFile(file: string): Promise<string | undefined> {
-  const found = await stat(file).catch(() => undefined);
+  const found = await stat(file).catch(ignoreMissing);
   return found?.isFile() === true && found.size <= maxCredentialBytes ? readFile(file, 'utf8') : undefined;
 }
 

@@ -3,6 +3,7 @@ import { access, readdir } from 'node:fs/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { flushDirectory } from '../../lib/host/storage/directory-flush.ts';
 import type { WriteCounter } from '../../lib/host/storage/write-counter.ts';
+import { ignoreMissing } from '../../lib/host/system-error.ts';
 import { noticeSeconds, type StorageCondition } from './rules.ts';
 
 export type OwnStorage = {
@@ -15,11 +16,6 @@ export type OwnStorage = {
 
 /** The call that has not returned yet. `progressMs`: when the count of its device's `writes` last changed. */
 type Wait = { readonly path: string; readonly startMs: number; progressMs: number; writes: string | undefined };
-
-function ignoreMissing(error: unknown): undefined {
-  if (!['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  return undefined;
-}
 
 export function watchOwnStorage(
   countWrites: WriteCounter,

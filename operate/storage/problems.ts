@@ -1,14 +1,21 @@
 // What `cfha status` says about storage that hangs. Pure.
-import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import {
+  findPrimaryNode,
+  isPrimary,
+  isStreaming,
+  type NodeView,
+  type View,
+} from '../../lib/pacemaker/cib/region-view.ts';
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import { adviseWait } from '../status/advice/wait.ts';
+import type { FactsOutsideCib } from '../status/facts.ts';
 import {
   findReasonNotToReplace,
   findReport,
   listSuccessors,
   type StorageCondition,
   type StorageFacts,
-  type StorageReports,
 } from './rules.ts';
 
 /** What a fencing may take beyond the limit. */
@@ -79,15 +86,24 @@ function judgeReport({ name: node }: NodeView, report: StorageCondition): readon
   }
 }
 
+type Facts = Pick<FactsOutsideCib, 'storage' | 'measurements'>;
+
+/** A node that publishes no measurements either is reported for those, with the same remedy. */
+function judgeUntested(view: View, node: NodeView, { measurements }: Facts): readonly Problem[] {
+  const { name } = node;
+  const isServing = isPrimary(view, node) || isStreaming(view, node);
+  if (!isServing || findValueForNode(measurements, name) === undefined) return [];
+  const todo = `if this stays: cfha watcher --install, on ${name}`;
+  return [{ code: 'NOT_MEASURED', node: name, says: `unknown: ${name} has not tested its storage yet`, todo }];
+}
+
 /** A stall of the primary is left out, because `Writable` reports it, and a failover is its cure. */
-export function findStorageProblems(
-  view: View,
-  { storage = {} }: { readonly storage?: StorageReports | undefined },
-): readonly Problem[] {
+export function findStorageProblems(view: View, facts: Facts): readonly Problem[] {
+  const { storage } = facts;
+  if (storage === undefined) return [];
   return view.nodes.flatMap((node) => {
     const report = findReport(storage, node);
-    return report === undefined || (node === findPrimaryNode(view) && report.state !== 'failed')
-      ? []
-      : judgeReport(node, report);
+    if (report === undefined || report.state === 'idle') return judgeUntested(view, node, facts);
+    return node === findPrimaryNode(view) && report.state !== 'failed' ? [] : judgeReport(node, report);
   });
 }

@@ -21,10 +21,13 @@ const systemDirectories = [
   '/var/log/cluster',
 ];
 
-/** Reads the data directory and then further directories, and prints real paths. current_logfiles names the server's log. */
-const directoriesScript = `show() { cd -P "$data" 2>&- || true; ! cd -P "$1" 2>&- || printf '%s\\0' "$PWD"; }
+/** Reads the data directory and then further directories, and prints real paths, even of those that are closed. current_logfiles names the log. */
+export const directoriesScript = `show() {
+  cd -P "$data" 2>&- || true
+  if cd -P "$1" 2>&-; then printf '%s\\0' "$PWD"; else realpath -mz "$1" || exit; fi
+}
 read -r data
-for one in "$data" "$data/pg_wal" "$data"/pg_tblspc/*; do show "$one"; done
+for one in "$data" "$data/pg_wal" "$data"/pg_tblspc/*; do [ "\${one##*/}" = '*' ] || show "$one"; done
 [ -r "$data/current_logfiles" ] && read -r _ log <"$data/current_logfiles" && show "\${log%/*}"
 while read -r one; do show "$one"; done`;
 

@@ -25,3 +25,12 @@ it.each([
   } as const;
   expect(findStorageProblems(aView(), { storage: { db2 } })[0]?.todo).toContain(todo);
 });
+
+it('calls the storage of a running server unknown until its guard has tested it', () => {
+  const db1 = { state: 'idle', seconds: 0, detail: '', limitSeconds: 30, primaryWalSeconds: 0 } as const;
+  const problems = findStorageProblems(aView(), { storage: { db1 }, measurements: { db1: {}, db2: {} } });
+  expect(problems.map(({ says }) => says)).toEqual([
+    'unknown: db1 has not tested its storage yet',
+    'unknown: db2 has not tested its storage yet',
+  ]);
+});
