@@ -4,6 +4,7 @@ import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
+import { listLocationConstraints, type Constraint } from './location-constraints.ts';
 import {
   sumFailCounts,
   hasFailed,
@@ -21,7 +22,7 @@ import { readSiteRole, type SiteRole } from './site-role.ts';
 import { findClientVip, type VirtualIp } from './region-vip.ts';
 import { parseCibadminOutput, readPrimitive, type Cib, type Primitive } from './sections.ts';
 import { buildCluster, type ClusterNode } from './state.ts';
-import { isTrue, parseRole, parseScore } from './values.ts';
+import { isTrue } from './values.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 import { hasWatchdogLevels } from '../fencing/levels.ts';
 import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
@@ -58,18 +59,6 @@ export type NodeView = {
 
 /** A reason against a failover or promotion (`says`), and its remedy (`todo`). */
 export type FailoverObjection = { readonly says: string; readonly todo: string };
-
-/** A location constraint on the clone of the PostgreSQL resource. */
-export type Constraint = {
-  readonly id: string;
-  readonly node: string | undefined;
-  /** True if a negative score keeps the resource or its promotion away from a node; false for a preference. */
-  readonly avoids: boolean;
-  /** Set if the constraint avoids the node by a finite score, which other scores may outweigh. */
-  readonly isAdvisory?: true;
-  /** True if the resource must not run on the node at all; false for a preference, or if only the promotion is forbidden. */
-  readonly bans: boolean;
-};
 
 /** The state of a region, as one CIB shows it for one PostgreSQL resource. */
 export type View = {
@@ -149,7 +138,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     stonith: cluster.fencing,
     ...readFencing(cib, nodes, now),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
-    bans: listLocationConstraints(constraints, cloneId),
+    bans: listLocationConstraints(constraints, cloneId, now),
   };
 }
 
@@ -260,30 +249,6 @@ export function findNode(view: View, name: string): NodeView | undefined {
 export function isStreaming(view: View, node: NodeView | undefined): boolean {
   const seen = getAttribute(view, node, 'dataStatus') ?? '';
   return node?.online === true && node.role === 'Unpromoted' && seen.startsWith('STREAMING|');
-}
-
-function listLocationConstraints(constraints: Element | undefined, clone: string): readonly Constraint[] {
-  const locations = children(constraints, 'rsc_location').filter((one) => one.attributes['rsc'] === clone);
-  return locations.map((one) => {
-    const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');
-    const { id = '', node = named?.attributes['value'] } = one.attributes;
-    return { id, node, ...readAvoidance(one), bans: isBanForAllRoles(one) };
-  });
-}
-
-function readAvoidance(location: Element): Pick<Constraint, 'avoids' | 'isAdvisory'> {
-  const scores = [location, ...descendants(location, 'rule')].map((one) => parseScore(one.attributes['score']) ?? 0);
-  const least = Math.min(...scores);
-  // Pacemaker's INFINITY is a million.
-  return least < 0 && least > -1_000_000 ? { avoids: true, isAdvisory: true } : { avoids: least < 0 };
-}
-
-/** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */
-function isBanForAllRoles(location: Element): boolean {
-  const all = [location, ...descendants(location, 'rule')].map((one) => one.attributes);
-  const score = all.map((one) => parseScore(one['score'])).find((found) => found !== undefined);
-  const role = all.map((one) => parseRole(one['role'])).find((found) => found !== undefined);
-  return score !== undefined && score < 0 && (role === undefined || role === 'Started');
 }
 
 /** Returns true if rep_mode is sync, and this node is the only streaming standby. */

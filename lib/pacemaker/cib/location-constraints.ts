@@ -1,0 +1,53 @@
+// Reads the location constraints of PostgreSQL. Pure.
+import { children, descendants, type Element } from './element.ts';
+import { parseRole, parseScore } from './values.ts';
+
+/** A location constraint on the clone of the PostgreSQL resource. */
+export type Constraint = {
+  readonly id: string;
+  readonly node: string | undefined;
+  /** True if a negative score keeps the resource or its promotion away from a node; false for a preference. */
+  readonly avoids: boolean;
+  /** Set if the constraint avoids the node by a finite score, which other scores may outweigh. */
+  readonly isAdvisory?: true;
+  /** True if the resource must not run on the node at all; false for a preference, or if only the promotion is forbidden. */
+  readonly bans: boolean;
+};
+
+export function listLocationConstraints(
+  constraints: Element | undefined,
+  clone: string,
+  now: number,
+): readonly Constraint[] {
+  const locations = children(constraints, 'rsc_location').filter((one) => one.attributes['rsc'] === clone);
+  return locations.map((one) => {
+    const named = descendants(one, 'expression').find((test) => test.attributes['attribute'] === '#uname');
+    const { id = '', node = named?.attributes['value'] } = one.attributes;
+    if (hasExpired(one, now)) return { id, node, avoids: false, bans: false };
+    return { id, node, ...readAvoidance(one), bans: isBanForAllRoles(one) };
+  });
+}
+
+function readAvoidance(location: Element): Pick<Constraint, 'avoids' | 'isAdvisory'> {
+  const scores = [location, ...descendants(location, 'rule')].map((one) => parseScore(one.attributes['score']) ?? 0);
+  const least = Math.min(...scores);
+  // Pacemaker's INFINITY is a million.
+  return least < 0 && least > -1_000_000 ? { avoids: true, isAdvisory: true } : { avoids: least < 0 };
+}
+
+/** Returns true if the constraint forbids every role. If the constraint or its rule names a role, the other role remains permitted. */
+function isBanForAllRoles(location: Element): boolean {
+  const all = [location, ...descendants(location, 'rule')].map((one) => one.attributes);
+  const score = all.map((one) => parseScore(one['score'])).find((found) => found !== undefined);
+  const role = all.map((one) => parseRole(one['role'])).find((found) => found !== undefined);
+  return score !== undefined && score < 0 && (role === undefined || role === 'Started');
+}
+
+/** A ban with a lifetime stays in the CIB after its end. */
+function hasExpired(location: Element, now: number): boolean {
+  const isOver = (rule: Element): boolean =>
+    rule.attributes['boolean-op'] !== 'or' &&
+    children(rule, 'date_expression').some(({ attributes: { end = '' } }) => Date.parse(end) < now);
+  const rules = children(location, 'rule');
+  return rules.length > 0 && rules.every(isOver);
+}
