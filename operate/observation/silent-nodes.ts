@@ -26,8 +26,16 @@ async function probePrimary(view: View): Promise<Readonly<Record<string, string>
   const primary = findPrimaryNode(view);
   if (primary === undefined || vip?.on !== primary.name || vip.address !== parameters['master_ip']) return {};
   const port = Number(parameters['pgport'] ?? 5432);
-  const answer = await probePostmaster({ host: vip.address, port }, answerLimitMs);
+  const answer = await probeFairly({ host: vip.address, port });
   return answer === 'answers' ? {} : { [primary.name]: reasonsByErrorCode[answer] ?? answer };
+}
+
+/** On a busy node this process may spend the time limit on its own work. That proves nothing about the server, so it is asked again. */
+export async function probeFairly(address: Parameters<typeof probePostmaster>[0]): Promise<string> {
+  const before = performance.eventLoopUtilization();
+  const answer = await probePostmaster(address, answerLimitMs);
+  const hasWaited = performance.eventLoopUtilization(before).idle >= answerLimitMs / 2;
+  return answer === 'ETIMEDOUT' && !hasWaited ? probePostmaster(address, answerLimitMs) : answer;
 }
 
 const reasonsByErrorCode: Readonly<Record<string, string>> = {
