@@ -35,6 +35,12 @@ export function findMaintenance(view: View): readonly Problem[] {
   return [{ code: 'MAINTENANCE', says: `no: ${objection.says}, and failures are ignored`, todo: objection.todo }];
 }
 
+/** No election starts before a fencing has ended, and the fencing has its own advice. */
+function adviseWithoutPrimary(view: View, facts: FactsOutsideCib): string {
+  if (findOngoingChange(view, facts)?.phase === 'fencing') return '';
+  return findAwaitedRecovery(view, facts.now)?.todo ?? findRemedyWithoutPrimary(view, facts) ?? '';
+}
+
 export function findWrongPrimaryCount(view: View, facts: FactsOutsideCib): readonly Problem[] {
   const promoted = view.nodes.filter(({ role }) => role === 'Promoted').map(({ name }) => name);
   if (promoted.length === 0)
@@ -42,7 +48,7 @@ export function findWrongPrimaryCount(view: View, facts: FactsOutsideCib): reado
       {
         code: 'PRIMARY_MISSING',
         says: 'no: there is no primary',
-        todo: findAwaitedRecovery(view, facts.now)?.todo ?? findRemedyWithoutPrimary(view, facts) ?? '',
+        todo: adviseWithoutPrimary(view, facts),
       },
     ];
   const says = `no: several nodes are promoted: ${promoted.join(', ')}`;

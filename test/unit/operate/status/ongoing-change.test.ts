@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findOngoingChange } from '../../../../operate/status/ongoing-change.ts';
+import { judgeRegion } from '../../../../operate/status/region-status.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
 
 it('awaits the reboot of a fenced node only until that node has been back', () => {
@@ -12,4 +13,10 @@ it('awaits the reboot of a fenced node only until that node has been back', () =
   };
   expect(findPhase(false)).toBe('return');
   expect(findPhase(true)).toBeUndefined();
+});
+
+it('advises no failover by hand while the primary is being fenced', () => {
+  const nodes = [primary('db1', { online: false, role: undefined, lost: true }), standby('db2')];
+  const facts = { local: undefined, fencing: [], now: new Date(), steps: { 'fencing db1': { seconds: 5 } } };
+  expect(judgeRegion(aView({ nodes }), facts).todo).toBe('wait: the fencing of db1 has taken 5 s of at most 90 s');
 });
