@@ -238,7 +238,7 @@ export const statusWarnings = {
     'Free space or enlarge the disk; never delete files in `pg_wal`.',
   ],
   PRIMARY_UNFIT: [
-    'the primary runs, but would not start again, admits no standby, or lacks software that a standby has',
+    'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
     'Correct what `cfha status` names.',
   ],
   RESTART_PENDING: ['a changed setting takes effect only at a restart', 'Run `cfha restart NODE`.'],

@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { findRulesMissingOnPrimary } from '../readiness/server/client-rules.ts';
 import { findStorageProblems } from '../storage/problems.ts';
 import { findMissingCandidate, findUnmanagedNodes } from '../readiness/candidates.ts';
 import { findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
@@ -59,6 +60,7 @@ const warningFinders: readonly Finder<Warning>[] = [
   findDiskWarnings,
   findOwnServerWarnings,
   findFitnessWarnings,
+  findRulesMissingOnPrimary,
   (view, { now }) => findBackupWarnings(view, now),
   findFailedScans,
   findFencingWarnings,

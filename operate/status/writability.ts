@@ -4,6 +4,7 @@ import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
 import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
 import { doubtCommitOnDisk } from '../readiness/disks/problems.ts';
 import { isPrimaryCutOff } from '../readiness/reach.ts';
+import { doubtClientAccess } from '../readiness/server/client-rules.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { describeLostPrimary } from './pause-end.ts';
@@ -37,8 +38,8 @@ export function judgeRegionWritability(view: View, facts: FactsOutsideCib): Writ
 }
 
 function doubtCommit(view: View, facts: FactsOutsideCib): Writability | undefined {
-  const disk = doubtCommitOnDisk(findPrimaryNode(view), facts);
-  return disk === undefined ? doubtLocalCommit(view, facts) : toWritability(disk);
+  const doubt = doubtCommitOnDisk(findPrimaryNode(view), facts) ?? doubtClientAccess(view, facts);
+  return doubt === undefined ? doubtLocalCommit(view, facts) : toWritability(doubt);
 }
 
 /** On the primary the test commit uses the socket, so it says nothing about the clients' way to the server. */

@@ -58,7 +58,12 @@ const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, prim
   if (line !== undefined) {
     const says = `no: pg_hba.conf on ${node} may refuse clients: it lacks line ${line} of that file on ${primary.node}, or has another rule before it`;
     return [
-      { code: 'SETTINGS_UNFIT', node, says, todo: `give pg_hba.conf the rules of ${primary.node}, then ${reload}` },
+      {
+        code: 'SETTINGS_UNFIT',
+        node,
+        says,
+        todo: `give pg_hba.conf the same rules on ${primary.node} and ${node}, then select pg_reload_conf(), on each node`,
+      },
     ];
   }
   const says = `unknown: the server on ${node} has not loaded its changed pg_hba.conf`;

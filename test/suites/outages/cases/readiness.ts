@@ -101,6 +101,18 @@ async function misconfigure(stage: Stage): Promise<void> {
   await untilGreen(stage);
 }
 
+async function refuseApplication(stage: Stage): Promise<void> {
+  const [primary] = await findRoles(stage);
+  const edit = async (script: string): Promise<void> => {
+    await stage.must(primary, ['sed', '-i', script, `${stage.paths.data}/pg_hba.conf`]);
+    await stage.must(primary, reload);
+  };
+  await edit('/^host.* cloudforms /s/^/#lost /');
+  await untilSaid(stage, /Writable: +unknown/, `pg_hba.conf on ${primary} may refuse clients`);
+  await edit('s/^#lost //');
+  await untilGreen(stage);
+}
+
 async function refuseReplication(stage: Stage): Promise<void> {
   const [primary] = await findRoles(stage);
   await stage.must(
@@ -155,6 +167,12 @@ export const readinessCases: readonly RegionCase[] = [
     level: 'full',
     ends: 'as it began',
     play: misconfigure,
+  },
+  {
+    name: 'readiness: the primary has lost the application’s rule',
+    level: 'full',
+    ends: 'as it began',
+    play: refuseApplication,
   },
   { name: 'readiness: the standby lacks software', level: 'sampled', play: lackSoftware },
   {

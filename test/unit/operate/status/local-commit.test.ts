@@ -10,6 +10,12 @@ const disk = (state: string, holdsData = true) => ({
   disks: { value: [{ mount: '/srv', paths: ['/srv/data'], holdsData, state, of: 'space', freePercent: 0 }] },
 });
 
+const admits = (...digests: string[]) => ({
+  server: {
+    value: { rules: digests.map((one) => [1, one]), defects: [], sorting: {}, own: [], unloaded: false, pending: [] },
+  },
+});
+
 it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   ['one standby reaches the port', { measurements: { db1: open, db2: closed, db3: open } }, /^yes/],
   ['no standby reaches the port', { measurements: { db1: open, db2: closed, db3: closed } }, /^unknown/],
@@ -18,6 +24,12 @@ it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   ['a data disk is read-only', { measurements: { db1: disk('read-only') } }, /^unknown.*is read-only/],
   ['the data disk is nearly full', { measurements: { db1: disk('low') } }, /^yes/],
   ['other disks are full', { measurements: { db1: disk('full', false), db2: disk('full') } }, /^yes/],
+  [
+    'only a standby admits clients',
+    { measurements: { db1: admits(), db2: admits('a') } },
+    /^unknown.*pg_hba.conf on db1/,
+  ],
+  ['no node admits remote clients', { measurements: { db1: admits(), db2: admits() } }, /^yes/],
 ])('judges a commit through the socket if %s', (_, facts, answer) => {
   const { says } = judgeRegionWritability(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
     local: { role: 'primary' } as LocalReplication,

@@ -1,0 +1,34 @@
+// Finds a primary whose pg_hba.conf lacks rules for clients that a standby has. The test commit uses another login, and succeeds. Pure.
+import { findPrimaryNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { Problem, Warning } from '../../../meta/status-problems.ts';
+import { readTopic } from '../../measurements/topic.ts';
+import type { FactsOutsideCib } from '../../status/facts.ts';
+import { serverTopic, type ServerFitness } from './topic.ts';
+
+type Facts = Pick<FactsOutsideCib, 'measurements'>;
+
+function readRules(node: NodeView | undefined, { measurements }: Facts): ServerFitness['rules'] | undefined {
+  const reading = node && readTopic(measurements, node, serverTopic);
+  return reading && 'value' in reading ? reading.value.rules : undefined;
+}
+
+export function findRulesMissingOnPrimary(view: View, facts: Facts): readonly Warning[] {
+  const primary = findPrimaryNode(view);
+  const own = readRules(primary, facts)?.map(([, digest]) => digest);
+  if (primary === undefined || own === undefined) return [];
+  const node = primary.name;
+  return view.nodes.flatMap((other): Warning | [] => {
+    const [line] = readRules(other, facts)?.find(([, digest]) => !own.includes(digest)) ?? [];
+    if (line === undefined) return [];
+    const says = `pg_hba.conf on ${node} may refuse clients: it lacks line ${line} of that file on ${other.name}`;
+    const todo = `give pg_hba.conf the same rules on ${node} and ${other.name}, then select pg_reload_conf(), on each node`;
+    return { code: 'PRIMARY_UNFIT', node, says, todo };
+  });
+}
+
+/** If no node has a rule for remote clients, the clients may come through a local pooler. */
+export function doubtClientAccess(view: View, facts: Facts): Problem | undefined {
+  const [missing] = findRulesMissingOnPrimary(view, facts);
+  if (missing === undefined || readRules(findPrimaryNode(view), facts)?.length !== 0) return undefined;
+  return { code: 'WRITE_UNTESTED', says: `unknown: a test commit succeeds, but ${missing.says}`, todo: missing.todo };
+}
