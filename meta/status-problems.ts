@@ -237,6 +237,10 @@ export const statusWarnings = {
     'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
     'Free space or enlarge the disk; never delete files in `pg_wal`.',
   ],
+  CIB_NOT_SAVED: [
+    'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
+    'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based && cibadmin --bump` on that node.',
+  ],
   PRIMARY_UNFIT: [
     'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',
     'Correct what `cfha status` names.',

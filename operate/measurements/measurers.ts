@@ -2,6 +2,7 @@
 import { createDisksMeasurer } from '../readiness/disks/measurer.ts';
 import { placementMeasurer } from '../readiness/placement.ts';
 import { reachMeasurer } from '../readiness/reach.ts';
+import { createSavedCibMeasurer } from '../readiness/saved-cib.ts';
 import { createServerMeasurer } from '../readiness/server/measurer.ts';
 import { createStepsMeasurer } from '../readiness/steps/measurer.ts';
 import type { Measurer } from './measurer.ts';
@@ -13,6 +14,7 @@ export function createMeasurers(): readonly Measurer[] {
   return [
     createDisksMeasurer(),
     createServerMeasurer(),
+    createSavedCibMeasurer(),
     placementMeasurer,
     reachMeasurer,
     createStepsMeasurer(),

@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { findUnsavedCibs } from '../readiness/saved-cib.ts';
 import { findRulesMissingOnPrimary } from '../readiness/server/client-rules.ts';
 import { findStorageProblems } from '../storage/problems.ts';
 import { findMissingCandidate, findUnmanagedNodes } from '../readiness/candidates.ts';
@@ -58,6 +59,7 @@ const problemFinders: readonly Finder<Problem>[] = [
 
 const warningFinders: readonly Finder<Warning>[] = [
   findDiskWarnings,
+  findUnsavedCibs,
   findOwnServerWarnings,
   findFitnessWarnings,
   findRulesMissingOnPrimary,

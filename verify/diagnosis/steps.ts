@@ -102,7 +102,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: '-',
     says: 'disks have free space',
-    codes: ['DISKS', 'DISK_FULL', 'DISK_NEARLY_FULL', 'DISK_READ_ONLY'],
+    codes: ['DISKS', 'DISK_FULL', 'DISK_NEARLY_FULL', 'CIB_NOT_SAVED', 'DISK_READ_ONLY'],
     command: 'df -h, on NODE',
   },
   {

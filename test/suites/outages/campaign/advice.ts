@@ -7,7 +7,7 @@ export type Step = Readonly<{ kind: 'command' | 'sql' | 'power on'; node: string
 export type Machines = Readonly<{ nodes: readonly string[]; off: readonly string[] }>;
 
 const commandPattern =
-  /(?<![\w/-])(?:cfha|pcs|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;
+  /(?<![\w/-])(?:cfha|pcs|pkill|systemctl|crm_\w+|stonith_admin|(select|alter)) .*?(?=[,:] | \(| on db\d| or | shows |$)/;
 
 /** Returns the steps of `To do:` in their order. Of alternatives it takes the first. */
 export function readSteps(answer: Answer, machines: Machines): readonly Step[] {

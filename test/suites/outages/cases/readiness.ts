@@ -144,6 +144,16 @@ async function fillSystemDisk(stage: Stage): Promise<void> {
   await untilGreen(stage);
 }
 
+async function failCibWrite(stage: Stage): Promise<void> {
+  const [, standby] = await findRoles(stage);
+  const remedy = 'pkill -PIPE -x pacemaker-based && cibadmin --bump';
+  await shell(stage, standby, 'chmod u-w /var/lib/pacemaker/cib; cibadmin --bump');
+  await untilSaid(stage, '[CIB_NOT_SAVED]', `${remedy}, on ${standby}`);
+  await shell(stage, standby, `grep -i 'disabling.*writes' /var/log/pacemaker/pacemaker.log`);
+  await shell(stage, standby, `chmod u+w /var/lib/pacemaker/cib; ${remedy}`);
+  await untilGreen(stage);
+}
+
 async function fillDataDisks(stage: Stage): Promise<void> {
   const [primary] = await findRoles(stage);
   const disks = stage.nodes.map((node) => dataDiskOf(stage.testbed, node));
@@ -174,6 +184,7 @@ export const readinessCases: readonly RegionCase[] = [
     ends: 'as it began',
     play: refuseApplication,
   },
+  { name: 'readiness: Pacemaker has stopped saving the CIB', level: 'full', ends: 'as it began', play: failCibWrite },
   { name: 'readiness: the standby lacks software', level: 'sampled', play: lackSoftware },
   {
     name: 'readiness: the primary refuses the standby’s password',
