@@ -60,9 +60,8 @@ async function promoteWithBacklog(stage: Stage): Promise<void> {
     const started = await readStart();
     await stage.must(standby, ['pcs', 'stonith', 'fence', primary]);
     await untilMonitorsContinue(stage, standby);
-    await until(
-      'the former primary waits',
-      async () => stage.testbed.isOn(primary) && (await countLogged(stage, primary, 'REJOINING')) > 0,
+    await until('the former primary has started', async () =>
+      new RegExp(`(Unpromoted|Slaves?):? (\\[ )?${primary}`).test((await stage.look())?.text ?? ''),
     );
     for (const node of stage.nodes)
       await untilSaid(stage, node, /being promoted: replaying WAL, \d+ .B left, about \d+ s[^]*To do: +wait/);
