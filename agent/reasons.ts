@@ -203,7 +203,7 @@ export function formatReason(reason: Reason): string {
 export const maxExitReasonBytes = 127;
 
 /** The suffix of a truncated exit reason. The suffix names the command that prints the complete text. */
-const truncationMark = '… cfha explain';
+export const truncationMark = '… cfha explain';
 
 /**
  * Returns the exit reason for Pacemaker, in at most `maxExitReasonBytes` bytes. A longer text is truncated, and ends with the command that

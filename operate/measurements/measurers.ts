@@ -1,5 +1,6 @@
 // Everything that a node measures about itself for the other nodes.
 import { createDisksMeasurer } from '../readiness/disks/measurer.ts';
+import { createFailureMeasurer } from '../readiness/last-failure.ts';
 import { placementMeasurer } from '../readiness/placement.ts';
 import { reachMeasurer } from '../readiness/reach.ts';
 import { createSavedCibMeasurer } from '../readiness/saved-cib.ts';
@@ -15,6 +16,7 @@ export function createMeasurers(): readonly Measurer[] {
     createDisksMeasurer(),
     createServerMeasurer(),
     createSavedCibMeasurer(),
+    createFailureMeasurer(),
     placementMeasurer,
     reachMeasurer,
     createStepsMeasurer(),

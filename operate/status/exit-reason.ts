@@ -1,11 +1,9 @@
 // Parses the code and the text of a failed operation's exit reason. Pacemaker stores only the first 127 bytes of an exit reason.
-import { reasons } from '../../agent/reasons.ts';
+import { maxExitReasonBytes, reasons, truncationMark } from '../../agent/reasons.ts';
 
 type ReasonCode = keyof typeof reasons;
 
 export type ExitReason = { readonly code: ReasonCode | undefined; readonly words: string };
-
-const maxReasonBytes = 127;
 
 function findCode(name: string | undefined): ReasonCode | undefined {
   return Object.keys(reasons).find((code): code is ReasonCode => code === name);
@@ -34,5 +32,5 @@ function parseLegacyExitReason(text: string): ExitReason | undefined {
 }
 
 function markTruncation(words: string, whole: string): string {
-  return Buffer.byteLength(whole) >= maxReasonBytes ? `${words}…` : words;
+  return Buffer.byteLength(whole) === maxExitReasonBytes && !whole.endsWith(truncationMark) ? `${words}…` : words;
 }

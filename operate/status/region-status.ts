@@ -1,6 +1,7 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { completeExitReasons } from '../readiness/last-failure.ts';
 import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
@@ -59,8 +60,9 @@ export type RegionStatus = {
   readonly todo: string;
 };
 
-/** Builds the report of `cfha status` from the CIB (`view`) and from the facts that were read elsewhere. */
-export function judgeRegion(view: View, facts: FactsOutsideCib): RegionStatus {
+/** Builds the report of `cfha status` from the CIB (`recorded`) and from the facts that were read elsewhere. */
+export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatus {
+  const view = completeExitReasons(recorded, facts.measurements);
   const write = judgeRegionWritability(view, facts);
   const change = findOngoingChange(view, facts);
   const problems = findFailoverProblems(view, facts);

@@ -45,7 +45,7 @@ export async function takeStep(stage: Stage, step: Step): Promise<void> {
   const { code, stdout, stderr } = await runWithin(stage, node, { argv, seconds: limitsSeconds.command });
   stage.say(`exit code ${code}\n${stdout}${stderr}`.trim());
   expect(
-    !/Unknown (argument|command)|^Usage: pcs|internal error/m.test(stdout + stderr),
+    !/Unknown (argument|command)|there is no command|^Usage: pcs|internal error/m.test(stdout + stderr),
     `the advice cannot be run: ${text}\n${stderr}`,
   );
 }
