@@ -61,7 +61,12 @@ function findOngoingFencing(view: View, { fencing: fencings = [] }: ChangeFacts)
   const successor = view.nodes.find((node) => node !== lost && node.online && isRecordedEligible(view, node));
   const next =
     findPrimaryNode(view) !== undefined || successor === undefined ? '' : `. After that, ${successor.name} is promoted`;
-  return { phase: 'fencing', node: lost.name, says: `${lost.name} has left the cluster and is being fenced${next}` };
+  return { phase: 'fencing', node: lost.name, says: `${describeFencing(lost)}${next}` };
+}
+
+/** A member is fenced after a failed stop, or if its storage hangs. */
+function describeFencing({ name, online }: NodeView): string {
+  return online ? `${name} is being fenced` : `${name} has left the cluster and is being fenced`;
 }
 
 /** Returns the promotion, the demotion, or the election of a new primary that is under way; undefined if there is none. */

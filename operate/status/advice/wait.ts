@@ -40,10 +40,13 @@ export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: 
   return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
 }
 
+/** Such advice asks for nothing yet, as in "if this stays: …". */
+const isConditional = (todo: string): boolean => /^if th(is|e) /.test(todo);
+
 /** Returns the first remedy; undefined if there is none. If that is to wait, the first remedy that needs an action follows it. */
 export function selectAdvice(remedies: readonly string[]): string | undefined {
   const [first, ...more] = remedies.filter((todo) => todo !== '');
   if (first === undefined || !isWaitAdvice(first)) return first;
-  const action = more.find((todo) => !isWaitAdvice(todo));
+  const action = more.find((todo) => !isWaitAdvice(todo) && !isConditional(todo));
   return action === undefined ? first : `${first}. Besides: ${action}`;
 }

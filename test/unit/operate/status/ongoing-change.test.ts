@@ -20,3 +20,10 @@ it('advises no failover by hand while the primary is being fenced', () => {
   const facts = { local: undefined, fencing: [], now: new Date(), steps: { 'fencing db1': { seconds: 5 } } };
   expect(judgeRegion(aView({ nodes }), facts).todo).toBe('wait: the fencing of db1 has taken 5 s of at most 90 s');
 });
+
+it('does not say that a member has left while it is fenced', () => {
+  const fencing = [
+    { target: 'db1', origin: 'db2', client: 'cfha-watcher', action: 'reboot', status: 'pending' },
+  ] as const;
+  expect(findOngoingChange(aView(), { fencing, now: new Date() })?.says).toBe('db1 is being fenced');
+});

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../../lib/pacemaker/cib/region-view.ts';
 import { combineStepTimes, createStepClock, listSteps } from '../../../../../operate/readiness/steps/steps.ts';
+import { selectAdvice } from '../../../../../operate/status/advice/wait.ts';
 import { judgeRegion } from '../../../../../operate/status/region-status.ts';
 import { formatStatus } from '../../../../../operate/status/status-text.ts';
 import { aNodeView, aView, primary, standby } from '../../pretend-view.ts';
@@ -92,4 +93,9 @@ it('every problem line of the status has its code', () => {
     .filter((line) => /^(Writable:|Failover works:|Warning:| ) +(?!yes)\S/.test(line));
   expect(lines.length).toBeGreaterThan(views.length);
   expect(lines.filter((line) => !/ \[[A-Z_]+\]$/.test(line))).toEqual([]);
+});
+
+it('adds to a wait only a remedy that is due now', () => {
+  const remedies = ['wait: a step', 'if the fencing stands still: cfha confirm-off db1', 'free space'];
+  expect(selectAdvice(remedies)).toBe('wait: a step. Besides: free space');
 });
