@@ -55,8 +55,8 @@ export async function statusCommand(
 
 /** Returns the result of `collectStatusFacts`, with warnings about the problems that other nodes have published. */
 export async function collectRegionFacts(view: View, exec: Exec): Promise<FactsOutsideCib> {
-  const [own, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-  return addPeerProblemWarnings(view, own, node);
+  const own = await collectStatusFacts(view, exec);
+  return addPeerProblemWarnings(view, own, own.node ?? '');
 }
 
 /** Returns the status of a region, from the CIB and from PostgreSQL on this node. */
@@ -68,6 +68,7 @@ type FactCollector = (view: View, exec: Exec) => Promise<Partial<FactsOutsideCib
 
 /** The collectors run at the same time, and each has its own time limit. */
 const factCollectors: readonly FactCollector[] = [
+  async (_, exec) => ({ node: await readLocalName(exec) }),
   readFenceHistory,
   () => Promise.resolve({ fenceProof: readFenceTestResult() }),
   async (view, exec) => ({ silent: await findUnresponsiveNodes(view, exec) }),

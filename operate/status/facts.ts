@@ -12,6 +12,8 @@ import type { BacklogFacts } from '../recovery/backlog.ts';
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
 export type FactsOutsideCib = FencingFacts & {
+  /** The node on which the facts were read. */
+  readonly node?: string | undefined;
   /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
   readonly copyObstacle?: string | undefined;
   readonly local: LocalReplication | undefined;

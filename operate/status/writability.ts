@@ -1,4 +1,5 @@
 // Decides whether clients can write. Only a test commit makes the answer yes. The CIB and the storage guards add the cause of a no.
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
 import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
@@ -83,11 +84,11 @@ function findServerFault(view: View, facts: FactsOutsideCib): Writability | unde
   return isReadOnly ? toWritability(describeReadOnly([], primary)) : judgeSilence(primary, facts);
 }
 
-/** A standby cannot tell a primary that is down from a network that fails only between the two. */
-function judgeSilence(primary: string, { silent = {}, commit, local }: FactsOutsideCib): Writability | undefined {
+/** Another node cannot tell a primary that is down from a network that fails only between the two. */
+function judgeSilence(primary: string, { silent = {}, commit, node = '' }: FactsOutsideCib): Writability | undefined {
   const because = silent[primary];
   if (because === undefined || commit?.outcome === 'committed') return undefined;
-  const answer = local?.role === 'standby' ? 'unknown' : 'no';
+  const answer = isSameNode(node, primary) ? 'no' : 'unknown';
   return notWritable('SERVER_SILENT', `${answer}: the server on ${primary} does not answer (${because})`);
 }
 

@@ -40,3 +40,11 @@ it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   });
   expect(says).toMatch(answer);
 });
+
+it.each([
+  ['db1', /^no/],
+  ['db2', /^unknown/],
+])('judges a silent primary on %s, whose own server gives no session', (node, answer) => {
+  const facts = { node, local: undefined, fencing: [], now: new Date(), silent: { db1: 'no answer' } };
+  expect(judgeRegionWritability(aView(), facts).says).toMatch(answer);
+});

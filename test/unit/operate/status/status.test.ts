@@ -228,7 +228,7 @@ describe('a change that is under way', () => {
   it.each(problems)('is none in %s', (...[, changes, facts]) => expect(status(changes, facts).change).toBeUndefined());
 
   it('makes a silent primary not writable at once', () => {
-    expect(status({}, { silent: { db1: 'no answer within 1.5 s' } })).toMatchObject({
+    expect(status({}, { node: 'db1', silent: { db1: 'no answer within 1.5 s' } })).toMatchObject({
       code: 4,
       notWritable: 'SERVER_SILENT',
       write: 'no: the server on db1 does not answer (no answer within 1.5 s)',
