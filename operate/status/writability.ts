@@ -8,6 +8,7 @@ import { isPrimaryCutOff } from '../readiness/reach.ts';
 import { doubtClientAccess } from '../readiness/server/client-rules.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { FactsOutsideCib } from './facts.ts';
+import { awaitsFencing } from './fencing/failed-fencing.ts';
 import { describeLostPrimary } from './pause-end.ts';
 import { parseExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
@@ -169,6 +170,12 @@ function formatRecordedWait(value: string, now: Date): string {
   return `${node}, for ${Math.max(0, Math.round(now.getTime() / 1000 - Number(since)))} s: ${why ?? ''}`;
 }
 
-function describeMissingPrimary({ quorate }: View): string {
-  return quorate ? 'no: there is no primary' : 'unknown: this node has no quorum, and sees no primary';
+function describeMissingPrimary(view: View): string {
+  if (!view.quorate) return 'unknown: this node has no quorum, and sees no primary';
+  const unfenced = view.nodes.find(
+    (node) => awaitsFencing(node) && getAttribute(view, node, 'dataStatus') === 'LATEST',
+  );
+  return unfenced === undefined
+    ? 'no: there is no primary'
+    : `unknown: there is no primary in the cluster, but ${unfenced.name} is not fenced and may still serve clients`;
 }

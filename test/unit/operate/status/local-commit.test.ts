@@ -48,3 +48,13 @@ it.each([
   const facts = { node, local: undefined, fencing: [], now: new Date(), silent: { db1: 'no answer' } };
   expect(judgeRegionWritability(aView(), facts).says).toMatch(answer);
 });
+
+it.each([
+  [true, /^unknown: .* db1 is not fenced/],
+  [false, /^no: there is no primary/],
+])('judges a primary that has left; awaits its fencing: %s', (lost, answer) => {
+  const nodes = [primary('db1', { online: false, role: undefined, ...(lost && { lost }) }), standby('db2')];
+  expect(judgeRegionWritability(aView({ nodes }), { local: undefined, fencing: [], now: new Date() }).says).toMatch(
+    answer,
+  );
+});
