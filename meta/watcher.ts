@@ -7,7 +7,7 @@ export const watcherName = 'cfha-watcher';
  * The explanation for a failure that Pacemaker shows as `asyncmon` and "Simulated failure". Pacemaker uses these words for every failure
  * reported by `crm_resource --fail`, which the watcher runs when the postmaster dies.
  */
-export const asyncmonFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator ran crm_resource --fail`;
+export const asyncmonFailureExplanation = `the postmaster has died (journalctl -u ${watcherName}), or an administrator has reported a failure to Pacemaker`;
 
 /** The RuntimeDirectory of the watcher's unit. Only root may enter the directory. */
 export const watcherDirectory = `/run/${watcherName}`;

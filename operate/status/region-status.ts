@@ -84,7 +84,7 @@ export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatu
     todo: adviseOnRegion(view, [
       ...findBlockingFencings(view, facts),
       ...(code === 4
-        ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write)]
+        ? [{ todo: '', ...write }, ...problems, ...listLastResorts(view, write, facts)]
         : [...doubts, ...warnings]),
     ]),
   };

@@ -52,15 +52,21 @@ function doubtLocalCommit(view: View, { local, silent = {}, measurements }: Fact
   return toWritability({
     code: 'WRITE_UNTESTED',
     says: `unknown: ${primary} commits, but clients may not reach it (${because})`,
-    todo: `check the network and the firewalls between ${view.nodes.map(({ name }) => name).join(', ')} and the clients`,
+    todo: adviseOnNetwork(view),
   });
 }
 
+function adviseOnNetwork({ nodes }: View): string {
+  return `check the network and the firewalls between ${nodes.map(({ name }) => name).join(', ')} and the clients`;
+}
+
 /** Returns the remedy for commits that wait although no problem of a standby is known. The agent then handles that standby as lost. */
-export function listLastResorts(view: View, { code, says }: Writability): readonly Problem[] {
+export function listLastResorts(view: View, { code, says }: Writability, facts: FactsOutsideCib): readonly Problem[] {
+  if (code !== 'COMMITS_WAIT') return [];
+  if (isPrimaryCutOff(view, facts.measurements)) return [{ code, says, todo: adviseOnNetwork(view) }];
   const silent = "pg_stat_replication where sync_state <> 'async' and flush_lsn < pg_current_wal_flush_lsn()";
   const todo = `select pg_terminate_backend(pid) from ${silent}, on ${getNodeName(findPrimaryNode(view))}`;
-  return code === 'COMMITS_WAIT' && says.includes('SyncRep') ? [{ code, says, todo }] : [];
+  return says.includes('SyncRep') && view.nodes.every((node) => !awaitsFencing(node)) ? [{ code, says, todo }] : [];
 }
 
 function addCommit(known: Writability, commit: NonNullable<FactsOutsideCib['commit']>, primary: string): Writability {

@@ -48,5 +48,6 @@ export function selectAdvice(remedies: readonly string[]): string | undefined {
   const [first, ...more] = remedies.filter((todo) => todo !== '');
   if (first === undefined || !isWaitAdvice(first)) return first;
   const action = more.find((todo) => !isWaitAdvice(todo) && !isConditional(todo));
-  return action === undefined ? first : `${first}. Besides: ${action}`;
+  if (action === undefined) return first;
+  return first.includes('Besides: ') ? `${first}; ${action}` : `${first}. Besides: ${action}`;
 }

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals';
 import type { FactsOutsideCib } from '../../../../operate/status/facts.ts';
 import type { LocalReplication } from '../../../../operate/status/local-server.ts';
-import { judgeRegionWritability } from '../../../../operate/status/writability.ts';
+import { judgeRegionWritability, listLastResorts } from '../../../../operate/status/writability.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
 
 const open = { reach: { value: { port: 5432, silent: {} } } };
@@ -57,4 +57,10 @@ it.each([
   expect(judgeRegionWritability(aView({ nodes }), { local: undefined, fencing: [], now: new Date() }).says).toMatch(
     answer,
   );
+});
+
+it('names the firewall if commits wait because no standby reaches the port', () => {
+  const facts = { local: undefined, fencing: [], now: new Date(), measurements: { db1: open, db2: closed } };
+  const [resort] = listLastResorts(aView(), { yes: false, code: 'COMMITS_WAIT', says: 'commits wait for db2' }, facts);
+  expect(resort?.todo).toContain('firewalls');
 });
