@@ -9,6 +9,10 @@ export const statusProblems = {
     'Pacemaker is handling a failure or a request: a failover, a promotion or a restart is not finished',
     'Follow `cfha status`: it names the current step, and a remedy once that step is overdue.',
   ],
+  NETWORK_LOSSY: [
+    'a link of Corosync keeps losing packets, so a failover may take minutes',
+    'Check the cables, interfaces and switches between the named nodes, and their load.',
+  ],
   QUORUM_LOST: [
     'this node is in a partition of the cluster without quorum, so Pacemaker promotes and starts nothing',
     'Start the other nodes, or repair the network between them. See [Only one node returns](operations.md#only-one-node-returns).',

@@ -322,6 +322,14 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: the server runs, but gives the agent no session: such a standby is not promoted, and such a primary admits no standby"
           description: "Run cfha status on a node of the region. The remedy: cfha explain AGENT_LOCKED_OUT"
           runbook: docs/messages.md#AGENT_LOCKED_OUT
+      - alert: CfhaProblemNetworkLossy
+        expr: "max by (region) (cfha_problem{code=\"NETWORK_LOSSY\"}) > 0"
+        for: 300s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: a link of Corosync keeps losing packets, so a failover may take minutes"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain NETWORK_LOSSY"
+          runbook: docs/messages.md#NETWORK_LOSSY
       - alert: CfhaProblemReplaySlow
         expr: "max by (region) (cfha_problem{code=\"REPLAY_SLOW\"}) > 0"
         for: 300s

@@ -175,6 +175,7 @@ const problemAlertSettings: Readonly<Record<ProblemCode, readonly [seconds: numb
   SERVER_FAILED: [60, 'make the data directory of the standby unreadable, and restart its server'],
   SERVER_STOPPED: [60, 'ban the PostgreSQL clone resource from a node with pcs resource ban'],
   AGENT_LOCKED_OUT: [60, 'reject local connections in pg_hba.conf, and reload'],
+  NETWORK_LOSSY: [300, 'drop a third of the packets that arrive at the standby'],
   REPLAY_SLOW: [300, 'stop the startup process of the standby with SIGSTOP'],
   STANDBY_HINDERED: [60, 'select pg_wal_replay_pause() on the standby'],
   STANDBY_DISCONNECTED: [60, 'block port 5432 between the servers'],

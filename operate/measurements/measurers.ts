@@ -1,6 +1,7 @@
 // Everything that a node measures about itself for the other nodes.
 import { createDisksMeasurer } from '../readiness/disks/measurer.ts';
 import { createFailureMeasurer } from '../readiness/last-failure.ts';
+import { createPacketLossMeasurer } from '../readiness/packet-loss.ts';
 import { placementMeasurer } from '../readiness/placement.ts';
 import { reachMeasurer } from '../readiness/reach.ts';
 import { createSavedCibMeasurer } from '../readiness/saved-cib.ts';
@@ -19,6 +20,7 @@ export function createMeasurers(): readonly Measurer[] {
     createFailureMeasurer(),
     placementMeasurer,
     reachMeasurer,
+    createPacketLossMeasurer(),
     createStepsMeasurer(),
     createBacklogMeasurer(),
     createDeviceTester(),

@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { findLossyNetworks } from '../readiness/packet-loss.ts';
 import { findUnsavedCibs } from '../readiness/saved-cib.ts';
 import { findRulesMissingOnPrimary } from '../readiness/server/client-rules.ts';
 import { findStorageProblems } from '../storage/problems.ts';
@@ -41,6 +42,7 @@ const problemFinders: readonly Finder<Problem>[] = [
   findStorageProblems,
   findUnmanagedNodes,
   findDiskProblems,
+  findLossyNetworks,
   findLockouts,
   findWrongPrimaryCount,
   findUnfitStandbys,

@@ -1,0 +1,90 @@
+// Whether the network between the nodes loses packets. Corosync keeps its members through such a loss, but a failover then takes minutes.
+// Corosync's links ping each other all the time, so their counters show the loss without further traffic. cmap_keys(7)
+import * as z from 'zod';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import type { NodeView, View } from '../../lib/pacemaker/cib/region-view.ts';
+import type { Problem } from '../../meta/status-problems.ts';
+import type { Measurer } from '../measurements/measurer.ts';
+import { judgeTopic, type Topic } from '../measurements/topic.ts';
+import type { FactsOutsideCib } from '../status/facts.ts';
+
+/** The lossy links, as Corosync names them: `node2.link0`. */
+const topic: Topic<string[]> = { name: 'lossy_links', subject: 'its network', schema: z.array(z.string()) };
+
+type Pings = { readonly sent: number; readonly answered: number };
+
+/** One short interruption touches at most two periods. A period without any answer is an outage, which has its own codes. */
+const lossRule = { periods: 4, lossyPeriods: 3, share: 0.05 } as const;
+
+function parsePings(statistics: string): ReadonlyMap<string, Pings> {
+  const counters = [...statistics.matchAll(/^stats\.knet\.(node\d+\.link\d+)\.(tx_ping|rx_pong)_packets .* (\d+)$/gm)];
+  const read = (link: string, kind: string): number =>
+    Number(counters.find((one) => one[1] === link && one[2] === kind)?.[3]);
+  return new Map(
+    counters.map(([, link = '']) => [link, { sent: read(link, 'tx_ping'), answered: read(link, 'rx_pong') }]),
+  );
+}
+
+function isLossy(samples: readonly Pings[]): boolean {
+  const periods = samples.flatMap(({ sent, answered }, n) => {
+    const before = samples[n - 1];
+    return before === undefined ? [] : { sent: sent - before.sent, answered: answered - before.answered };
+  });
+  // A ping may still be on its way.
+  const lost = periods.reduce((sum, { sent, answered }) => sum + sent - answered, -1);
+  return (
+    periods.filter(({ sent, answered }) => answered > 0 && answered < sent).length >= lossRule.lossyPeriods &&
+    lost >= lossRule.share * periods.reduce((sum, { sent }) => sum + sent, 0)
+  );
+}
+
+/** Returns a function that takes Corosync's statistics, and gives the links that have kept losing pings over its last calls. */
+export function createLossCounter(): (statistics: string) => string[] {
+  let links = new Map<string, readonly Pings[]>();
+  return (statistics) => {
+    const append = ([link, pings]: [string, Pings]) =>
+      [link, [...(links.get(link) ?? []).slice(-lossRule.periods), pings]] as const;
+    links = new Map([...parsePings(statistics)].map(append));
+    return [...links].filter(([, samples]) => isLossy(samples)).map(([link]) => link);
+  };
+}
+
+export function createPacketLossMeasurer(): Measurer<string[]> {
+  const findLossyLinks = createLossCounter();
+  return {
+    topic,
+    intervalMs: 3500,
+    limitMs: 10_000,
+    measure: async ({ exec }) => {
+      const { code, stdout, stderr, failure } = await exec({
+        argv: ['corosync-cmapctl', '-m', 'stats', 'stats.knet.node'],
+        timeoutMs: 10_000,
+      });
+      // With another transport no key matches, and the command exits with 1 and no message.
+      if (code !== 0 && (failure ?? stderr) !== '')
+        throw new OperationalError(`corosync-cmapctl: ${failure ?? stderr.trim()}`);
+      return findLossyLinks(stdout);
+    },
+  };
+}
+
+export function findLossyNetworks(
+  { nodes }: View,
+  { measurements }: Pick<FactsOutsideCib, 'measurements'>,
+): readonly Problem[] {
+  const members = nodes.filter(({ online }) => online);
+  const describe = (from: NodeView, name: string): Problem | [] => {
+    const [id, link = ''] = name.split('.');
+    const to = members.find(({ corosyncId = '' }) => id === `node${corosyncId}`);
+    if (to === undefined) return [];
+    const pair = [from.name, to.name].toSorted().join(' and ');
+    return {
+      code: 'NETWORK_LOSSY',
+      says: `unsure: the network between ${pair} loses packets (Corosync's ${link}), so a failover may take minutes`,
+      todo: `check the cables, interfaces and switches between ${pair}, and their load`,
+    };
+  };
+  return members.flatMap((node) =>
+    judgeTopic(measurements, { node, topic }, (links) => links.flatMap((link) => describe(node, link))),
+  );
+}
