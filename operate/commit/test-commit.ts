@@ -5,6 +5,7 @@ import { parseJson } from '../../lib/json.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { openSession, type ConnectionTarget, type Session } from '../../lib/postgres/client/session.ts';
 import { testWriteSql } from '../../lib/postgres/server/health-state.ts';
+import { repeatIfBusy } from '../observation/fair-limit.ts';
 
 /**
  * `waits`: this commit or an earlier one has not completed; `event` is PostgreSQL's wait event, if known. `full`: the server admits no
@@ -65,7 +66,19 @@ type Conditions = z.infer<typeof conditionsSchema>;
 /** The time limit of the login, and of each statement. */
 const limitSeconds = 2;
 
-export async function testCommit(target: ConnectionTarget): Promise<CommitResult> {
+const unanswered: CommitResult = {
+  outcome: 'untested',
+  because: `the primary has not answered within ${limitSeconds} s`,
+};
+
+export function testCommit(target: ConnectionTarget): Promise<CommitResult> {
+  return repeatIfBusy(
+    () => attemptCommit(target),
+    (result) => result === unanswered,
+  );
+}
+
+async function attemptCommit(target: ConnectionTarget): Promise<CommitResult> {
   const settings = { default_transaction_read_only: undefined, statement_timeout: '0' };
   let session: Session | undefined;
   try {
@@ -84,7 +97,7 @@ function judgeFailedLogin(error: unknown, { user }: ConnectionTarget): CommitRes
   const { kind, message } = describeSessionFailure(error);
   // The limit of one role or database has the same SQLSTATE, and quotes that name in every language.
   if (kind === 'full' && !message.includes(user) && !message.includes('postgres')) return { outcome: 'full' };
-  if (kind === 'hung') return { outcome: 'untested', because: `the primary has not answered within ${limitSeconds} s` };
+  if (kind === 'hung') return unanswered;
   return { outcome: kind === 'refused' ? 'refused' : 'untested', because: `${user} cannot log in: ${message}` };
 }
 

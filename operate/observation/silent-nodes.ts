@@ -4,6 +4,7 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { repeatIfBusy } from './fair-limit.ts';
 
 /** The time after which a node or a server counts as unresponsive, in ms. With this limit, `cfha status` answers within two seconds. */
 export const answerLimitMs = 1500;
@@ -26,16 +27,11 @@ async function probePrimary(view: View): Promise<Readonly<Record<string, string>
   const primary = findPrimaryNode(view);
   if (primary === undefined || vip?.on !== primary.name || vip.address !== parameters['master_ip']) return {};
   const port = Number(parameters['pgport'] ?? 5432);
-  const answer = await probeFairly({ host: vip.address, port });
+  const answer = await repeatIfBusy(
+    () => probePostmaster({ host: vip.address, port }, answerLimitMs),
+    (one) => one === 'ETIMEDOUT',
+  );
   return answer === 'answers' ? {} : { [primary.name]: reasonsByErrorCode[answer] ?? answer };
-}
-
-/** On a busy node this process may spend the time limit on its own work. That proves nothing about the server, so it is asked again. */
-export async function probeFairly(address: Parameters<typeof probePostmaster>[0]): Promise<string> {
-  const before = performance.eventLoopUtilization();
-  const answer = await probePostmaster(address, answerLimitMs);
-  const hasWaited = performance.eventLoopUtilization(before).idle >= answerLimitMs / 2;
-  return answer === 'ETIMEDOUT' && !hasWaited ? probePostmaster(address, answerLimitMs) : answer;
 }
 
 const reasonsByErrorCode: Readonly<Record<string, string>> = {

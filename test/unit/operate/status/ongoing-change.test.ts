@@ -23,7 +23,7 @@ it('advises no failover by hand while the primary is being fenced', () => {
 
 it('does not say that a member has left while it is fenced', () => {
   const fencing = [
-    { target: 'db1', origin: 'db2', client: 'cfha-watcher', action: 'reboot', status: 'pending' },
+    { target: 'db1', origin: 'db2', client: 'cfha-watcher', action: 'reboot', status: 'pending', endedMs: undefined },
   ] as const;
   expect(findOngoingChange(aView(), { fencing, now: new Date() })?.says).toBe('db1 is being fenced');
 });
