@@ -50,7 +50,7 @@ function selectPrimaryCondition({ view, reports }: StorageFacts, primary: NodeVi
 function advisePrimary(facts: StorageFacts, primary: NodeView, seconds: number): string {
   const { name } = primary;
   const reason = findReasonNotToReplace(facts, primary);
-  if (reason !== undefined) return `${adviseRepair(name)}. cfha does not replace this primary, because ${reason}`;
+  if (reason !== undefined) return `${adviseRepair(name)}. This primary is not replaced, because ${reason}`;
   const successors = listSuccessors(facts);
   const byHand = `${adviseRepair(name)}; or fail over: pcs stonith fence ${name}, on ${successors[0]?.name ?? ''}`;
   const limit = Math.max(...successors.map((node) => findReport(facts.reports, node)?.limitSeconds ?? 0));
