@@ -243,7 +243,7 @@ export const statusWarnings = {
   ],
   CIB_NOT_SAVED: [
     'Pacemaker has stopped saving the CIB on a node after a failed write, so a power loss would bring old records back',
-    'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based && cibadmin --bump` on that node.',
+    'Make `/var/lib/pacemaker/cib` writable. Then run `pkill -PIPE -x pacemaker-based` on that node. The next change is saved.',
   ],
   PRIMARY_UNFIT: [
     'the primary runs, but would not start again, admits no standby, or lacks software or a client rule that a standby has',

@@ -146,11 +146,14 @@ async function fillSystemDisk(stage: Stage): Promise<void> {
 
 async function failCibWrite(stage: Stage): Promise<void> {
   const [, standby] = await findRoles(stage);
-  const remedy = 'pkill -PIPE -x pacemaker-based && cibadmin --bump';
-  await shell(stage, standby, 'chmod u-w /var/lib/pacemaker/cib; cibadmin --bump');
+  const change = 'crm_attribute --name last-lrm-refresh --update $(date +%s)';
+  const remedy = `pkill -PIPE -x pacemaker-based && ${change}`;
+  await shell(stage, standby, `chmod u-w /var/lib/pacemaker/cib; ${change}`);
   await untilSaid(stage, '[CIB_NOT_SAVED]', `${remedy}, on ${standby}`);
   await shell(stage, standby, `grep -i 'disabling.*writes' /var/log/pacemaker/pacemaker.log`);
   await shell(stage, standby, `chmod u+w /var/lib/pacemaker/cib; ${remedy}`);
+  await untilGreen(stage);
+  await shell(stage, standby, 'cibadmin --bump; sleep 35');
   await untilGreen(stage);
 }
 
