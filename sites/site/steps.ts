@@ -145,8 +145,16 @@ async function endSessions(site: Site): Promise<void> {
   await query(target, (rows) => (rows.length === 0 ? endSessionsSql : undefined));
 }
 
+/** Without a lease, only the last look at the other site justifies an open gate. That site may return during a long promotion. */
+const maxDecisionAgeMs = 60_000;
+
 /** Takes the steps in order. If a step fails, skips the remaining steps and returns false. */
-export async function takeSteps(steps: readonly Step[], site: Site): Promise<boolean> {
-  for (const step of steps) if (!(await takeStep(step, site))) return false;
+export async function takeSteps(steps: readonly Step[], site: Site, readClockMs = monotonicMs): Promise<boolean> {
+  const decidedMs = readClockMs();
+  for (const step of steps) {
+    if (step.do === 'open gate' && readClockMs() - decidedMs > maxDecisionAgeMs)
+      throw new OperationalError('The gate stays closed until the next check has looked at the other site again');
+    if (!(await takeStep(step, site))) return false;
+  }
   return true;
 }
