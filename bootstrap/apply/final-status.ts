@@ -27,7 +27,10 @@ export async function readStatusObjection(
 }
 
 function mayBeOutdated({ problems, warnings }: StatusObject): boolean {
-  return problems.length > 0 || warnings.some(({ code }) => ['RESTART_PENDING', 'PRIMARY_UNFIT'].includes(code));
+  return (
+    problems.length > 0 ||
+    warnings.some(({ code }) => ['RESTART_PENDING', 'PRIMARY_UNFIT', 'NODE_REPORTS'].includes(code))
+  );
 }
 
 function describeObjection({ not_writable: code, problems, warnings, todo }: StatusObject): string {

@@ -30,10 +30,10 @@ export function publishProblemCodesArgv(node: string, codes = ''): Argv {
  */
 export function planProblemCodesUpdate(view: View, facts: FactsOutsideCib, node: string): Argv | undefined {
   const status = judgeRegion(view, facts);
-  const { fencing, servers, measurements, now } = facts;
+  const { fencing, servers, measurements, storage, now } = facts;
   const silent = Object.fromEntries(Object.entries(facts.silent ?? {}).filter(([name]) => !isSameNode(name, node)));
   const visible = listProblemCodes(
-    judgeRegion(view, { local: undefined, fencing, silent, servers, measurements, now }),
+    judgeRegion(view, { local: undefined, fencing, silent, servers, measurements, storage, now }),
   );
   const codes = listProblemCodes(status)
     .filter((code) => !visible.includes(code))

@@ -65,6 +65,10 @@ const maxEntryAgeMs = 7 * 86_400_000;
 /** The codes of the warnings that every node can detect. Only one node, `EventFacts.reporter`, sends their events. */
 const regionWideWarningCodes = [
   'FENCING_DEGRADED',
+  'CIB_NOT_SAVED',
+  'DISK_NEARLY_FULL',
+  'PRIMARY_UNFIT',
+  'RESTART_PENDING',
   'STANDBY_LAGGING',
   'BACKUP_OLD',
   'BACKUP_DAMAGED',

@@ -143,7 +143,7 @@ function createJudge(guard: Guard): () => Promise<void> {
     // The CIB comes first, so that the decision follows the reports at once.
     const isCibFresh = isAnyStorageWaiting(guard) || monotonicMs() >= dueMs;
     if (isCibFresh) [guard.region, dueMs] = [await guard.readRegion(), monotonicMs() + refreshMs];
-    const reports = await readStorageReports(guard.exec);
+    const reports = await readStorageReports(guard.exec, 2000);
     if (Object.keys(reports).length === 0) return;
     guard.reports = reports;
     const facts = {

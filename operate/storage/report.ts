@@ -44,6 +44,6 @@ export function publishReportArgv(value = 'withdrawn'): Argv {
 }
 
 /** Returns the reports of all nodes; none if Pacemaker does not answer. */
-export function readStorageReports(exec: Exec): Promise<StorageReports> {
-  return readPrivateAttribute(exec, { name, timeoutMs: 2000, parse: parseReport });
+export function readStorageReports(exec: Exec, timeoutMs = 5000): Promise<StorageReports> {
+  return readPrivateAttribute(exec, { name, timeoutMs, parse: parseReport });
 }

@@ -20,7 +20,7 @@ export function findRulesMissingOnPrimary(view: View, facts: Facts): readonly Wa
   return view.nodes.flatMap((other): Warning | [] => {
     const [line] = readRules(other, facts)?.find(([, digest]) => !own.includes(digest)) ?? [];
     if (line === undefined) return [];
-    const says = `pg_hba.conf on ${node} may refuse clients: it lacks line ${line} of that file on ${other.name}`;
+    const says = `pg_hba.conf on ${node} lacks line ${line} of that file on ${other.name}, which is a rule for clients`;
     const todo = `give pg_hba.conf the same rules on ${node} and ${other.name}, then select pg_reload_conf(), on each node`;
     return { code: 'PRIMARY_UNFIT', node, says, todo };
   });

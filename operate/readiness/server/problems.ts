@@ -51,7 +51,7 @@ const compareSorting: Comparison<ServerFitness> = ({ node, sorting }, primary) =
     return wanted === version ? [] : { code: 'COLLATIONS_DIFFER', node, says, todo };
   });
 
-/** The first matching rule decides, so further rules on a standby are harmless only at the end. */
+/** The first matching rule decides, so further rules on a standby lock no client out if they come last. */
 const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, primary) => {
   const [line] = primary.rules.find(([, digest], n) => rules[n]?.[1] !== digest) ?? [];
   const reload = `select pg_reload_conf(), on ${node}`;

@@ -108,7 +108,7 @@ async function refuseApplication(stage: Stage): Promise<void> {
     await stage.must(primary, reload);
   };
   await edit('/^host.* cloudforms /s/^/#lost /');
-  await untilSaid(stage, /Writable: +unknown/, `pg_hba.conf on ${primary} may refuse clients`);
+  await untilSaid(stage, /Writable: +unknown/, `pg_hba.conf on ${primary} lacks line`);
   await edit('s/^#lost //');
   await untilGreen(stage);
 }
