@@ -2,6 +2,7 @@
 import type { FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { adviseOnPath } from './advice/step-advice.ts';
 import { adviseWait } from './advice/wait.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { findBlockingFencings, isConfirmedOff } from './fencing/failed-fencing.ts';
@@ -113,15 +114,15 @@ function findPrimaryTransition(view: View, { silent, now }: ChangeFacts): Ongoin
     : { phase: 'promotion', node: name, says: `${name} is promoted, and its first monitor has not finished yet` };
 }
 
-function findRebootAfterFencing({ nodes }: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
+function findRebootAfterFencing(view: View, { fencing = [], now }: ChangeFacts): OngoingChange | undefined {
   // A node with a history has returned from its fencing, and left again.
-  const absent = nodes.filter(({ online, hasHistory }) => !online && hasHistory !== true);
+  const absent = view.nodes.filter(({ online, hasHistory }) => !online && hasHistory !== true);
   for (const { name } of absent) {
     const last = fencing.findLast(({ target }) => isSameNode(target, name));
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
     const wait = adviseWait({ step: `the reboot of ${name}`, seconds, limitSeconds: maxRebootMs / 1000 }, '');
-    const todo = `${wait}. Besides: power ${name} on if it is off, and check its network`;
+    const todo = `${wait}. Besides: power ${name} on if it is off, and ${adviseOnPath(view)}`;
     if (agoMs < maxRebootMs)
       return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting`, todo };
   }

@@ -34,7 +34,7 @@ function diagnoseNode(view: View, node: NodeView, facts: NodeFacts): readonly Pr
       {
         code: 'NODE_OFFLINE',
         says: `no: ${name} is not in the cluster`,
-        todo: adviseOnAbsentNode(name),
+        todo: adviseOnAbsentNode(view, name),
       },
     ];
   if (node.standby)

@@ -1,5 +1,5 @@
 // The advice for steps and states that several problems share. Pure.
-import type { NodeView } from '../../../lib/pacemaker/cib/region-view.ts';
+import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 
 /** Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk hangs. */
@@ -21,8 +21,14 @@ export function adviseOnOwnConstraint(id: string, facts: StepFacts): string {
   );
 }
 
-export function adviseOnAbsentNode(name: string): string {
-  return `power the node on if it is off, and check its network, then: pcs cluster start ${name}`;
+/** The filter that keeps a node out may be on a node that has stayed. */
+export function adviseOnPath({ nodes }: View): string {
+  const members = nodes.filter(({ online }) => online).map(({ name }) => name);
+  return `check its network and the firewalls between it and ${members.join(' and ') || 'the others'}`;
+}
+
+export function adviseOnAbsentNode(view: View, name: string): string {
+  return `power the node on if it is off, and ${adviseOnPath(view)}, then: pcs cluster start ${name}`;
 }
 
 /** Pacemaker's monitor uses the local socket, so it may never notice what the clients see. */

@@ -27,3 +27,12 @@ it('does not say that a member has left while it is fenced', () => {
   ] as const;
   expect(findOngoingChange(aView(), { fencing, now: new Date() })?.says).toBe('db1 is being fenced');
 });
+
+it('suspects the firewall of the remaining node too if a fenced node stays away', () => {
+  const fencing = [
+    { target: 'db2', origin: 'db1', client: 'pacemaker-controld', action: 'reboot', status: 'success', endedMs: 0 },
+  ] as const;
+  const view = aView({ nodes: [primary('db1'), standby('db2', { online: false, role: undefined })] });
+  for (const ms of [60_000, 600_000])
+    expect(judgeRegion(view, { local: undefined, fencing, now: new Date(ms) }).todo).toContain('between it and db1');
+});
