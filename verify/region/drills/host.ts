@@ -15,15 +15,15 @@ import {
 /** The packets of sshd and of the quorum device pass, because cfha or that device may share a host with a fence device. */
 const blockHostsScript = `set -e
 nft add table inet cfha_verify
-nft add chain inet cfha_verify devices '{ type filter hook output priority -300; }'
-nft add rule inet cfha_verify devices tcp sport 22 accept
-nft add rule inet cfha_verify devices tcp dport 5403 accept
+nft add chain inet cfha_verify fence_path '{ type filter hook output priority -300; }'
+nft add rule inet cfha_verify fence_path tcp sport 22 accept
+nft add rule inet cfha_verify fence_path tcp dport 5403 accept
 for host; do
   addresses=$(getent ahosts "$host" | cut -d ' ' -f 1 | sort -u)
   [ -n "$addresses" ] || { echo "$host has no address"; exit 1; }
   for address in $addresses; do
     case $address in *:*) family=ip6 ;; *) family=ip ;; esac
-    nft add rule inet cfha_verify devices "$family" daddr "$address" drop
+    nft add rule inet cfha_verify fence_path "$family" daddr "$address" drop
   done
 done`;
 
