@@ -13,6 +13,7 @@ import { describeLostPrimary } from './pause-end.ts';
 import { parseExitReason } from './exit-reason.ts';
 import type { LocalReplication } from './local-server.ts';
 import {
+  findNode,
   findPrimaryNode,
   getAttribute,
   getNodeName,
@@ -99,9 +100,9 @@ function judgeSilence(primary: string, { silent = {}, commit, node = '' }: Facts
   return notWritable('SERVER_SILENT', `${answer}: the server on ${primary} does not answer (${because})`);
 }
 
-function judgeClusterState(view: View, { local, now }: FactsOutsideCib): Writability {
+function judgeClusterState(view: View, { local, now, node }: FactsOutsideCib): Writability {
   const primary = findPrimaryNode(view);
-  if (primary === undefined) return notWritable('PRIMARY_MISSING', describeMissingPrimary(view));
+  if (primary === undefined) return notWritable('PRIMARY_MISSING', describeMissingPrimary(view, node));
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
   const recovery = describeRecovery(view, primary, now);
   if (recovery !== undefined) return notWritable('PRIMARY_NOT_READY', `not yet: ${recovery.says}`);
@@ -176,11 +177,12 @@ function formatRecordedWait(value: string, now: Date): string {
   return `${node}, for ${Math.max(0, Math.round(now.getTime() / 1000 - Number(since)))} s: ${why ?? ''}`;
 }
 
-function describeMissingPrimary(view: View): string {
+/** A node that has just booted has old records, so any node that is not fenced may be the primary. */
+function describeMissingPrimary(view: View, own = ''): string {
   if (!view.quorate) return 'unknown: this node has no quorum, and sees no primary';
-  const unfenced = view.nodes.find(
-    (node) => awaitsFencing(node) && getAttribute(view, node, 'dataStatus') === 'LATEST',
-  );
+  if (findNode(view, own)?.online === false)
+    return 'unknown: this node has not joined the cluster, and sees no primary';
+  const unfenced = view.nodes.find(awaitsFencing);
   return unfenced === undefined
     ? 'no: there is no primary'
     : `unknown: there is no primary in the cluster, but ${unfenced.name} is not fenced and may still serve clients`;

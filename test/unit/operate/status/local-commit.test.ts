@@ -64,3 +64,9 @@ it('names the firewall if commits wait because no standby reaches the port', () 
   const [resort] = listLastResorts(aView(), { yes: false, code: 'COMMITS_WAIT', says: 'commits wait for db2' }, facts);
   expect(resort?.todo).toContain('firewalls');
 });
+
+it('denies no primary on a node that has not joined the cluster', () => {
+  const nodes = [primary, standby].map((build, n) => build(`db${n + 1}`, { online: false, role: undefined }));
+  const facts = { node: 'db1', local: undefined, fencing: [], now: new Date() };
+  expect(judgeRegionWritability(aView({ nodes }), facts).says).toMatch(/^unknown: this node has not joined/);
+});
