@@ -13,7 +13,7 @@ import { applyOwnBan, banThisNode, electThisNode, isElected } from './promotion-
 import { holdElection } from './election/election.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { formatTimelineId, recordPrimaryTimeline, recordMissingPromotion } from './election/timeline-record.ts';
-import { recordPrimaryPosition } from './election/lag.ts';
+import { recordPrimaryPosition, withdrawPeerConsents } from './election/lag.ts';
 import { recordLostReceiver } from './election/lost-receiver.ts';
 import {
   deleteStandbyObstacle,
@@ -95,6 +95,7 @@ function monitorRecordedPrimary(answer: ServerStatus, { snapshot, call }: RuleAr
     ...setOwnAttribute(snapshot, call, { key: 'status', value: 'PRI' }),
     ...deleteStandbyObstacle(snapshot, call),
     ...setOwnAttribute(snapshot, call, { key: 'promoting', value: undefined }),
+    ...withdrawPeerConsents(snapshot, call),
     ...recorded.steps,
     ...recordPrimaryPosition(answer, snapshot, call),
     ...repairSlots(answer, snapshot, call),

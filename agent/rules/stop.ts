@@ -5,6 +5,7 @@ import { exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 import { setOwnAttribute, readAttribute } from './attributes.ts';
+import { withdrawPeerConsents } from './election/lag.ts';
 import { banThisNode } from './promotion-score.ts';
 import { publishHandover } from './election/handover.ts';
 import { buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
@@ -39,6 +40,7 @@ export function demoteServer(snapshot: Snapshot, call: AgentCall): Decision {
     ...concludePromotion({ snapshot, call }).steps,
     ...lockRogueData({ snapshot, call }),
     ...withdrawAsyncCandidates({ snapshot, call }),
+    ...withdrawPeerConsents(snapshot, call),
     ...banThisNode({ snapshot, call }),
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: undefined }),
     ...deleteReceiverStatus(snapshot, call),

@@ -11,7 +11,7 @@ import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { findOwnHost } from '../config/site.ts';
 import { promoteRegion, readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
 
-/** Time limit for the restart of the standbys and the promotion, in seconds. It counts from the last advance of a recovery. */
+/** Time limit for the restart of the standbys and the promotion, in seconds, counted from the last advance of a recovery. */
 const promotionTimeoutSeconds = 600;
 
 /**

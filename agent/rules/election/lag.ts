@@ -7,7 +7,7 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { needsRecordProof } from '../sync/record-proof.ts';
-import { findNode, setAttribute, readAttribute } from '../attributes.ts';
+import { findNode, readAttribute, setAttribute } from '../attributes.ts';
 import { formatTimelineId } from './timeline-record.ts';
 
 /** Returns true if the parameter maximum_lag_on_failover applies. */
@@ -85,4 +85,10 @@ export function describePossibleLoss(answer: ServerStatus, snapshot: Snapshot, c
   return bytes === undefined
     ? 'the loss is unknown, because the position of the former primary is not recorded (maximum_lag_on_failover)'
     : `${bytes} bytes behind the last recorded position of the former primary`;
+}
+
+/** A consent to a loss was given for a region without a primary. The consent must not cover what this primary writes. */
+export function withdrawPeerConsents(snapshot: Snapshot, call: AgentCall): readonly Step[] {
+  if (snapshot.cluster === undefined) return [];
+  return listPeers(call).flatMap((node) => setAttribute(snapshot, call, { node, key: 'acceptLoss', value: undefined }));
 }

@@ -96,3 +96,6 @@ it.each([
 ])('a subscriber may wait for a fenced standby while the primary %s (seed %i)', (_, seed) =>
   expect(simulate(scheduleOf(seed)).violation).toBeUndefined(),
 );
+
+it('a consent to a loss ends when another node becomes the primary (seed 83398)', () =>
+  expect(simulate(scheduleOf(83_398)).violation).toBeUndefined());
