@@ -144,6 +144,8 @@ export const parts: readonly Part[] = [
   suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
   suite('bring', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),
+  suite('inputs', 'files and options as people write them, against the programs that read them'),
+  suite('outside', 'what cfha assumes about pcs, resource agents, fence agents and systemd, against these programs'),
   suite('executable', 'the executable on real servers, killed at every step'),
   suite('differential', 'upstream’s agent and ours, side by side'),
   suite('conformance', 'the sentences of the OCF resource agent API'),

@@ -1,0 +1,13 @@
+// Files and options as people write them, against the programs that read them: the same meaning, or a refusal with its cause.
+import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts';
+import type { Case } from '../../harness/suite/case.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+
+const cases: readonly Case<Server>[] = [];
+
+await runSuite({
+  cases,
+  sampleSize: 3,
+  play: onServers({ prefix: '/var/tmp/cfi-', jobs: 2, open: makeServer, close: end }),
+});

@@ -1,0 +1,13 @@
+// What cfha assumes about the programs that it drives, against these programs.
+import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts';
+import type { Case } from '../../harness/suite/case.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+
+const cases: readonly Case<Server>[] = [];
+
+await runSuite({
+  cases,
+  sampleSize: 3,
+  play: onServers({ prefix: '/var/tmp/cfo-', jobs: 2, open: makeServer, close: end }),
+});
