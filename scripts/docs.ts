@@ -15,6 +15,7 @@ import {
   preflightWarnings,
 } from '../bootstrap/messages/messages.ts';
 import { formatJsonSchema } from '../bootstrap/region-file/json-schema.ts';
+import { formatLimit, limits, type Limit } from '../lib/limits.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import { attributes } from '../meta/attributes.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
@@ -185,12 +186,23 @@ ${formatMessageTable(runFailures)}
 ${formatMessageTable(pairErrors)}`;
 }
 
+function formatLimitsPage(): string {
+  const rows = Object.values<Limit>(limits).map((limit) => [limit.of, formatLimit(limit), limit.beyond ?? 'refused']);
+  return `${generatedFileNotice}
+# Limits of input
+
+Where cfha refuses an input, the message names the limit. [The region file](region-file.md) has the range of each key.
+
+${formatTable(['input', 'at most', 'beyond the limit'], rows)}`;
+}
+
 export const generatedPages = {
   'behaviour.md': formatBehaviourPage,
   'parameters.md': formatParametersPage,
   'messages.md': formatMessagesPage,
   'region-file.md': formatRegionFilePage,
   'region.schema.json': formatJsonSchema,
+  'limits.md': formatLimitsPage,
   'verify.md': formatVerifyPage,
   'faults.md': formatFaultsPage,
   'metrics.md': formatMetricsPage,

@@ -2,6 +2,7 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
+import { formatLimit, limits } from '../../limits.ts';
 import { cleanLine } from '../foreign-text.ts';
 
 /**
@@ -28,8 +29,6 @@ type HttpRequest = {
 
 export type HttpAnswer = { readonly text: string } | { readonly problem: string };
 
-const maxAnswerChars = 1024 * 1024;
-
 /**
  * Returns the body of an answer with a status of 2xx, or the problem. The text of a problem never includes the URL, because the URL may
  * contain a token.
@@ -49,12 +48,13 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
     request.on('response', (response) => {
       const { statusCode = 0 } = response;
       let text = '';
+      let bytes = 0;
       response.setEncoding('utf8').on('error', reject);
-      response.on(
-        'data',
-        (part: string) =>
-          (text += part).length > maxAnswerChars && response.destroy(new Error('the answer is too long')),
-      );
+      response.on('data', (part: string) => {
+        text += part;
+        if ((bytes += Buffer.byteLength(part)) > limits.httpAnswer.max)
+          response.destroy(new Error(`the answer is larger than ${formatLimit(limits.httpAnswer)}`));
+      });
       response.on('end', () =>
         resolve(statusCode >= 200 && statusCode < 300 ? { text } : { problem: `HTTP status ${statusCode}` }),
       );
