@@ -45,9 +45,9 @@ export const reasons = {
   ROGUE_PRIMARY: (r: { why: string }) =>
     `a primary that the cluster has not promoted: ${r.why}. Find what started it: cfha verify --static. Pacemaker stops the server, and its next start makes it a standby again`,
   ISOLATED: () =>
-    'started as a standby that follows no primary. Next: cfha status. This node may hold rows of a promotion that the cluster did not order, and there is no primary to compare it with',
+    'started as a standby that follows no primary. Next: cfha status. This node may hold rows of a promotion that the cluster did not order or has given up, and there is no primary to compare it with',
   COMPARE_FIRST: () =>
-    'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order, so it followed no primary',
+    'restarted, to be compared with the new primary. This standby may hold rows of a promotion that the cluster did not order or has given up',
   TIMELINE_UNRECORDED: () =>
     'the timeline of this primary could not be recorded: until a monitor records it, no standby is marked as up to date, so none can be promoted. If this repeats, look for crm_attribute in pacemaker.log',
   TAKEOVER_UNRECORDED: () =>

@@ -59,6 +59,12 @@ export const attributes = {
     lifetime: 'forever',
     means: 'last promotion of this node: timeline (8 hexadecimal digits), a hyphen, system identifier',
   },
+  givenUp: {
+    name: (r) => `${r}-given-up`,
+    lifetime: 'forever',
+    means:
+      'yes if this node may have a timeline whose loss an administrator has accepted. The node follows no primary before a comparison',
+  },
   promoting: {
     name: (r) => `${r}-promoting`,
     lifetime: 'forever',

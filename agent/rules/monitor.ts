@@ -13,6 +13,7 @@ import { applyOwnBan, banThisNode, electThisNode, isElected } from './promotion-
 import { holdElection } from './election/election.ts';
 import { deletePublishedPosition } from './election/published-wal-end.ts';
 import { formatTimelineId, recordPrimaryTimeline, recordMissingPromotion } from './election/timeline-record.ts';
+import { mayHaveGivenUpTimeline } from './election/given-up.ts';
 import { recordPrimaryPosition, withdrawPeerConsents } from './election/lag.ts';
 import { recordLostReceiver } from './election/lost-receiver.ts';
 import {
@@ -197,7 +198,8 @@ export function monitorStandby(snapshot: Snapshot, call: AgentCall): Decision {
 
 function monitorStandbyWithPrimary(answer: ServerStatus, before: readonly Step[], context: RuleArguments): Decision {
   const { snapshot, call } = context;
-  if (snapshot.rogueLock === true) return exitAfter('generic', before, { code: 'COMPARE_FIRST' });
+  if (snapshot.rogueLock === true || mayHaveGivenUpTimeline(context))
+    return exitAfter('generic', before, { code: 'COMPARE_FIRST' });
   const followFailure = findFollowFailure(snapshot, call);
   const first = [...before, ...recordPrimaryTimeline(answer, findPromotedPeer(context), context)];
   if (followFailure?.restart === true) return exitAfter('generic', first, followFailure.because);

@@ -14,7 +14,13 @@ import { deleteElectionFiles } from './election/election.ts';
 import { findPromotionRefusal } from './election/eligibility.ts';
 import { formatWalEnd } from './election/published-wal-end.ts';
 import { awaitDemotionWal } from './election/handover.ts';
-import { deleteLaterPromotions, formatTimelineId, isPromotionOrdered } from './election/timeline-record.ts';
+import { deleteGivenUpMark } from './election/given-up.ts';
+import {
+  deleteLaterPromotions,
+  formatTimelineId,
+  giveUpLaterPromotions,
+  isPromotionOrdered,
+} from './election/timeline-record.ts';
 import { recordPromotionIntent } from './election/promotion-intent.ts';
 import { readAcceptedLoss, describePossibleLoss } from './election/lag.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
@@ -92,6 +98,7 @@ function promoteCandidate({ answer, position }: PromotionCandidate, snapshot: Sn
   const promote: readonly Step[] = [...resumePausedReplay(answer), { do: 'promote server' }];
   const records: readonly Step[] = [
     ...first,
+    ...deleteGivenUpMark({ snapshot, call }),
     ...deleteLaterPromotionsIfLossAccepted({ answer, position }, { snapshot, call }),
     { do: 'write file', file: 'PGSQL.lock', content: '' },
     ...setOwnAttribute(snapshot, call, { key: 'baseline', value: position }),
@@ -128,7 +135,7 @@ function correctOutdatedAttributes({ answer }: PromotionCandidate, context: Rule
  * refused promotion thus deletes none of these attributes.
  */
 function deleteLaterPromotionsIfLossAccepted({ answer }: PromotionCandidate, context: RuleArguments): readonly Step[] {
-  return readAcceptedLoss(context.snapshot, context.call) === Infinity ? deleteLaterPromotions(answer, context) : [];
+  return readAcceptedLoss(context.snapshot, context.call) === Infinity ? giveUpLaterPromotions(answer, context) : [];
 }
 
 /**

@@ -12,6 +12,7 @@ import { deleteElectionFiles } from './election/election.ts';
 import { buildSettingOverrides, findStartRefusal } from './settings/overrides.ts';
 import { formatRecoveryConf } from './settings/recovery-conf.ts';
 import { hasRogueData, lockRogueData, recordMissingPromotion } from './election/timeline-record.ts';
+import { deleteGivenUpMark } from './election/given-up.ts';
 import { concludePromotion } from './election/promotion-intent.ts';
 import { startFormerPrimary } from './rejoin/former-primary.ts';
 import { awaitMonitorSql, findMonitorSqlFailure } from './monitor.ts';
@@ -89,7 +90,7 @@ export function startStandby(snapshot: Snapshot, call: AgentCall): Decision {
   if (refused !== undefined) return exitAfter(refused.exit, before, refused.because);
   const start: readonly Step[] = [{ do: 'remove file', file: 'postmaster.pid' }, buildStartStep(snapshot, call)];
   return snapshot.lock || hasRogueData({ snapshot, call })
-    ? startFormerPrimary({ before, start }, snapshot, call)
+    ? startFormerPrimary({ before: [...before, ...deleteGivenUpMark({ snapshot, call })], start }, snapshot, call)
     : { ...lookAgainAfter(...before, ...start), ...warnAboutMissingWal(snapshot) };
 }
 

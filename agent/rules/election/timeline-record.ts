@@ -7,6 +7,7 @@ import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { setAttribute, setOwnAttribute, readAttribute } from '../attributes.ts';
+import { markGivenUpTimelines, mayHaveGivenUpTimeline } from './given-up.ts';
 
 /**
  * Returns the timeline as 8 hexadecimal digits, a hyphen, and the system identifier. With a fixed width, a later timeline also sorts later
@@ -32,6 +33,8 @@ export function parseTimelineId(text: string | undefined): TimelineId | undefine
  * promotion writes is empty.
  */
 export const rogueLockText = 'no promotion\n';
+
+const writeRogueLock: Step = { do: 'write file', file: 'PGSQL.lock', content: rogueLockText };
 
 /** Returns true if the agent has ordered the server of this node to promote. The agent writes PGSQL.lock just before that order. */
 export function isPromotionOrdered({ lock, rogueLock: isRogue }: Pick<Snapshot, 'lock' | 'rogueLock'>): boolean {
@@ -107,15 +110,20 @@ function findRogueTimeline(mine: TimelineId, context: RuleArguments): Reason | u
 /**
  * Returns true if this node's data may contain writes of a rogue: a primary that the cluster has not promoted. The function also works for
  * a stopped server. Any of three signs is enough. First, PGSQL.lock marks the node as a rogue. Second, standby.signal is missing although
- * the node should be a standby. Third, the timeline in pg_wal is higher than that of every recorded promotion.
+ * the node should be a standby. Third, the timeline in pg_wal is higher than that of every recorded promotion. Data on a timeline that
+ * was given up count as a rogue's too.
  */
 export function hasRogueData(context: RuleArguments): boolean {
   const { snapshot } = context;
+  if (mayHaveGivenUpTimeline(context)) return true;
   if (snapshot.lock) return snapshot.rogueLock === true;
   const highest = findHighestTimeline(listRecordedPromotions(context));
-  const isBeyondRecords = highest !== undefined && parseInt(highest, 16) < (snapshot.walTimeline ?? 0);
-  if (isBeyondRecords && !hasPromotionStarted(context)) return true;
+  if (isWalBeyond(highest, snapshot) && !hasPromotionStarted(context)) return true;
   return wasPrimary(snapshot) && isExpectedToBeStandby(highest !== undefined, context);
+}
+
+function isWalBeyond(timeline: string | undefined, { walTimeline = 0 }: Snapshot): boolean {
+  return timeline !== undefined && parseInt(timeline, 16) < walTimeline;
 }
 
 /**
@@ -150,15 +158,15 @@ function wasPrimary({ standbySignal, freshBackup }: Snapshot): boolean {
 
 /**
  * If this node has run as a primary that the cluster had not promoted (a rogue), returns the step that writes PGSQL.lock. The next start
- * then compares the data with the primary's. Returns no step for any other node, or if the lock exists.
+ * then compares the data with the primary's. Returns no step for any other node, or if the lock says so already.
  */
 export function lockRogueData(context: RuleArguments): readonly Step[] {
-  return hasRogueData(context) ? lockRoguePrimary(context.snapshot) : [];
+  return hasRogueData(context) && context.snapshot.rogueLock !== true ? [writeRogueLock] : [];
 }
 
 /** Returns the step that writes PGSQL.lock for a rogue primary; none if a lock exists. */
 export function lockRoguePrimary({ lock }: Snapshot): readonly Step[] {
-  return lock ? [] : [{ do: 'write file', file: 'PGSQL.lock', content: rogueLockText }];
+  return lock ? [] : [writeRogueLock];
 }
 
 function findHighestTimeline(recorded: readonly RecordedPromotion[]): string | undefined {
@@ -182,12 +190,18 @@ export function recordOwnTimeline(history: string, context: RuleArguments): read
 
 /**
  * Returns the steps that delete the attribute `timeline` of each node that was promoted to a later timeline than this server's. Call this
- * function only when an administrator has accepted the loss of the WAL on those timelines, or this node provably has that WAL.
+ * function only if this node provably has the WAL of those timelines.
  */
 export function deleteLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
   return listLaterPromotions(formatTimelineId(answer), context).flatMap(({ node }) =>
     setAttribute(context.snapshot, context.call, { node, key: 'timeline', value: undefined, must: true }),
   );
+}
+
+/** Returns the steps that give up the timelines after this server's, whose loss an administrator has accepted. */
+export function giveUpLaterPromotions(answer: ServerStatus, context: RuleArguments): readonly Step[] {
+  const promotedLater = listLaterPromotions(formatTimelineId(answer), context).map(({ node }) => node);
+  return [...markGivenUpTimelines(promotedLater, context), ...deleteLaterPromotions(answer, context)];
 }
 
 /**

@@ -50,6 +50,15 @@ describe('the promotion of a standby', () => {
     expect(steps.indexOf('delete timeline of db2')).toBe(steps.indexOf('write PGSQL.lock') - 1);
   });
 
+  it('marks the node with the timeline that is given up, before that record goes', () => {
+    const { steps } = promote({}, {}, { acceptLoss: 'all' }, aNode('db2', { timeline: later }));
+    expect(steps.join()).toContain('set givenUp of db2 to yes,delete timeline of db2');
+    expect(promote({}, {}, { acceptLoss: 'all' }).steps.join()).not.toContain('givenUp');
+  });
+
+  it('ends its own mark, which a failed promotion of another node has left', () =>
+    expect(promote({}, {}, { givenUp: 'yes' }).steps).toContain('delete givenUp of db1'));
+
   it('is refused without a cluster or a position', () => {
     const because = (changes: Partial<Snapshot>) => promoteStandby(found('standby', changes), aCall()).because;
     expect(because({ cluster: undefined, clusterFailure: 'x' })).toEqual({ code: 'CLUSTER_UNREADABLE', message: 'x' });

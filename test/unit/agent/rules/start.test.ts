@@ -107,6 +107,16 @@ describe('the start of a standby', () => {
     expect(start({}, { walTimeline: 2 }, promoted).steps.slice(0, 2)).toEqual(['make directories', 'write PGSQL.lock']);
   });
 
+  it.each([false, true])('follows no primary uncompared after its timeline was given up (lock: %s)', (lock) => {
+    const decide = (changes: Partial<Snapshot>, peer?: ClusterNode) =>
+      summary(startStandby(found('stopped', { lock, ...changes }, { givenUp: 'yes' }, peer), aCall()));
+    expect(decide({}, promoted).code).toBe('LOCKED');
+    expect(decide({ evidence: sameHistory }, promoted).code).toBe('UNLOCKED');
+    const alone = decide({ evidence: { verdict: 'no primary', because: 'refused' } });
+    expect(alone.code).toBe('ISOLATED');
+    expect(alone.steps.join()).toMatch(/write PGSQL.lock.*delete givenUp of db1/);
+  });
+
   it('leaves a base backup to a background job, after the attributes that the cluster needs', () => {
     const source = { bytes: 1, tablespaces: [], freeBytes: 1e12, obstacle: undefined };
     const found = start({ rejoin: 'clone' }, { missing: 'empty', background: true, source }, promoted);
