@@ -79,7 +79,7 @@ become_agent() {
 }
 become_monitor() {
   # cibadmin reads the CIB while the executable starts. cibadmin gets none of the resource's parameters, which may include a password.
-  exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query --local 2>/dev/null)
+  exec {asked}< <(unset "\${!OCF_RESKEY_@}"; LC_ALL=C exec cibadmin --query 2>/dev/null)
   export ${prefetchVariableName}="$asked $!"
   become_agent "$@"
 }

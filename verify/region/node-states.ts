@@ -7,7 +7,7 @@ import { runScript, type ReachableHosts } from '../hosts.ts';
 import type { NodeState, RegionStates } from './drill.ts';
 
 const nodeStateScript = `echo "boot $(cat /proc/sys/kernel/random/boot_id)"
-echo "cib $(timeout 5 cibadmin --query --local 2>/dev/null | base64 -w0)"
+echo "cib $(timeout 5 cibadmin --query 2>/dev/null | base64 -w0)"
 echo end
 `;
 

@@ -58,8 +58,8 @@ export type Cluster = {
   readonly ignoresQuorum?: true;
 };
 
-/** The command that prints this node’s copy of the whole CIB. cibadmin(8) */
-export const queryCibArgv: Argv = ['cibadmin', '--query', '--local'];
+/** The command that prints this node’s copy of the whole CIB. Since Pacemaker 2.0 a query without `--node` is answered locally. */
+export const queryCibArgv: Argv = ['cibadmin', '--query'];
 
 /** Returns the command that prints the permanent attributes of all nodes from another node’s copy of the CIB. cibadmin(8) */
 export function queryNodesArgv(node: string): Argv {

@@ -91,7 +91,7 @@ describe('the launcher', () => {
 
   it('becomes the executable, and asks the cluster before the steady monitor, without the parameters', () => {
     const { pid, stdout, stderr } = called('monitor');
-    expect(stdout).toBe(`${pid} args monitor\nasked --query --local by ${pid} with  of /usr/sbin\n`);
+    expect(stdout).toBe(`${pid} args monitor\nasked --query by ${pid} with  of /usr/sbin\n`);
     expect(stderr).toBe('');
   });
 

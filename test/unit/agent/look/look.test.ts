@@ -51,20 +51,20 @@ describe('the query of the CIB', () => {
 
     memory.isClusterRead = false; // as after a wait for the other members
     await takeSnapshot(started, memory);
-    expect(queries).toEqual(['cibadmin --query --local']);
+    expect(queries).toEqual(['cibadmin --query']);
   });
 
   it('is repeated if the prefetched one failed', async () => {
     const { queries, site } = aMonitor();
     const { cluster } = await takeSnapshot({ ...site, prefetched: answered(undefined) }, { ...empty });
     expect(cluster).toBeDefined();
-    expect(queries).toEqual(['cibadmin --query --local']);
+    expect(queries).toEqual(['cibadmin --query']);
   });
 
   it('is run by the look if it was not prefetched', async () => {
     const { queries, site } = aMonitor();
     await takeSnapshot(site, { ...empty });
-    expect(queries).toEqual(['cibadmin --query --local']);
+    expect(queries).toEqual(['cibadmin --query']);
   });
 
   it('returns its error as the cluster failure', async () => {
