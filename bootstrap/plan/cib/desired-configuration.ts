@@ -123,17 +123,17 @@ function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec): Desir
   };
 }
 
-// Only the IPv4 address with the resource id `pgvip` gets an `iflabel`. Linux limits a name such as `eth0:pgvip` to 15 characters, and the
-// default ids of the other virtual IPs are too long. An IPv6 address has no label, and is marked as deprecated (preferred_lft=0). A
-// deprecated address accepts connections, but Linux does not choose it as the source of outgoing connections.
+// A virtual IP gets no `iflabel`, and keeps one that it has. IPaddr2 refuses to start if `DEVICE:LABEL` is longer than 15 characters.
+//
+// An IPv6 address is marked as deprecated (preferred_lft=0). A deprecated address accepts connections, but Linux does not choose it as the
+// source of outgoing connections.
 //
 // With duplicate address detection, an IPv6 address accepts no connection for 2 to 3 s. The detection is skipped where possible: the
 // cluster ensures that only one node has the address, and IPv4 has no such detection either.
 function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: NodeLayout): DesiredResource {
-  const label: Values = id === 'pgvip' ? { iflabel: id } : {};
   const skipDetection: Values = layout.vipSupportsNodad ? { nodad: 'true' } : {};
   const isIpv6 = findAddressFamily(address) === 'ipv6';
-  const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...skipDetection } : label;
+  const more: Values = isIpv6 ? { preferred_lft: '0', arp_bg: 'true', ...skipDetection } : {};
   return {
     id,
     agent: 'ocf:heartbeat:IPaddr2',

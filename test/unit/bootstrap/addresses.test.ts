@@ -75,7 +75,7 @@ describe('a region with IPv6 addresses alone', () => {
   it('has virtual IPs that no node uses for its own connections', () => {
     const { resources } = buildDesiredConfiguration(both, aContext(both).layout);
     expect(resources.filter(({ agent }) => agent.endsWith('IPaddr2')).map(({ attributes }) => attributes)).toEqual([
-      { ip: '10.77.0.100', cidr_netmask: '24', iflabel: 'pgvip' },
+      { ip: '10.77.0.100', cidr_netmask: '24' },
       { ip: 'fd00:77::100', cidr_netmask: '64', preferred_lft: '0', arp_bg: 'true', nodad: 'true' },
     ]);
     const old = buildDesiredConfiguration(both, { ...aContext(both).layout, vipSupportsNodad: false }).resources;
