@@ -38,9 +38,9 @@ export function buildFirstRingTest({
   };
 }
 
-/** Returns the port test for Corosync's second ring. The test uses port 5407, two higher than the port of the first ring. */
+/** Returns the port test for Corosync's second ring. knet gives each further link the next port. */
 export function buildSecondRingTest(nodes: PortTestNetwork['nodes']): PortTestNetwork {
-  return { nodes, ports: [{ kind: 'udp', port: 5407, of: 'Corosync’s second ring' }] };
+  return { nodes, ports: [{ kind: 'udp', port: 5406, of: 'Corosync’s second ring' }] };
 }
 
 /** Runs a Python program from standard input. Every node has Python, because pcs needs it; on EL 8 Python may be in /usr/libexec. */
