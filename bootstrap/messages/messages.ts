@@ -182,7 +182,7 @@ export const preflightErrors = {
   ],
   SYSTEM_TOO_OLD: (r: HostDetails & { program: string; found: string; wanted: string }): MessageText => [
     `${r.program} ${r.found} is too old: ${r.wanted} or later is required`,
-    'Use a newer release of the distribution: EL 8, Debian 11 or later.',
+    'Use a newer release of the distribution: EL 8.4, Debian 11, Ubuntu 22.04 or later.',
   ],
   UNIT_MASKED: (r: HostDetails & { unit: string }): MessageText => [
     `${r.unit} is masked and cannot be started`,

@@ -62,8 +62,11 @@ function buildMissingProgramsFinding(host: string, missing: readonly MissingSoft
   };
 }
 
-/** The oldest releases of pcs, Pacemaker and Corosync that cfha supports. */
-const minimumVersions: Readonly<Record<string, string>> = { pcs: '0.10', pacemaker: '2.0', corosync: '3.0' };
+/**
+ * The oldest releases that cfha supports. They are the first with `pcs cluster config update`, with `priority-fencing-delay`, and with a
+ * default token timeout of 3 s.
+ */
+const minimumVersions: Readonly<Record<string, string>> = { pcs: '0.10.8', pacemaker: '2.0.4', corosync: '3.1' };
 
 function listSystemFindings(
   host: string,
