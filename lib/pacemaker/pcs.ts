@@ -8,6 +8,11 @@ export type ResourceOperation = { readonly name: string } & Values;
 
 type NodeAddress = { readonly name: string; readonly address: string; readonly second_address?: string | undefined };
 
+type Resource = { readonly id: string; readonly agent: string };
+
+/** pcs 0.12 refuses a fence device in the commands below `pcs resource`. */
+const isFenceDevice = ({ agent }: Resource): boolean => agent.startsWith('stonith:');
+
 const formatOptions = (pairs: Values): string[] => Object.entries(pairs).map(([name, value]) => `${name}=${value}`);
 const formatAddresses = (nodes: readonly NodeAddress[]): string[] =>
   nodes.flatMap(({ name, address }) => [name, `addr=${address}`]);
@@ -46,7 +51,13 @@ export const clusterSetupArgv = (name: string, nodes: readonly NodeAddress[], to
   '--force',
 ];
 /** Returns the command that changes options of Corosync on all nodes, while the cluster runs. */
-export const totemUpdateArgv = (totem: TotemOptions): Argv => ['pcs', 'cluster', 'config', 'update', ...formatTotem(totem)]; // prettier-ignore
+export const totemUpdateArgv = (totem: TotemOptions): Argv => [
+  'pcs',
+  'cluster',
+  'config',
+  'update',
+  ...formatTotem(totem),
+];
 /** Returns the command that adds a second ring (network) to a running cluster. */
 export const linkAddArgv = (nodes: readonly NodeAddress[]): Argv => [
   'pcs',
@@ -121,9 +132,14 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
       return pcs(...created, ...formatOptions(r.attributes), ...operations(r.operations), ...meta(r.meta));
     },
     /** Returns the command that sets parameters of a resource. */
-    update: (id: string, pairs: Values) => pcs('resource', 'update', id, ...formatOptions(pairs)),
+    update: (resource: Resource, pairs: Values) =>
+      pcs(isFenceDevice(resource) ? 'stonith' : 'resource', 'update', resource.id, ...formatOptions(pairs)),
     meta: (id: string, pairs: Values) => pcs('resource', 'meta', id, ...formatOptions(pairs)),
-    addOperation: (id: string, one: ResourceOperation) => pcs('resource', 'op', 'add', id, ...operation(one)),
+    /** For a fence device, `update` adds the operation, because pcs 0.10 has no `stonith op`. */
+    addOperation: (resource: Resource, one: ResourceOperation) =>
+      isFenceDevice(resource)
+        ? pcs('stonith', 'update', resource.id, ...operations([one]))
+        : pcs('resource', 'op', 'add', resource.id, ...operation(one)),
     removeOperation: (id: string) => pcs('resource', 'op', 'remove', id),
     /** `pcs resource meta` is deprecated for fence devices, and `pcs stonith enable` does not override the resource defaults. */
     enableDevice: (id: string): Argv => [

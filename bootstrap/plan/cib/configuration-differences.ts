@@ -132,7 +132,7 @@ function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResou
       { ...listParametersToRemove(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
       found.attributes,
     ],
-    (pcs, pairs) => pcs.update(id, pairs),
+    (pcs, pairs) => pcs.update(wanted, pairs),
   );
   return [
     ...attributes.map((one) => (restarts === undefined ? one : { ...one, restarts })),
@@ -214,7 +214,10 @@ function keepLongerTimeout(
  * Returns a single difference that covers all missing operations of a resource. Existing operations with the same name and role but other
  * values are removed first: pcs refuses two monitors with the same interval, whatever their roles.
  */
-function findOperationDifferences({ id, operations }: DesiredResource, found: ConfiguredResource): CibDifference[] {
+function findOperationDifferences(
+  { id, agent, operations }: DesiredResource,
+  found: ConfiguredResource,
+): CibDifference[] {
   const missing = operations.filter((one) => !found.operations.some((other) => isSameOperation(one, other)));
   if (missing.length === 0) return [];
   const conflictingOperations = found.operations.filter(
@@ -227,7 +230,7 @@ function findOperationDifferences({ id, operations }: DesiredResource, found: Co
       descriptions: missing.map((one) => `resource ${id}: no operation ${Object.values(one).join(' ')}`),
       commands: (pcs) => [
         ...conflictingOperations.flatMap(({ id: old }) => (old === undefined ? [] : [pcs.removeOperation(old)])),
-        ...missing.map((one) => pcs.addOperation(id, one)),
+        ...missing.map((one) => pcs.addOperation({ id, agent }, one)),
       ],
     },
   ];

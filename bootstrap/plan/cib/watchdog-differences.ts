@@ -100,10 +100,10 @@ const findPropertyDifferences = (wanted: Values, found: Configuration): CibDiffe
 
 /** Compares those of the `defaults` that the region file does not set. An empty value removes an option. */
 function findDeviceDifferences(spec: RegionSpec, defaults: Values, found: Configuration): CibDifference[] {
-  return listFenceDevices(spec).flatMap(({ name: id, options }) => {
+  return listFenceDevices(spec).flatMap(({ name: id, agent, options }) => {
     const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in options)));
     return findNvpairDifferences(`resource ${id}:`, [wanted, found.resources[id]?.attributes ?? {}], (pcs, pairs) =>
-      pcs.update(id, pairs),
+      pcs.update({ id, agent: `stonith:${agent}` }, pairs),
     );
   });
 }

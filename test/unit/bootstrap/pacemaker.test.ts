@@ -168,7 +168,7 @@ describe('a difference', () => {
     ['of a parameter whose key was removed from the region file', 'name="rep_mode"', 'name="synchronous_standbys" value="1"/><nvpair id="s" name="rep_mode"', 'resource update postgresql synchronous_standbys=', true],
     ['of an agent parameter that is no longer in the region file', 'name="rep_mode"', 'name="stop_escalate" value="30"/><nvpair id="s" name="rep_mode"', 'resource update postgresql stop_escalate=', true],
     ['of a restore_command whose archive is no longer in the region file', 'name="rep_mode"', 'name="restore_command" value="cfha wal restore %f %p"/><nvpair id="s" name="rep_mode"', 'resource update postgresql restore_command=', true],
-    ['of the fence device', 'name="username" value="cfha"', 'name="username" value="root"', 'resource update fencing username=cfha', false],
+    ['of the fence device', 'name="username" value="cfha"', 'name="username" value="root"', 'stonith update fencing username=cfha', false],
     ['of a meta attribute', 'name="migration-threshold" value="1"', 'name="migration-threshold" value="3"', 'resource meta postgresql migration-threshold=1', false],
     ['of the clone', 'name="notify" value="true"', 'name="notify" value="false"', 'resource meta postgresql-clone notify=true', false],
   ])('%s is mended alone', (...[, from, to, command, restarts]) => {

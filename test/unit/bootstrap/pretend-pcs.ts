@@ -48,7 +48,8 @@ export function edit(before: Configuration, words: readonly string[]): Configura
     case 'resource defaults':
       return { ...before, resourceDefaults: { ...before.resourceDefaults, ...pairs(words) } };
     case 'resource update':
-      return withResource(before, third, (one) => ({ ...one, attributes: { ...one.attributes, ...pairs(words) } }));
+    case 'stonith update':
+      return withResource(before, third, (one) => updated(one, words.slice(3)));
     case 'resource meta':
       return withMeta(before, third, pairs(words));
     case 'resource op':
@@ -79,6 +80,12 @@ function levels(
 }
 
 type Resource = NonNullable<Configuration['resources'][string]>;
+
+function updated(one: Resource, words: readonly string[]): Resource {
+  return words[0] === 'op'
+    ? { ...one, operations: [...one.operations, operationOf(words.slice(1))] }
+    : { ...one, attributes: { ...one.attributes, ...pairs(words) } };
+}
 
 function withResource(before: Configuration, id: string, change: (one: Resource) => Resource): Configuration {
   const one = before.resources[id];

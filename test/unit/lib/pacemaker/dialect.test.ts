@@ -55,7 +55,9 @@ describe('the dialect', () => {
     expect(words(editor.defaults({ 'resource-stickiness': '1' }))).toBe(defaults);
     expect(words(editor.withPromoted('pgvip', 'c'))).toBe(`constraint colocation add pgvip with ${role} c INFINITY`);
     const monitor = { name: 'monitor', interval: '3s', role: 'Promoted' };
-    expect(words(editor.addOperation('p', monitor))).toBe(`resource op add p monitor interval=3s role=${role}`);
+    expect(words(editor.addOperation({ id: 'p', agent: 'ocf:custom:cfpgsql' }, monitor))).toBe(
+      `resource op add p monitor interval=3s role=${role}`,
+    );
   });
 
   it.each([
