@@ -12,6 +12,11 @@ function readRules(node: NodeView | undefined, { measurements }: Facts): ServerF
   return reading && 'value' in reading ? reading.value.rules : undefined;
 }
 
+/** Returns the remedy for two nodes whose rules for clients differ. */
+export function adviseSameRules(primary: string, standby: string): string {
+  return `give pg_hba.conf the same rules on ${primary} and ${standby}, then select pg_reload_conf(), on each node`;
+}
+
 export function findRulesMissingOnPrimary(view: View, facts: Facts): readonly Warning[] {
   const primary = findPrimaryNode(view);
   const own = readRules(primary, facts)?.map(([, digest]) => digest);
@@ -21,8 +26,7 @@ export function findRulesMissingOnPrimary(view: View, facts: Facts): readonly Wa
     const [line] = readRules(other, facts)?.find(([, digest]) => !own.includes(digest)) ?? [];
     if (line === undefined) return [];
     const says = `pg_hba.conf on ${node} lacks line ${line} of that file on ${other.name}, which is a rule for clients`;
-    const todo = `give pg_hba.conf the same rules on ${node} and ${other.name}, then select pg_reload_conf(), on each node`;
-    return { code: 'PRIMARY_UNFIT', node, says, todo };
+    return { code: 'PRIMARY_UNFIT', node, says, todo: adviseSameRules(node, other.name) };
   });
 }
 

@@ -11,6 +11,7 @@ import { judgeTopic, readTopic, type Topic } from '../../measurements/topic.ts';
 import type { FactsOutsideCib } from '../../status/facts.ts';
 import { serverTopic, type Defect, type ServerFitness } from './topic.ts';
 import { findOwnServerProblems } from '../../status/advice/server-problems.ts';
+import { adviseSameRules } from './client-rules.ts';
 
 type Facts = Pick<FactsOutsideCib, 'measurements'>;
 export type Measured<T> = T & { readonly node: string };
@@ -57,14 +58,7 @@ const compareRules: Comparison<ServerFitness> = ({ node, rules, unloaded }, prim
   const reload = `select pg_reload_conf(), on ${node}`;
   if (line !== undefined) {
     const says = `no: pg_hba.conf on ${node} may refuse clients: it lacks line ${line} of that file on ${primary.node}, or has another rule before it`;
-    return [
-      {
-        code: 'SETTINGS_UNFIT',
-        node,
-        says,
-        todo: `give pg_hba.conf the same rules on ${primary.node} and ${node}, then select pg_reload_conf(), on each node`,
-      },
-    ];
+    return [{ code: 'SETTINGS_UNFIT', node, says, todo: adviseSameRules(primary.node, node) }];
   }
   const says = `unknown: the server on ${node} has not loaded its changed pg_hba.conf`;
   return unloaded ? [{ code: 'NOT_MEASURED', node, says, todo: reload }] : [];
