@@ -2,6 +2,7 @@
 // link that the other user could have created.
 import { type Stats, closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { isRootControlledPath } from './as-owner.ts';
+import { decodeLosslessly } from './lossless-text.ts';
 
 /** The result of reading a file with a size limit: the text, the fact that the file is missing, or why the read failed. */
 export type BoundedText = { readonly text: string } | { readonly missing: true } | { readonly problem: string };
@@ -107,7 +108,7 @@ function readTextUpTo(handle: number, maxBytes: number): BoundedText {
   const chunks: Buffer[] = [];
   for (let done = 0; done <= maxBytes;) {
     const chunk = readAtPosition(handle, done, Math.min(chunkBytes, maxBytes + 1 - done));
-    if (chunk.length === 0) return { text: Buffer.concat(chunks).toString('utf8') };
+    if (chunk.length === 0) return { text: decodeLosslessly(Buffer.concat(chunks)) };
     chunks.push(chunk);
     done += chunk.length;
   }

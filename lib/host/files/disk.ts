@@ -25,6 +25,7 @@ import {
 import { dirname } from 'node:path';
 import { withErrorPath } from '../system-error.ts';
 import { readBoundedText, withRegularFile } from './bounded-read.ts';
+import { encodeLosslessly } from './lossless-text.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
 
@@ -65,7 +66,7 @@ function replaceAtomically(file: string, { uid, gid }: FileOwner, fill: (handle:
 /** Replaces a file atomically. After a crash the file has either the old text or the new one. */
 export function replaceFile(file: string, content: string | Buffer, as: FileOwner & { readonly mode: number }): void {
   replaceAtomically(file, as, (handle) => {
-    writeFileSync(handle, content);
+    writeFileSync(handle, typeof content === 'string' ? encodeLosslessly(content) : content);
     return as.mode;
   });
 }
@@ -99,7 +100,7 @@ function copyBytes(source: number, target: number, size: number): void {
 
 /**
  * Changes the text of another user's file. Owner and mode do not change, and a symbolic link to the file remains a link. `change` returns
- * the new text.
+ * the new text. Bytes that are not UTF-8 stay as they are.
  */
 export function rewriteFile(file: string, change: (text: string) => string): void {
   const target = realpathSync(file);

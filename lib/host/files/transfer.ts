@@ -6,10 +6,11 @@ import { join, resolve } from 'node:path';
 import type { Argv } from '../processes/exec.ts';
 import { rootScriptArgv } from './owner-script.ts';
 import { quoted } from '../processes/shell.ts';
+import { encodeLosslessly } from './lossless-text.ts';
 
 /** Returns the SHA-256 of a text in hexadecimal. */
 export function hashText(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
+  return createHash('sha256').update(encodeLosslessly(text)).digest('hex');
 }
 
 /** Returns the size and the SHA-256 of a file. */

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { programPath, type Command, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
+import { encodeLosslessly } from '../files/lossless-text.ts';
 
 /** A command whose standard input can come from a local file, for input that is too large for memory. */
 export type CommandWithInputFile = Command & {
@@ -49,10 +50,10 @@ function selectInput({
   input,
   inputFile,
   inputHandle,
-}: CommandWithInputFile): { input: string | Readable } | { inputFile: string } {
+}: CommandWithInputFile): { input: Uint8Array | Readable } | { inputFile: string } {
   if (inputHandle !== undefined)
     return { input: createReadStream('', { fd: inputHandle, autoClose: false, start: 0 }) };
-  return inputFile === undefined ? { input: input ?? '' } : { inputFile };
+  return inputFile === undefined ? { input: encodeLosslessly(input ?? '') } : { inputFile };
 }
 
 function classifyFailure(result: { timedOut: boolean; code?: string | undefined }): NonNullable<Result['failure']> {

@@ -6,6 +6,7 @@ import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
+import { encodeLosslessly } from '../files/lossless-text.ts';
 
 /** The size limit of the output in characters. Every expected output is much smaller, and unlimited output could fill the memory. */
 const defaultMaxOutputChars = 64 * 1024 * 1024;
@@ -83,7 +84,7 @@ function runCommand(
     // A program may end without reading its input. The resulting write error is ignored, because the exit code shows whether the program
     // failed.
     child.stdin?.on('error', () => undefined);
-    child.stdin?.end(command.input);
+    child.stdin?.end(encodeLosslessly(command.input ?? ''));
     started(child);
     const end = (rest: Pick<Result, 'code' | 'failure'>) => {
       clearTimeout(timer);
