@@ -2,9 +2,9 @@
 import { basename } from 'node:path';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { isMissing, replaceFile } from '../lib/host/files/disk.ts';
-import { formatExecStart } from '../lib/host/processes/shell.ts';
 import { buildSiteReaderSandbox } from '../lib/host/unit-sandbox.ts';
 import { readSiteRecord, siteRecordDirectory, siteStatusUnitName, type SiteRecord } from '../lib/pair/site-record.ts';
+import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
 
 export const siteStatusUnitFile = `/etc/systemd/system/${siteStatusUnitName}`;
 
@@ -13,24 +13,26 @@ export const siteStatusUnitFile = `/etc/systemd/system/${siteStatusUnitName}`;
  * for asking which site holds the lease: the right to accept clients. The unit listens on no port.
  */
 export function buildSiteStatusUnit(executable: string): string {
-  return `# Written by cfha serve --install. Each call replaces this file.
-[Unit]
-Description=cfha sites status: the status of the pair for cfha serve
-After=network-online.target
-Wants=network-online.target
-
-[Service]
-ExecStart=${formatExecStart([executable, 'sites', 'status', '--record'])}
-Restart=always
-RestartSec=5
-SyslogIdentifier=cfha-site-status
-TimeoutStopSec=20
-${buildSiteReaderSandbox(basename(siteRecordDirectory))}MemoryMax=256M
-TasksMax=64
-
-[Install]
-WantedBy=multi-user.target
-`;
+  return formatUnit({
+    comment: 'Written by cfha serve --install. Each call replaces this file.',
+    Unit: {
+      Description: 'cfha sites status: the status of the pair for cfha serve',
+      After: 'network-online.target',
+      Wants: 'network-online.target',
+    },
+    Service: [
+      {
+        ExecStart: [executable, 'sites', 'status', '--record'],
+        Restart: 'always',
+        RestartSec: 5,
+        SyslogIdentifier: 'cfha-site-status',
+        TimeoutStopSec: 20,
+      },
+      buildSiteReaderSandbox(basename(siteRecordDirectory)),
+      { MemoryMax: '256M', TasksMax: 64 },
+    ],
+    Install: startAtBoot,
+  });
 }
 
 /** Writes the unit file, and returns the unit's name. */

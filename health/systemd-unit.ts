@@ -1,8 +1,8 @@
 // Builds the systemd unit of cfha serve. https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html
 import { statusRecordDirectory } from '../lib/pacemaker/status-record.ts';
-import { formatExecStart } from '../lib/host/processes/shell.ts';
 import { basename } from 'node:path';
 import { buildClusterReaderSandbox, buildUnprivilegedSandbox } from '../lib/host/unit-sandbox.ts';
+import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
 
 export const serveUnitName = 'cfha-serve.service';
 export const serveUnitFile = `/etc/systemd/system/${serveUnitName}`;
@@ -16,23 +16,20 @@ export const statusUnitFile = `/etc/systemd/system/${statusUnitName}`;
  * files or gain privileges. The endpoint also cannot read /home, /root or PostgreSQL's log.
  */
 export function buildServeUnit({ user, argv }: { user: string; argv: readonly string[] }): string {
-  return `# Written by cfha serve --install. Each call replaces this file.
-[Unit]
-Description=cfha serve: PostgreSQL's health for traffic managers
-After=network-online.target
-Wants=network-online.target
-
-[Service]
-User=${user}
-ExecStart=${formatExecStart(argv)}
-Restart=always
-RestartSec=1
-${buildUnprivilegedSandbox()}MemoryMax=256M
-TasksMax=32
-
-[Install]
-WantedBy=multi-user.target
-`;
+  return formatUnit({
+    comment: 'Written by cfha serve --install. Each call replaces this file.',
+    Unit: {
+      Description: "cfha serve: PostgreSQL's health for traffic managers",
+      After: 'network-online.target',
+      Wants: 'network-online.target',
+    },
+    Service: [
+      { User: user, ExecStart: argv, Restart: 'always', RestartSec: 1 },
+      buildUnprivilegedSandbox(),
+      { MemoryMax: '256M', TasksMax: 32 },
+    ],
+    Install: startAtBoot,
+  });
 }
 
 /**
@@ -40,21 +37,20 @@ WantedBy=multi-user.target
  * needs root. The unit listens on no port.
  */
 export function buildStatusUnit(executable: string): string {
-  return `# Written by cfha serve --install. Each call replaces this file.
-[Unit]
-Description=cfha status: the status of the region for cfha serve
-After=pacemaker.service
-
-[Service]
-ExecStart=${formatExecStart([executable, 'status', '--record'])}
-Restart=always
-RestartSec=5
-SyslogIdentifier=cfha-status
-TimeoutStopSec=10
-${buildClusterReaderSandbox(basename(statusRecordDirectory))}MemoryMax=256M
-TasksMax=64
-
-[Install]
-WantedBy=multi-user.target
-`;
+  return formatUnit({
+    comment: 'Written by cfha serve --install. Each call replaces this file.',
+    Unit: { Description: 'cfha status: the status of the region for cfha serve', After: 'pacemaker.service' },
+    Service: [
+      {
+        ExecStart: [executable, 'status', '--record'],
+        Restart: 'always',
+        RestartSec: 5,
+        SyslogIdentifier: 'cfha-status',
+        TimeoutStopSec: 10,
+      },
+      buildClusterReaderSandbox(basename(statusRecordDirectory)),
+      { MemoryMax: '256M', TasksMax: 64 },
+    ],
+    Install: startAtBoot,
+  });
 }

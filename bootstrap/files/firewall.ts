@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
 import { gateTableName } from '../../lib/host/network/nftables.ts';
+import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -251,21 +252,21 @@ check() {
 /** Returns the systemd unit that runs /etc/cfha/firewall at boot, and after a restart of the firewall's own unit. */
 export function formatFirewallUnit(program: FirewallProgram): string {
   const { unit } = firewallPrograms[program];
-  return `# Written by cfha bootstrap.
-[Unit]
-Description=Ports of the region's cluster and of PostgreSQL, for their sources only
-After=${unit} netfilter-persistent.service
-PartOf=${unit}
-Before=pcsd.service corosync.service pacemaker.service
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=/etc/cfha/firewall start
-ExecReload=/etc/cfha/firewall start
-ExecStop=/etc/cfha/firewall stop
-
-[Install]
-WantedBy=multi-user.target
-`;
+  return formatUnit({
+    comment: 'Written by cfha bootstrap.',
+    Unit: {
+      Description: "Ports of the region's cluster and of PostgreSQL, for their sources only",
+      After: `${unit} netfilter-persistent.service`,
+      PartOf: unit,
+      Before: 'pcsd.service corosync.service pacemaker.service',
+    },
+    Service: {
+      Type: 'oneshot',
+      RemainAfterExit: 'yes',
+      ExecStart: ['/etc/cfha/firewall', 'start'],
+      ExecReload: ['/etc/cfha/firewall', 'start'],
+      ExecStop: ['/etc/cfha/firewall', 'stop'],
+    },
+    Install: startAtBoot,
+  });
 }

@@ -11,6 +11,7 @@ import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
+import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../../lib/host/system-files/unit-text.ts';
 
 /**
  * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.
@@ -43,27 +44,26 @@ export const jobFilePaths = [
 ];
 
 // KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
-const formatService = (command: string, directives: string, confines = false): string => `[Unit]
-Description=cfha ${command}
-After=pacemaker.service remote-fs.target
-
-[Service]
-ExecStart=${executablePath} ${command}
-KillMode=mixed
-SuccessExitStatus=130
-${buildJobSandbox(confines)}${directives}`;
+const describeService = (command: readonly string[], directives: Directives[]) => ({
+  Unit: { Description: `cfha ${command.join(' ')}`, After: 'pacemaker.service remote-fs.target' },
+  Service: [{ ExecStart: [executablePath, ...command], KillMode: 'mixed', SuccessExitStatus: 130 }, ...directives],
+});
 
 export const jobServiceTexts = {
-  backup: formatService('backup run', 'Type=oneshot\nNice=10\n', true),
-  maintenance: formatService(
-    'maintenance --watch',
-    'Restart=always\nRestartSec=10\n\n[Install]\nWantedBy=multi-user.target\n',
-  ),
-  scan: formatService('scan --only-standby', 'Type=oneshot\n'),
+  backup: formatUnit(describeService(['backup', 'run'], [buildJobSandbox(true), { Type: 'oneshot', Nice: 10 }])),
+  maintenance: formatUnit({
+    ...describeService(['maintenance', '--watch'], [buildJobSandbox(false), { Restart: 'always', RestartSec: 10 }]),
+    Install: startAtBoot,
+  }),
+  scan: formatUnit(describeService(['scan', '--only-standby'], [buildJobSandbox(false), { Type: 'oneshot' }])),
 } as const;
 
 const formatTimer = (job: string, calendar: string): string =>
-  `[Unit]\nDescription=cfha ${job}, on the node whose role it is\n\n[Timer]\nOnCalendar=${calendar}\n\n[Install]\nWantedBy=timers.target\n`;
+  formatUnit({
+    Unit: { Description: `cfha ${job}, on the node whose role it is` },
+    Timer: { OnCalendar: calendar },
+    Install: startWithTimers,
+  });
 
 /**
  * ManageIQ's tables that need regular reindexing or vacuuming. ManageIQ's own maintenance script reindexed the first three entries of this

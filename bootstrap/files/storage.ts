@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
+import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
@@ -232,17 +233,13 @@ export function listRouteFiles({ name, routes }: Node) {
   ];
 }
 
-const routesUnitText = `[Unit]
-Description=Routes of the region's node, for example to its WAL archive
-After=network-online.target
-Wants=network-online.target
-Before=remote-fs-pre.target pacemaker.service
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=${routesScriptPath}
-
-[Install]
-WantedBy=multi-user.target
-`;
+const routesUnitText = formatUnit({
+  Unit: {
+    Description: "Routes of the region's node, for example to its WAL archive",
+    After: 'network-online.target',
+    Wants: 'network-online.target',
+    Before: 'remote-fs-pre.target pacemaker.service',
+  },
+  Service: { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [routesScriptPath] },
+  Install: startAtBoot,
+});

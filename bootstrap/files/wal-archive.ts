@@ -1,6 +1,7 @@
 // The WAL archive of a region: PostgreSQL's archive settings, and the files of `cfha wal` on the nodes. See docs/wal.md.
 import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
+import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -82,24 +83,26 @@ function formatWalConf(directory: string, keepDays: number, { data }: NodeLayout
   return `directory = ${directory}\nkeepDays = ${String(keepDays)}\ndata = ${data}\n`;
 }
 
-export const formatPruneService = (directory: string): string => `[Unit]
-Description=cfha wal prune: remove WAL that no server needs from the archive
+export const formatPruneService = (directory: string): string =>
+  formatUnit({
+    Unit: { Description: 'cfha wal prune: remove WAL that no server needs from the archive' },
+    Service: [
+      {
+        Type: 'oneshot',
+        User: 'postgres',
+        ExecStart: [executablePath, 'wal', 'prune'],
+        TimeoutStartSec: '30min',
+        Nice: 10,
+      },
+      buildUnprivilegedSandbox({ writes: [directory] }),
+    ],
+  });
 
-[Service]
-Type=oneshot
-User=postgres
-ExecStart=${executablePath} wal prune
-TimeoutStartSec=30min
-Nice=10
-${buildUnprivilegedSandbox({ writes: [directory] })}`;
-
-const pruneTimerText = `[Unit]
-Description=cfha wal prune, every hour on every node: the primary removes WAL, a standby records the WAL that it needs
-
-[Timer]
-OnCalendar=hourly
-RandomizedDelaySec=5min
-
-[Install]
-WantedBy=timers.target
-`;
+const pruneTimerText = formatUnit({
+  Unit: {
+    Description:
+      'cfha wal prune, every hour on every node: the primary removes WAL, a standby records the WAL that it needs',
+  },
+  Timer: { OnCalendar: 'hourly', RandomizedDelaySec: '5min' },
+  Install: startWithTimers,
+});

@@ -5,6 +5,7 @@ import { defaultStorageLimitSeconds, watcherName } from '../../meta/watcher.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
+import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 
 type WatcherSettings = Pick<RegionSpec['cluster'], 'failover'> & {
   readonly resource: string;
@@ -29,21 +30,19 @@ export function formatWatcherService(
     ...(failover === 'safe' ? ['--report-only'] : []),
     ...(powerOn ? ['--power-on'] : []),
   ];
-  return `# cfha ${executableHash}
-[Unit]
-Description=cfha watcher, which starts a failover without waiting for a monitor
-After=pacemaker.service
-StartLimitIntervalSec=0
-
-[Service]
-ExecStart=${executablePath} watcher ${options.join(' ')}
-${withdrawalDirective}
-Restart=always
-RestartSec=3
-TimeoutStopSec=5
-SuccessExitStatus=130
-${buildWatcherSandbox(watcherName)}
-[Install]
-WantedBy=multi-user.target
-`;
+  return formatUnit({
+    comment: `cfha ${executableHash}`,
+    Unit: {
+      Description: 'cfha watcher, which starts a failover without waiting for a monitor',
+      After: 'pacemaker.service',
+      StartLimitIntervalSec: 0,
+    },
+    Service: [
+      { ExecStart: [executablePath, 'watcher', ...options] },
+      withdrawalDirective,
+      { Restart: 'always', RestartSec: 3, TimeoutStopSec: 5, SuccessExitStatus: 130 },
+      buildWatcherSandbox(watcherName),
+    ],
+    Install: startAtBoot,
+  });
 }

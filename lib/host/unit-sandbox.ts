@@ -1,6 +1,7 @@
 // Builds the sandbox of cfha's systemd units: directives that restrict what a service may do.
 // https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html
 // PostgreSQL never runs inside such a sandbox, because cfha's services start it in its own unit, with `systemctl start`.
+import { formatDirectives } from './system-files/unit-text.ts';
 
 const commonDirectives = [
   'NoNewPrivileges=yes',
@@ -48,7 +49,7 @@ export function buildUnprivilegedSandbox({
     'CapabilityBoundingSet=',
     'ProtectSystem=strict',
     'PrivateMounts=yes',
-    ...writes.map((directory) => `ReadWritePaths=-${directory}`),
+    ...writes.map((directory) => formatDirectives({ ReadWritePaths: [`-${directory}`] })),
     `ProtectHome=${readsHome ? 'read-only' : 'yes'}`,
     ...(isIsolated ? ['PrivateTmp=yes', 'ProtectProc=invisible', 'ProcSubset=pid'] : []),
     ...commonDirectives,

@@ -13,6 +13,7 @@ import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildWatcherSandbox, renewWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
+import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
 import { readRegion } from '../command-run.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
@@ -56,29 +57,31 @@ export async function runMeasurements(resource: string | undefined, { out, err }
 }
 
 /** The pgsql agent does not withdraw the measurements of a service that hangs, so systemd watches this one. */
-function formatUnit(executable: string, resource: string): string {
-  return `[Unit]
-Description=cfha measurements, which show whether a failover to this node works
-After=pacemaker.service
-StartLimitIntervalSec=0
-ConditionPathExists=!${watcherUnitFile}
-ConditionFileIsExecutable=${executable}
-
-[Service]
-ExecStart=${executable} watcher --measure-only --resource=${resource}
-${withdrawalDirective}
-Restart=always
-RestartSec=3
-# 3: the watcher has taken over. 203: cfha was removed.
-RestartPreventExitStatus=3 203
-TimeoutStopSec=5
-SuccessExitStatus=3 130
-WatchdogSec=30
-NotifyAccess=all
-${buildWatcherSandbox(measurerName)}
-[Install]
-WantedBy=multi-user.target
-`;
+function formatMeasurerUnit(executable: string, resource: string): string {
+  return formatUnit({
+    Unit: {
+      Description: 'cfha measurements, which show whether a failover to this node works',
+      After: 'pacemaker.service',
+      StartLimitIntervalSec: 0,
+      ConditionPathExists: `!${watcherUnitFile}`,
+      ConditionFileIsExecutable: executable,
+    },
+    Service: [
+      { ExecStart: [executable, 'watcher', '--measure-only', `--resource=${resource}`] },
+      withdrawalDirective,
+      { Restart: 'always', RestartSec: 3 },
+      '# 3: the watcher has taken over. 203: cfha was removed.',
+      {
+        RestartPreventExitStatus: '3 203',
+        TimeoutStopSec: 5,
+        SuccessExitStatus: '3 130',
+        WatchdogSec: 30,
+        NotifyAccess: 'all',
+      },
+      buildWatcherSandbox(measurerName),
+    ],
+    Install: startAtBoot,
+  });
 }
 
 async function writeUnit(resource: string | undefined, exec: Exec): Promise<void> {
@@ -86,7 +89,7 @@ async function writeUnit(resource: string | undefined, exec: Exec): Promise<void
   if (!/^[\w/.+-]+$/.test(executable) || !isRootControlledFile(executable))
     throw new OperationalError(`a service of root must not run ${executable}; install the package of cfha first`);
   const view = await readRegion(exec, resource);
-  replaceFile(unitFilePath(`${measurerName}.service`), formatUnit(executable, view.resource), unitOwner);
+  replaceFile(unitFilePath(`${measurerName}.service`), formatMeasurerUnit(executable, view.resource), unitOwner);
 }
 
 /** An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept. */

@@ -1,10 +1,10 @@
 // cfha switchover --at and --cancel. A systemd timer on this node begins the switchover, and a record in the CIB makes the schedule visible
 // on all nodes.
 import type { Argv } from '../../lib/host/processes/exec.ts';
-import { formatExecStart } from '../../lib/host/processes/shell.ts';
 import { deleteScheduleArgv, recordScheduleArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
 import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
@@ -149,25 +149,15 @@ export function findDueSchedule(
  */
 function createTimerArgv(resource: string, at: number, program: string): Argv {
   const argv = [program, 'switchover', '--resource', resource, '--scheduled', String(at)];
-  const service = `[Unit]
-Description=A scheduled switchover of PostgreSQL
-After=pacemaker.service
-
-[Service]
-Type=oneshot
-ExecStart=${formatExecStart(argv)}
-`;
-  const timer = `[Unit]
-Description=The time of a scheduled switchover of PostgreSQL
-
-[Timer]
-OnCalendar=${formatCibTime(at).replace('Z', ' UTC')}
-AccuracySec=1s
-Persistent=true
-
-[Install]
-WantedBy=timers.target
-`;
+  const service = formatUnit({
+    Unit: { Description: 'A scheduled switchover of PostgreSQL', After: 'pacemaker.service' },
+    Service: { Type: 'oneshot', ExecStart: argv },
+  });
+  const timer = formatUnit({
+    Unit: { Description: 'The time of a scheduled switchover of PostgreSQL' },
+    Timer: { OnCalendar: formatCibTime(at).replace('Z', ' UTC'), AccuracySec: '1s', Persistent: 'true' },
+    Install: startWithTimers,
+  });
   const script = `printf %s "$1" >${unitFolder}/${unitName}.service
 printf %s "$2" >${unitFolder}/${unitName}.timer
 systemctl daemon-reload

@@ -7,6 +7,7 @@ import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Node, RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
+import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { parsePairSpec } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
 import { configFile, siteNames } from '../config/site-name.ts';
@@ -100,29 +101,28 @@ function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext)
 
 /** Returns PostgreSQL's systemd unit, which is based on the example in https://www.postgresql.org/docs/current/server-start.html */
 function buildServiceFile({ bindir, data }: NodeLayout): WantedFile {
-  const content = `# Written by cfha sites bootstrap.
-[Unit]
-Description=PostgreSQL of this site
-After=network.target remote-fs.target
-RequiresMountsFor=${data}
-
-[Service]
-Type=notify
-User=postgres
-ExecStart=${bindir}/postgres -D ${data}
-ExecReload=/bin/kill -HUP $MAINPID
-KillMode=mixed
-KillSignal=SIGINT
-# Crash recovery can take any time.
-TimeoutStartSec=infinity
-TimeoutStopSec=1h
-# Without memory, the kernel kills a backend and not the postmaster.
-OOMScoreAdjust=-900
-OOMPolicy=continue
-Environment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj
-
-[Install]
-WantedBy=multi-user.target
-`;
+  const content = formatUnit({
+    comment: 'Written by cfha sites bootstrap.',
+    Unit: {
+      Description: 'PostgreSQL of this site',
+      After: 'network.target remote-fs.target',
+      RequiresMountsFor: [data],
+    },
+    Service: [
+      {
+        Type: 'notify',
+        User: 'postgres',
+        ExecStart: [`${bindir}/postgres`, '-D', data],
+        ExecReload: '/bin/kill -HUP $MAINPID',
+        KillMode: 'mixed',
+        KillSignal: 'SIGINT',
+      },
+      '# Crash recovery can take any time.',
+      { TimeoutStartSec: 'infinity', TimeoutStopSec: '1h' },
+      '# Without memory, the kernel kills a backend and not the postmaster.',
+      { OOMScoreAdjust: -900, OOMPolicy: 'continue', Environment: 'PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj' },
+    ],
+    Install: startAtBoot,
+  });
   return { ...buildRootFile(`/etc/systemd/system/${serviceUnit}`, content, 'the unit of PostgreSQL'), mode: '0644' };
 }

@@ -1,6 +1,8 @@
 // The files that `cfha sites install` writes on a host: systemd units, a cron table and a logrotate configuration. The units call
 // `cfha global`, the former name of `cfha sites`, so that they also work after a downgrade.
 import { buildSiteManagerSandbox, buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
+import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../../lib/host/system-files/unit-text.ts';
 import type { SiteName } from '../config/site-name.ts';
 import { stateFolder, witnessFile } from '../paths.ts';
 
@@ -43,40 +45,41 @@ export const gateUnitName = 'cfha-global-gate.service';
 const buildGateUnit = ({ cfha, service }: HostFileOptions): HostFile =>
   buildUnitFile(
     gateUnitName,
-    `[Unit]
-Description=The gate before PostgreSQL's port, closed
-Wants=network-pre.target
-Before=network-pre.target ${service}.service
-After=nftables.service firewalld.service iptables.service netfilter-persistent.service
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=${cfha} global gate make
-${buildSiteManagerSandbox()}
-[Install]
-WantedBy=multi-user.target
-RequiredBy=${service}.service
-`,
+    formatUnit({
+      Unit: {
+        Description: "The gate before PostgreSQL's port, closed",
+        Wants: 'network-pre.target',
+        Before: `network-pre.target ${service}.service`,
+        After: 'nftables.service firewalld.service iptables.service netfilter-persistent.service',
+      },
+      Service: [
+        { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [cfha, 'global', 'gate', 'make'] },
+        buildSiteManagerSandbox(),
+      ],
+      Install: { WantedBy: 'multi-user.target', RequiredBy: `${service}.service` },
+    }),
   );
 
-type ServiceUnitOptions = Readonly<{ what: string; command: string; sandbox: string; after?: string; more?: string }>;
+type ServiceUnitOptions = Readonly<{
+  what: string;
+  command: readonly string[];
+  sandbox: string;
+  after?: string;
+  more?: Directives[];
+}>;
 
-const formatServiceUnit = ({ what, command, sandbox, after = '', more = '' }: ServiceUnitOptions): string => `[Unit]
-Description=${what}
-Wants=network-online.target
-After=network-online.target${after}
-
-[Service]
-ExecStart=${command}
-Restart=always
-RestartSec=1
-# A server that a job has started survives the end of the unit.
-KillMode=process
-${sandbox}${more}
-[Install]
-WantedBy=multi-user.target
-`;
+const formatServiceUnit = ({ what, command, sandbox, after = '', more = [] }: ServiceUnitOptions): string =>
+  formatUnit({
+    Unit: { Description: what, Wants: 'network-online.target', After: `network-online.target${after}` },
+    Service: [
+      { ExecStart: command, Restart: 'always', RestartSec: 1 },
+      '# A server that a job has started survives the end of the unit.',
+      { KillMode: 'process' },
+      sandbox,
+      ...more,
+    ],
+    Install: startAtBoot,
+  });
 
 export const watchUnitName = 'cfha-global-watch.service';
 const voterUnitName = 'cfha-global-keeper.service';
@@ -87,7 +90,7 @@ const buildVoterUnit = ({ cfha }: HostFileOptions): HostFile =>
     voterUnitName,
     formatServiceUnit({
       what: 'A witness of the pair of sites',
-      command: `${cfha} global keeper`,
+      command: [cfha, 'global', 'keeper'],
       // The voter saves its last vote in `stateFolder`.
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], readsHome: true, isIsolated: true }),
     }),
@@ -102,32 +105,35 @@ export const buildWitnessUnit = (cfha: string, addresses: readonly string[]): Ho
     voterUnitName,
     formatServiceUnit({
       what: 'A witness of the pair of sites',
-      command: `${cfha} sites witness run`,
+      command: [cfha, 'sites', 'witness', 'run'],
       sandbox: buildUnprivilegedSandbox({ writes: [stateFolder], isIsolated: true }),
-      more: `# The voter runs as root without capabilities, so root's files and systemd's sockets must be out of its reach.
-TemporaryFileSystem=/etc:ro
-BindReadOnlyPaths=${witnessFile}
-RestrictAddressFamilies=~AF_UNIX
-IPAddressDeny=any
-IPAddressAllow=${addresses.join(' ')}
-MemoryMax=256M
-TasksMax=64
-`,
+      more: [
+        "# The voter runs as root without capabilities, so root's files and systemd's sockets must be out of its reach.",
+        {
+          TemporaryFileSystem: '/etc:ro',
+          BindReadOnlyPaths: witnessFile,
+          RestrictAddressFamilies: '~AF_UNIX',
+          IPAddressDeny: 'any',
+          IPAddressAllow: addresses,
+          MemoryMax: '256M',
+          TasksMax: 64,
+        },
+      ],
     }),
   );
 
 /** The watchdog settings for the unit of `cfha sites watch`. That service notifies the systemd watchdog every 15 s. */
-const watchdogLines = `# systemd restarts a watch that hangs, or that is stopped by a signal.
-WatchdogSec=60
-NotifyAccess=all
-`;
+const watchdogLines: Directives[] = [
+  '# systemd restarts a watch that hangs, or that is stopped by a signal.',
+  { WatchdogSec: 60, NotifyAccess: 'all' },
+];
 
 const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
   buildUnitFile(
     watchUnitName,
     formatServiceUnit({
       what: 'The pair of sites: watches both',
-      command: `${cfha} global watch`,
+      command: [cfha, 'global', 'watch'],
       sandbox: buildSiteManagerSandbox(),
       after: ' cfha-global-gate.service',
       more: watchdogLines,
@@ -137,20 +143,20 @@ const buildWatchUnit = ({ cfha }: HostFileOptions): HostFile =>
 const buildBootJobUnit = ({ cfha, service }: HostFileOptions, job: 'check-start' | 'check-access'): HostFile =>
   buildUnitFile(
     `cfha-global-${job}.service`,
-    `[Unit]
-Description=The pair of sites: ${job} at boot
-Wants=network-online.target
-After=network-online.target remote-fs.target cfha-global-gate.service cfha-global-keeper.service${job === 'check-access' ? ` ${service}.service` : ''}
-
-[Service]
-Type=oneshot
-ExecStart=${cfha} global ${job}
-# 1: the job had nothing to do here.
-SuccessExitStatus=1
-${buildSiteManagerSandbox()}
-[Install]
-WantedBy=multi-user.target
-`,
+    formatUnit({
+      Unit: {
+        Description: `The pair of sites: ${job} at boot`,
+        Wants: 'network-online.target',
+        After: `network-online.target remote-fs.target cfha-global-gate.service cfha-global-keeper.service${job === 'check-access' ? ` ${service}.service` : ''}`,
+      },
+      Service: [
+        { Type: 'oneshot', ExecStart: [cfha, 'global', job] },
+        '# 1: the job had nothing to do here.',
+        { SuccessExitStatus: 1 },
+        buildSiteManagerSandbox(),
+      ],
+      Install: startAtBoot,
+    }),
   );
 
 export const pruneUnitName = 'cfha-global-prune.service';
@@ -158,11 +164,23 @@ export const pruneUnitName = 'cfha-global-prune.service';
 const buildPruneUnits = ({ cfha }: HostFileOptions): readonly HostFile[] => [
   {
     path: `/etc/systemd/system/${pruneUnitName}`,
-    text: `${generatedFileHeader}[Unit]\nDescription=Old files of the WAL archive\n\n[Service]\nType=oneshot\nExecStart=${cfha} global prune\nTimeoutStartSec=30min\n${buildSiteManagerSandbox()}`,
+    text:
+      generatedFileHeader +
+      formatUnit({
+        Unit: { Description: 'Old files of the WAL archive' },
+        Service: [
+          { Type: 'oneshot', ExecStart: [cfha, 'global', 'prune'], TimeoutStartSec: '30min' },
+          buildSiteManagerSandbox(),
+        ],
+      }),
   },
   buildUnitFile(
     'cfha-global-prune.timer',
-    '[Unit]\nDescription=Old files of the WAL archive, hourly\n\n[Timer]\nOnCalendar=hourly\nPersistent=true\n\n[Install]\nWantedBy=timers.target\n',
+    formatUnit({
+      Unit: { Description: 'Old files of the WAL archive, hourly' },
+      Timer: { OnCalendar: 'hourly', Persistent: 'true' },
+      Install: startWithTimers,
+    }),
   ),
 ];
 
@@ -182,10 +200,13 @@ const logrotateFile: HostFile = {
 
 export const cronFile = '/etc/cron.d/cfha-global';
 
+/** cron ends a command at a `%` without a backslash, and gives the command to a shell. crontab(5) */
+const quoteCronWord = (word: string): string => quoted(word).replaceAll('%', '\\%');
+
 const buildCronFile = ({ cfha }: HostFileOptions): HostFile => ({
   path: cronFile,
   // shellcheck disable=all -- a file of cron
-  text: `${generatedFileHeader}* * * * * root ${cfha} global check-promote >/dev/null 2>&1\n`,
+  text: `${generatedFileHeader}* * * * * root ${quoteCronWord(cfha)} global check-promote >/dev/null 2>&1\n`,
 });
 
 const usesCronForPromotionCheck = ({ host, cron: wanted }: HostFileOptions): boolean => wanted && host === 'second';

@@ -18,11 +18,6 @@ export function formatAssignments(variables: Readonly<Record<string, string>>): 
     .join('');
 }
 
-/** Returns the value of `ExecStart=` in a systemd unit. `%` and `$` are doubled, because systemd would expand them. systemd.service(5). */
-export function formatExecStart(argv: readonly string[]): string {
-  return formatCommandLine(argv).replaceAll('%', '%%').replaceAll('$', '$$$$');
-}
-
 /**
  * Returns the command line with env(1) in front, which sets the command's environment variables. ssh cannot pass the variables in another
  * way.

@@ -4,14 +4,14 @@ import { fenceDirectoryDropInPath } from '../../../inventory/paths.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
 import type { Goal } from '../../goal.ts';
 import { isFileUpToDate, listNodeNames, writeFileCommand } from '../nodes.ts';
+import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 
 // PostgreSQL inherits Pacemaker's environment, so TMPDIR would also move the files of its archive_command. TEMP is read by Python, which
 // falls back to /tmp if it cannot write there.
-const content = `# Written by cfha: fence agents keep their temporary files in memory.
-[Service]
-RuntimeDirectory=cfha-fence-agents
-Environment=TEMP=/run/cfha-fence-agents
-`;
+const content = formatUnit({
+  comment: 'Written by cfha: fence agents keep their temporary files in memory.',
+  Service: { RuntimeDirectory: 'cfha-fence-agents', Environment: 'TEMP=/run/cfha-fence-agents' },
+});
 
 export function buildFenceDirectoryGoal(context: RegionContext): Goal {
   const description = 'the temporary directory of fence agents';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from '@jest/globals';
-import { formatCommandLine, formatExecStart } from '../../../../../lib/host/processes/shell.ts';
+import { formatCommandLine } from '../../../../../lib/host/processes/shell.ts';
 
 const words = ['a b', "it's", '$HOME', '100%', '%n', '`id`', '', 'plain'];
 
@@ -8,6 +8,3 @@ it('writes words that a shell reads as these arguments', () => {
   const printed = execFileSync('sh', ['-c', `printf '%s\\n' ${formatCommandLine(words)}`], { encoding: 'utf8' });
   expect(printed).toBe(`${words.join('\n')}\n`);
 });
-
-it('writes words that systemd reads as these arguments: % and $ are doubled', () =>
-  expect(formatExecStart(['/opt/50%/cfha', '$x'])).toBe("/opt/50%%/cfha '$$x'"));
