@@ -1,6 +1,6 @@
 // Formats a backup for the output of `cfha backup`.
-import { formatSize } from '../lib/host/size-text.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../lib/units/size.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
 import { formatTime, isInTimelineHistory, type Lineage } from './rules/target.ts';
 

@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { formatSize } from '../lib/host/size-text.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { findLostRelations } from '../lib/jobs/lost-files/relations.ts';
 import { locateProgram } from '../lib/jobs/programs.ts';
 import { listConnectionOptions } from '../lib/jobs/server.ts';
 import { formatLsn } from '../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../lib/units/size.ts';
 import { formatEndTime } from './backup-text.ts';
 import { expectSeparateDestination } from './destination.ts';
 import { examineDatabases } from './recovery/databases.ts';

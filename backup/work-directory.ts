@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { replaceFile } from '../lib/host/files/disk.ts';
 import { getOwnIdentity } from '../lib/host/identity.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { formatSize } from '../lib/host/size-text.ts';
+import { formatSize } from '../lib/units/size.ts';
 
 /** Removes a file, a link or a directory with its content. Follows no link. */
 export const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true, maxRetries: 20 });

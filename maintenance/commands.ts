@@ -3,10 +3,10 @@
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { formatSize } from '../lib/host/size-text.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
 import { maintenanceSchema } from '../lib/jobs/settings.ts';
+import { formatSize } from '../lib/units/size.ts';
 import { dropLeftoverIndexes } from './index-records.ts';
 import { createLoadMeter, isBlockingClient } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';

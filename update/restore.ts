@@ -2,10 +2,10 @@
 // keep working. Only then is the region stopped.
 import * as z from 'zod';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
-import { formatSize } from '../lib/host/size-text.ts';
 import { parseJson } from '../lib/json.ts';
 import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
 import { volumeFunctions } from '../lib/postgres/data/volumes.ts';
+import { formatSize } from '../lib/units/size.ts';
 import { listStartAndCloneSteps } from './cluster-steps.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import { listNodes, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';

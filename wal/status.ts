@@ -1,6 +1,6 @@
 // Builds the report of `cfha wal status`: range, gaps and growth of the WAL archive. The functions do no I/O.
-import { formatSize } from '../lib/host/size-text.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
+import { formatSize } from '../lib/units/size.ts';
 import { isSegmentFile, type ArchiveListing, type WalFile } from './archive-contents/listing.ts';
 import {
   findGaps,

@@ -258,12 +258,6 @@ export function parseSize(size: string): number {
   return Number.parseInt(size, 10) * sizeUnits[size.slice(-2) as keyof typeof sizeUnits];
 }
 
-/** Returns a number of bytes as text with a unit, such as `16 MB`. */
-export function formatSize(bytes: number): string {
-  const unit = bytes < sizeUnits.GB ? 'MB' : bytes < sizeUnits.TB ? 'GB' : 'TB';
-  return `${(bytes / sizeUnits[unit]).toFixed(1).replace(/\.0$/, '')} ${unit}`;
-}
-
 /** Returns the resource agent's parameters that the region file sets, under `agent.parameters` or its former name `postgres.parameters`. */
 export function listAgentParameters({ agent: { parameters }, postgres }: RegionSpec): Readonly<Record<string, string>> {
   return { ...postgres.parameters, ...parameters };

@@ -1,8 +1,9 @@
 // Findings about the backups that a new region is restored from, and about an archive that belongs to another database.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import type { RegionContext } from '../context.ts';
 import type { Message } from '../messages/messages.ts';
-import { formatSize, type RegionSpec } from '../region-file/schema.ts';
+import { type RegionSpec } from '../region-file/schema.ts';
 import { describePlace, isWrittenByRegion, type BackupPlace, type BackupSource } from './backup-source.ts';
 import type { PlaceFacts } from './inspection.ts';
 

@@ -1,7 +1,7 @@
 // Reports the progress of logical replication's initial table copies, for all regions, until every table is ready and receives changes.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { withSession } from '../look/connections.ts';
 import { readCopyFacts } from '../look/copy-facts.ts';

@@ -1,7 +1,7 @@
 // Formats the page of `cfha feed status --html`: each region's status, and a chart of the WAL that the global database has not confirmed
 // (the backlog). The chart also marks promotions.
-import { formatSize } from '../../lib/host/size-text.ts';
 import { escapeMarkup, formatElement } from '../../lib/markup.ts';
+import { formatSize, kilobyte, megabyte } from '../../lib/units/size.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';
 import type { FeedStatus } from '../rules/stream.ts';
 import { formatSamplesElement, type BacklogSample } from './samples.ts';
@@ -37,12 +37,12 @@ type Scales = { readonly x: (atMs: number) => number; readonly y: (bytes: number
 function formatChart(samples: readonly BacklogSample[]): string {
   const [fromMs, untilMs] = [samples[0]?.atMs ?? 0, samples.at(-1)?.atMs ?? 0];
   // The axis is logarithmic: a backlog of kilobytes and one of gigabytes must both be visible.
-  const thousands = Math.ceil(Math.log10(Math.max(1e6, ...samples.map(({ bytes = 0 }) => bytes))) / 3);
+  const units = Math.ceil(Math.log2(Math.max(megabyte, ...samples.map(({ bytes = 0 }) => bytes))) / 10);
   const scales: Scales = {
     x: (atMs) => Math.round(plot.left + (plot.width * (atMs - fromMs)) / Math.max(1, untilMs - fromMs)),
-    y: (bytes) => Math.round(bottom - (plot.height * Math.log10(bytes + 1)) / (3 * thousands)),
+    y: (bytes) => Math.round(bottom - (plot.height * Math.log2(bytes + 1)) / (10 * units)),
   };
-  const grid = Array.from({ length: thousands + 1 }, (_, n) => formatGridLine(n === 0 ? 0 : 1000 ** n, scales));
+  const grid = Array.from({ length: units + 1 }, (_, n) => formatGridLine(n === 0 ? 0 : kilobyte ** n, scales));
   return formatElement(
     'svg',
     { viewBox: `0 0 ${plot.left + plot.width + 30} ${bottom + 26}`, role: 'img', 'aria-label': 'backlog over time' },

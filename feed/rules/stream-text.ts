@@ -1,5 +1,5 @@
 // Formats the status of feeds for administrators and for logs.
-import { formatSize } from '../../lib/host/size-text.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import type { FeedStatus } from './stream.ts';
 
 export function formatFeedStatus(feed: FeedStatus): string {

@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { monotonicMs } from '../host/clock.ts';
 import { OperationalError, type Argv, type Result } from '../host/processes/exec.ts';
 import { runTiedToProcess } from '../host/processes/spawn.ts';
-import { formatSize } from '../host/size-text.ts';
 import { parseCopyProgress } from '../postgres/data/base-backup.ts';
+import { formatSize } from '../units/size.ts';
 import type { Job } from './job.ts';
 import { cleanOutputEnd } from '../host/foreign-text.ts';
 

@@ -1,7 +1,7 @@
 // The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task (one
 // VACUUM or REINDEX) starts and while it runs.
-import { formatSize } from '../../lib/host/size-text.ts';
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { warningLimits } from '../../meta/status-problems.ts';
 
 export type RegionLoad = {

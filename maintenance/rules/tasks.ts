@@ -1,6 +1,6 @@
 // Chooses the indexes to rebuild and the tables to vacuum, by their measured bloat.
-import { formatSize } from '../../lib/host/size-text.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { formatSize } from '../../lib/units/size.ts';
 
 export type Relation = {
   readonly database: string;

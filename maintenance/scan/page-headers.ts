@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { readByteRange, withRegularFile } from '../../lib/host/files/bounded-read.ts';
 import { isMissing } from '../../lib/host/files/disk.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { queryServer } from '../../lib/jobs/server.ts';
 import { readText, requireRow } from '../../lib/postgres/client/row.ts';
 import { readStorage } from '../../lib/postgres/data/layout.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { describeDamagedFiles, type ScanResult } from './pages.ts';
 
 const pageBytes = 8192;

@@ -1,11 +1,11 @@
 // Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds and the privileges
 // that it needs. Pure.
+import { formatSize } from '../../lib/units/size.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isUnknown, readAnswer, readCause } from '../status/answer.ts';
-import { formatBytes } from '../status/rejoin-progress.ts';
 import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
 import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
@@ -187,7 +187,7 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
   const { state, says } = judgeMissingLags(standbys, facts);
   return createMeasurement(
     state,
-    `${says}${worst.node} is ${formatBytes(worst.bytes)} behind`,
+    `${says}${worst.node} is ${formatSize(worst.bytes)} behind`,
     { name: 'lag', value: worst.bytes, unit: 'B' },
     ...each,
   );

@@ -3,10 +3,10 @@ import * as z from 'zod';
 import { findPrimaryNode, getAttribute, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import { judgeTopic, type Measurements, type Topic } from '../measurements/topic.ts';
 import { adviseWait } from '../status/advice/wait.ts';
-import { formatBytes } from '../status/rejoin-progress.ts';
 
 /** The longest replay with which a failover counts as working. */
 export const maxReplaySeconds = 30;
@@ -84,10 +84,10 @@ export function findSlowReplays(view: View, { measurements, backlogs }: BacklogF
 
 export function describeBacklog(node: string, backlog: Backlog | undefined): readonly Problem[] {
   if (backlog === undefined || backlog.replay === 'in time') return [];
-  const has = `${node} has a backlog of ${formatBytes(backlog.bytes)} of WAL to replay`;
+  const has = `${node} has a backlog of ${formatSize(backlog.bytes)} of WAL to replay`;
   const takes =
     'bytesPerSecond' in backlog
-      ? `${has}, which takes about ${Math.ceil(backlog.bytes / backlog.bytesPerSecond)} s at ${formatBytes(backlog.bytesPerSecond)}/s (limit: ${maxReplaySeconds} s)`
+      ? `${has}, which takes about ${Math.ceil(backlog.bytes / backlog.bytesPerSecond)} s at ${formatSize(backlog.bytesPerSecond)}/s (limit: ${maxReplaySeconds} s)`
       : has;
   const relieve = `reduce the writes on the primary, or give ${node} faster storage`;
   const texts = {

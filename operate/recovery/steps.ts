@@ -1,8 +1,8 @@
 // Describes the long recoveries that the agents have recorded. Pure.
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { parseRecoveryRecord, recoveryPhases, type RecoveryRecord } from '../../meta/recovery-record.ts';
 import { adviseWait } from '../status/advice/wait.ts';
-import { formatBytes } from '../status/rejoin-progress.ts';
 
 type RecoveryStep = { readonly node: string; readonly says: string; readonly todo: string };
 
@@ -49,13 +49,13 @@ function isFollowed({ maintenance }: View, { online, failing, role, pendingOpera
 }
 
 function describeWalLeft({ phase, bytesLeft }: RecoveryRecord): readonly string[] {
-  return phase === 'replay' && bytesLeft > 0 ? [`${formatBytes(bytesLeft)} left`] : [];
+  return phase === 'replay' && bytesLeft > 0 ? [`${formatSize(bytesLeft)} left`] : [];
 }
 
 function estimateEnd({ phase, bytesLeft, totalBytes, since, at }: RecoveryRecord): readonly string[] {
   if (phase !== 'replay' || totalBytes <= bytesLeft || at <= since) return ['no estimate yet'];
   const bytesPerSecond = Math.ceil((totalBytes - bytesLeft) / (at - since));
-  return [`about ${Math.ceil(bytesLeft / bytesPerSecond)} s at ${formatBytes(bytesPerSecond)}/s`];
+  return [`about ${Math.ceil(bytesLeft / bytesPerSecond)} s at ${formatSize(bytesPerSecond)}/s`];
 }
 
 export function listRecoveries(view: View, now: Date): readonly RecoveryStep[] {

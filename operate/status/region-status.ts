@@ -1,11 +1,12 @@
 // The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
+import { formatSize } from '../../lib/units/size.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import { completeExitReasons } from '../readiness/last-failure.ts';
 import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
-import { formatBytes, listRejoins, type RejoinProgress } from './rejoin-progress.ts';
+import { listRejoins, type RejoinProgress } from './rejoin-progress.ts';
 import { describePause, describeScheduledSwitchover } from './pause-text.ts';
 import { findFailoverProblems, findWarnings } from './findings.ts';
 import {
@@ -93,7 +94,7 @@ export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatu
 /** Returns the name and the backlog of each logical replication slot. */
 function describeLogicalSlots({ state }: FactsOutsideCib): readonly string[] {
   return (state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
-    backlogBytes === null ? [] : `${name}, backlog ${formatBytes(backlogBytes)}`,
+    backlogBytes === null ? [] : `${name}, backlog ${formatSize(backlogBytes)}`,
   );
 }
 
@@ -141,7 +142,7 @@ function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
 function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | undefined {
   const [best] = lags.toSorted((a, b) => a.bytes - b.bytes);
   if (best === undefined) return undefined;
-  const bytes = `${formatBytes(best.bytes)} that ${best.node} does not have on disk yet`;
+  const bytes = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
   if (best.seconds !== undefined) return `${bytes} (${best.seconds.toFixed(2)} s)`;
   return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }

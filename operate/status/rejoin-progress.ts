@@ -1,5 +1,6 @@
 // Reads the progress of each rejoin from the node attribute that the agent's background job writes.
 import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { formatSize } from '../../lib/units/size.ts';
 
 export type RejoinProgress = {
   readonly node: string;
@@ -39,10 +40,5 @@ export function formatRejoinProgress({
 }: RejoinProgress): string {
   if (totalBytes === 0) return `${way} has started`;
   const left = secondsLeft === undefined ? '' : `, about ${secondsLeft} s left`;
-  return `${way}, ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}, ${formatBytes(bytesPerSecond)}/s${left}`;
-}
-
-export function formatBytes(count: number): string {
-  if (count < 10_240) return `${count} bytes`;
-  return count < 10_485_760 ? `${Math.round(count / 1024)} kB` : `${Math.round(count / 1_048_576)} MB`;
+  return `${way}, ${formatSize(doneBytes)} of ${formatSize(totalBytes)}, ${formatSize(bytesPerSecond)}/s${left}`;
 }

@@ -1,9 +1,9 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
+import { formatSize } from '../../lib/units/size.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { wrapWords } from '../../lib/host/text-box.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { readCause } from '../status/answer.ts';
-import { formatBytes } from '../status/rejoin-progress.ts';
 import { describeVerdict, type StatusObject } from '../observation/status-object.ts';
 
 export type WatchedRegion = {
@@ -117,7 +117,7 @@ function describeLoss({ loss_bytes: loss, nodes }: Pick<StatusObject, 'loss_byte
     nodes.some((node) => node.online && node.role === 'standby' && isSynchronousStatus(node.data_status ?? undefined))
   )
     return 'nothing acknowledged';
-  return loss === null ? 'unknown' : `${formatBytes(loss)} and the writes during the failure itself`;
+  return loss === null ? 'unknown' : `${formatSize(loss)} and the writes during the failure itself`;
 }
 
 type Writability = Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'address'>;
@@ -133,7 +133,7 @@ function formatElapsedSeconds(sinceMs: number, nowMs: number): string {
 
 function formatNode(node: StatusObject['nodes'][number]): string {
   const role = node.online ? (node.in_standby ? 'in standby' : (node.role ?? 'stopped')) : 'offline';
-  const lag = node.lag_bytes === null ? '' : `${formatBytes(node.lag_bytes)} behind`;
+  const lag = node.lag_bytes === null ? '' : `${formatSize(node.lag_bytes)} behind`;
   const failures = node.failures === 0 ? '' : `failures: ${node.failures}`;
   const words = [role, node.answers ? '' : 'no answer', node.status, node.data_status, lag, failures];
   return `${node.name.padEnd(labelWidth)}${words.filter((word) => word !== null && word !== '').join(', ')}`;

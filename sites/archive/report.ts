@@ -1,9 +1,9 @@
 // Builds the report of `cfha sites archive`: the contents of the site's own archive and of the mirror, and the necessary repairs. The
 // mirror is this site's read-only copy of the other site's archive. The functions have no side effects.
 import { isInTimelineHistory } from '../../backup/rules/target.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 import type { HistoryFile } from '../../lib/postgres/wal/timeline-fit.ts';
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { isOwnSegment } from '../../wal/archive-contents/lineage.ts';
 import { getWalPosition, isSegmentFile } from '../../wal/archive-contents/listing.ts';
 import { findGaps, type WalGap } from '../../wal/archive-contents/reach.ts';

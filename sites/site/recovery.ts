@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findProcess } from '../../lib/host/processes/processes.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 import { trackRecovery, type RecoverySample } from '../../lib/postgres/recovery/advance.ts';
 import { describeEndInLog, describeStallInLog } from '../../lib/postgres/recovery/log-cause.ts';
 import { sampleRecovery } from '../../lib/postgres/recovery/sample.ts';
@@ -11,6 +10,7 @@ import { describeStartupProcess, findDataDiskProblem } from '../../lib/postgres/
 import { measureWalFrom } from '../../lib/postgres/recovery/wal-left.ts';
 import { markLog, readLogSince } from '../../lib/postgres/server/server-log.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { recoveryPhases, type RecoveryPhase } from '../../meta/recovery-record.ts';
 import type { Site } from '../config/site.ts';
 import {

@@ -10,6 +10,7 @@ import {
   type Row,
 } from '../../lib/postgres/client/row.ts';
 import { formatLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import type { LogLine } from '../rules/facts.ts';
 
 export const retentionSlotName = 'cfha_global';
@@ -72,7 +73,7 @@ export function createRetentionLogLine(wal: RetainedWal, step: SlotStep | undefi
   if (slot?.lost !== true && isLimitBelowMaxWalSize(wal))
     return [
       'WARNING',
-      `WAL for the other site: max_slot_wal_keep_size is ${formatMegabytes(String(limit))}, ${limitTooSmallText}`,
+      `WAL for the other site: max_slot_wal_keep_size is ${formatSize(Number(limit))}, ${limitTooSmallText}`,
     ];
   return step?.do === 'make slot' ? ['INFO', 'From now on WAL is retained for the other site'] : undefined;
 }
@@ -118,8 +119,6 @@ export function summarizeRetention({ slot, limit, most, end }: RetainedWal): Ret
   };
 }
 
-const formatMegabytes = (bytes: string): string => `${BigInt(bytes) / 1_048_576n} MB`;
-
 /** Returns why no WAL is retained for the other site, and the remedy; undefined if WAL is retained. */
 function findRetentionObstacle({ limit, lost, foreign }: RetentionStatus): string | undefined {
   if (foreign)
@@ -127,7 +126,7 @@ function findRetentionObstacle({ limit, lost, foreign }: RetentionStatus): strin
   if (limit === null)
     return 'none is retained: max_slot_wal_keep_size has no limit, and the disk could fill. Set a limit';
   if (lost)
-    return `the retained WAL is lost: it exceeded the ${formatMegabytes(limit)} of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)`;
+    return `the retained WAL is lost: it exceeded the ${formatSize(Number(limit))} of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)`;
   return undefined;
 }
 
@@ -135,10 +134,10 @@ export function formatRetention(status: RetentionStatus): string {
   const { from, bytes, limit, small } = status;
   const obstacle = findRetentionObstacle(status);
   if (obstacle !== undefined) return `WAL for the other site: ${obstacle}`;
-  const most = `at most ${formatMegabytes(limit ?? '0')}${small ? `, ${limitTooSmallText}` : ''}`;
+  const most = `at most ${formatSize(Number(limit ?? '0'))}${small ? `, ${limitTooSmallText}` : ''}`;
   return from === null
     ? 'no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch'
-    : `${formatMegabytes(bytes)} of WAL for the other site, from ${from}; ${most}`;
+    : `${formatSize(Number(bytes))} of WAL for the other site, from ${from}; ${most}`;
 }
 
 /** Returns the query for WAL limits, checkpoints and the retention slot. `others`: the application_name of each host of the other site. */

@@ -6,8 +6,8 @@ import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/scrip
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLines } from '../../lib/host/foreign-text.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { readRegionHistory } from '../../operate/history/command.ts';
 import { collectDiagnosis } from '../diagnosis/command.ts';

@@ -1,6 +1,6 @@
 // Formats the report of `cfha wal prune`, as text and as JSON. The functions do no I/O.
+import { formatSize } from '../../lib/units/size.ts';
 import { formatSegmentRange, type PruningDecision } from './pruning.ts';
-import { formatSize } from '../../lib/host/size-text.ts';
 
 export type PruningPlan = Exclude<PruningDecision, { refused: string }>;
 

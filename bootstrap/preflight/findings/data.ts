@@ -1,10 +1,11 @@
 // Findings about the data directory: files that cfha did not create, too little space, an unsuitable file system.
+import { formatSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
 import type { DiskSpace } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
-import { parseSize, formatSize, type RegionSpec } from '../../region-file/schema.ts';
+import { parseSize, type RegionSpec } from '../../region-file/schema.ts';
 
 type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 

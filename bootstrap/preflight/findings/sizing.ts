@@ -1,10 +1,11 @@
 // Findings about the size of the nodes. A finding is a warning only if a node has less memory or disk space than the region file requires.
 // All other findings are notes.
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
+import { formatSize } from '../../../lib/units/size.ts';
 import type { Capacity } from '../../inventory/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
-import { formatSize, parseSize, type RegionSpec } from '../../region-file/schema.ts';
+import { parseSize, type RegionSpec } from '../../region-file/schema.ts';
 
 type CapacitiesByHost = Readonly<Record<string, Capacity>>;
 

@@ -1,7 +1,7 @@
 // Finds why a recovery stands still, from the server's disks and its startup process.
 import { statfsSync } from 'node:fs';
 import { findProcess, readCommandLine, readProcessState } from '../../host/processes/processes.ts';
-import { formatSize } from '../../host/size-text.ts';
+import { formatSize } from '../../units/size.ts';
 import type { RecoverySample } from './advance.ts';
 
 /** Describes a full or failed disk of the data or the WAL. Call it as the service user. */

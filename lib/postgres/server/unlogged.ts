@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { rootScriptArgv } from '../../host/files/owner-script.ts';
 import { cleanLine } from '../../host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../host/processes/exec.ts';
-import { formatSize } from '../../host/size-text.ts';
 import { parseJson } from '../../json.ts';
+import { formatSize } from '../../units/size.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
 import { formatPgOptionsAssignment } from '../client/session-settings.ts';
 

@@ -1,7 +1,7 @@
 // Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
 // cfha's alert rules for Prometheus. The functions do no I/O.
 import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
-import { formatSize } from '../../host/size-text.ts';
+import { formatSize } from '../../units/size.ts';
 import type { HealthState, SlotState } from './health-state.ts';
 
 /** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */

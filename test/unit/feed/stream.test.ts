@@ -77,8 +77,8 @@ describe('the state of a feed', () => {
 
   it('is printed with backlog, WAL and failover', () =>
     expect(formatFeedStatus(computeFeedStatus(facts))).toBe(`region 10: streaming, 1 tables
-  backlog:   2.0 kB, 0.4 s, at most 12 transactions
-  WAL:       the slot retains 1.0 GB; limit 4.0 GB, reached after 50 min without the global database
+  backlog:   2 kB, 0.4 s, at most 12 transactions
+  WAL:       the slot retains 953.7 MB; limit 3.7 GB, reached after 50 min without the global database
   failover:  ready: the slot is on db2
 `));
 });

@@ -15,7 +15,7 @@ describe('the progress of a rejoin', () => {
   it('is bytes, rate and time left', () => {
     const [found] = listRejoins(withNode(aView(), copying), new Date(1_700_000_010_000));
     expect(found).toEqual({ node: 'db2', way: 'clone', doneBytes: 1048576, totalBytes: 4194304, bytesPerSecond: 104858, secondsLeft: 30 });
-    expect(found && formatRejoinProgress(found)).toBe('clone, 1024 kB of 4096 kB, 102 kB/s, about 30 s left');
+    expect(found && formatRejoinProgress(found)).toBe('clone, 1 MB of 4 MB, 102.4 kB/s, about 30 s left');
   });
 
   it('does not invent what is not known yet, and shows nothing of what it cannot read', () => {

@@ -4,7 +4,6 @@ import type { WalFile } from '../../../wal/archive-contents/listing.ts';
 import type { ServerWalState } from '../../../wal/required-wal.ts';
 import { findGaps } from '../../../wal/archive-contents/reach.ts';
 import { buildWalStatus, formatWalStatus, type StatusFacts } from '../../../wal/status.ts';
-import { formatSize } from '../../../lib/host/size-text.ts';
 
 const now = Date.parse('2026-11-25T12:00:00Z');
 const hour = 3_600_000;
@@ -123,10 +122,6 @@ describe('gaps', () => {
   });
 });
 
-it.each([[0, '0 bytes'], [999, '999 bytes'], [1000, '1.0 kB'], [16_777_216, '16.8 MB'], [2e12, '2.0 TB'], [5e15, '5000.0 TB']])('%d is %s', (bytes, text) => {
-  expect(formatSize(bytes)).toBe(text);
-}); // prettier-ignore
-
 describe('the text of the status', () => {
   it('names everything that is there', () => {
     const parts = [{ name: '.x', at: 0 }];
@@ -134,12 +129,12 @@ describe('the text of the status', () => {
     const failing = { ...server, archiver: { waiting: 1, failing: segment('00000007') } };
     const status = buildWalStatus(seen(files, { listing: { files, parts }, server: failing }));
     expect(status.backups).toEqual([{ name: `${segment('00000003')}.00000028.backup`, at: '2026-11-25T08:00:00.000Z' }]);
-    expect(formatWalStatus(status)).toBe(`/wal: 7 files, 6.3 MB
+    expect(formatWalStatus(status)).toBe(`/wal: 7 files, 6 MB
 oldest:  ${segment('00000001')}, 2026-11-25T02:00:00.000Z
 newest:  ${segment('00000006')}, 2026-11-25T12:00:00.000Z
 backups: 1, the last finished 2026-11-25T08:00:00.000Z
 gaps:    none
-rate:    15.1 MB a day; 251.7 MB free, full in 16.7 days if nothing is removed
+rate:    14.4 MB a day; 240 MB free, full in 16.7 days if nothing is removed
 unfinished: 1, removed by cfha wal prune when an hour old
 server:  primary; 1 file waits to be archived, ${segment('00000007')} failed
 to do:   find the cause in the server’s log: ${segment('00000007')} could not be archived
@@ -152,7 +147,7 @@ oldest:  none
 newest:  none
 backups: none recorded
 gaps:    none
-rate:    0 bytes a day; 251.7 MB free
+rate:    0 bytes a day; 240 MB free
 server:  primary; 0 files wait to be archived
 `);
     expect(formatWalStatus(buildWalStatus(seen([], { server: { ...server, inRecovery: true } })))).toContain('server:  a standby\n');

@@ -1,4 +1,5 @@
 // Checks of replication, the WAL archive, certificates and disks. These checks need facts from the running nodes.
+import { formatSize } from '../../../lib/units/size.ts';
 import { isArchiveConfigured } from '../archive-settings.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
@@ -69,7 +70,7 @@ export const replicationChecks: readonly Check[] = [
       if (standbys.length === 0) return createUnknownVerdict('no standby answers');
       const bad = standbys.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
-        ...((server.behindBytes ?? 0) > bytesPerGib ? [`${node}: ${((server.behindBytes ?? 0) / bytesPerGib).toFixed(1)} GB of WAL are not replayed yet`] : []),
+        ...((server.behindBytes ?? 0) > bytesPerGib ? [`${node}: ${formatSize(server.behindBytes ?? 0)} of WAL are not replayed yet`] : []),
         ...(server.streaming ? [] : [`${node}: the WAL receiver is not streaming`]),
       ]);
       return failIfProblems(bad, ...standbys.map(({ node, server }) => `${node}: ${String(server.behindBytes ?? 0)} bytes to replay`));
@@ -129,9 +130,9 @@ export const replicationChecks: readonly Check[] = [
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;
         return disks
           .filter(({ freeBytes, bytes }) => freeBytes < bytes / 10 || freeBytes < maxWalBytes)
-          .map(({ what, freeBytes }) => `${node}: the ${what} disk has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`);
+          .map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`);
       });
-      return failIfProblems(bad, ...nodes.flatMap(({ node, disks }) => disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${(freeBytes / bytesPerGib).toFixed(1)} GB free`)));
+      return failIfProblems(bad, ...nodes.flatMap(({ node, disks }) => disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`)));
     },
     remedy: 'enlarge the disk, or find what fills it, such as WAL that a slot or a failing archive retains',
   },

@@ -1,10 +1,11 @@
 // Findings about the places that the data of `postgres.source` need on the nodes, and about what the move will leave behind.
 import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
+import { formatSize } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { Place, SourcePlacement } from '../../../look/source/placement-facts.ts';
 import { findPlacedWay, type PlacedWay } from '../../../look/source/placement-script.ts';
 import type { Message } from '../../../messages/messages.ts';
-import { findSourceLocation, formatSize } from '../../../region-file/schema.ts';
+import { findSourceLocation } from '../../../region-file/schema.ts';
 import { listMoveNotes } from './move-notes.ts';
 
 /** `places`: for each node, the result of `parsePlaces`. */

@@ -1,7 +1,7 @@
 // cfha feed on the testbed: two regions and a global database through failovers, cuts and changes.
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatSize } from '../../../../lib/host/size-text.ts';
+import { formatSize } from '../../../../lib/units/size.ts';
 import { openStage } from '../../../harness/region/stage.ts';
 import { playHere, say, type Case } from '../../../harness/suite/case.ts';
 import { withTestbed } from '../../../harness/suite/on-testbed.ts';

@@ -48,7 +48,7 @@ async function createBacklog(stage: Stage, primary: string): Promise<string> {
   const standby = stage.otherThan(primary);
   await attach(stage, standby, `${delay('pread64', 400)} -p ${startupPid}`);
   await sql(stage, primary, "create table bulk as select repeat('x', 1000) from generate_series(1, 25000)");
-  for (const node of stage.nodes) await untilSaid(stage, node, /backlog of \d+ MB .* about \d+ s.*REPLAY_SLOW/);
+  for (const node of stage.nodes) await untilSaid(stage, node, /backlog of [\d.]+ [MG]B .* about \d+ s.*REPLAY_SLOW/);
   return standby;
 }
 

@@ -30,7 +30,7 @@ it('the status shows a promotion that replays, and advises waiting only while it
   const view = aView({ nodes: [primary('db1', { attributes }), standby('db2', { attributes: {} })] });
   const judge = (seconds: number) =>
     judgeRegion(view, { local: undefined, fencing: [], now: new Date(seconds * 1000) });
-  expect(judge(1005).write).toContain('db1 is being promoted: replaying WAL, 90 MB left, about 90 s at 1024 kB/s');
+  expect(judge(1005).write).toContain('db1 is being promoted: replaying WAL, 90 MB left, about 90 s at 1 MB/s');
   expect(judge(1005).todo).toBe('wait: the recovery of db1 advances');
   expect(judge(1200).todo).toMatch(/^check the storage/);
 });

@@ -145,7 +145,7 @@ describe('cfha status', () => {
     const sync = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|SYNC' } });
     expect(status({ nodes: [primary('db1'), sync] }).loss).toMatch(/^nothing/);
     const standbys = [{ node: 'db2', state: 'streaming', bytes: 2_097_152, seconds: 0.5 }];
-    expect(status({}, { lags: standbys }).loss).toContain('2048 kB that db2');
+    expect(status({}, { lags: standbys }).loss).toContain('2 MB that db2');
     expect(status({}, { lags: [{ node: 'db2', state: 'streaming', bytes: 0, seconds: undefined }], local: { role: 'standby', behindBytes: 0, silentSeconds: 1, slots } }).loss).toContain('0 bytes');
     expect(status({}, { local: { role: 'standby', behindBytes: undefined, silentSeconds: undefined, slots } }).loss).toContain('not measured');
   }); // prettier-ignore

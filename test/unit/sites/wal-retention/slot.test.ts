@@ -77,10 +77,10 @@ describe('what is said of it', () => {
     expect(createRetentionLogLine(aPrimary, { do: 'move slot', to: 30n * MB })).toBeUndefined();
   });
   it.each([
-    [aPrimary, '40 MB of WAL for the other site, from 0/A00000; at most 4096 MB'],
+    [aPrimary, '40 MB of WAL for the other site, from 0/A00000; at most 4 GB'],
     [{ ...aPrimary, limit: 512n * MB }, '40 MB of WAL for the other site, from 0/A00000; at most 512 MB, less than max_wal_size: the retained WAL may be lost between two checkpoints. Set max_slot_wal_keep_size higher'],
     [{ ...aPrimary, slot: undefined }, 'no WAL is retained for the other site yet. If this lasts, see journalctl -u cfha-global-watch'],
-    [{ ...aPrimary, slot: lost }, 'WAL for the other site: the retained WAL is lost: it exceeded the 4096 MB of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)'],
+    [{ ...aPrimary, slot: lost }, 'WAL for the other site: the retained WAL is lost: it exceeded the 4 GB of max_slot_wal_keep_size (or idle_replication_slot_timeout of PostgreSQL 18 has invalidated the slot)'],
     [{ ...aPrimary, limit: undefined }, 'WAL for the other site: none is retained: max_slot_wal_keep_size has no limit, and the disk could fill. Set a limit'],
   ])('in the status %#', (kept, text) => expect(formatRetention(summarizeRetention(kept))).toBe(text)); // prettier-ignore
 });

@@ -238,9 +238,9 @@ describe('the report of a pruning', () => {
   it('has a line for each reason', () => {
     const text = formatPruningText(plan, place);
     expect(text.split('\n').slice(0, 4)).toEqual([
-      `/wal: removed 4 files, 4.2 MB (${segmentName(1)} … ${segmentName(4)})`,
+      `/wal: removed 4 files, 4 MB (${segmentName(1)} … ${segmentName(4)})`,
       'removed 1 unfinished files',
-      `kept 17 files, 17.8 MB (${segmentName(5)} … ${segmentName(20)}), because of:`,
+      `kept 17 files, 17 MB (${segmentName(5)} … ${segmentName(20)}), because of:`,
       `  from ${segmentName(5).slice(8)} on: base backup ${segmentName(5)}.00000028.backup, finished 2026-11-18T12:00:00.000Z`,
     ]);
     expect(formatPruningText({ ...plan, parts: [], warnings: ['a warning'] }, { ...place, dryRun: true })).toMatch(/^\/wal: would remove 4 files, .*\nkept .*\n[^]*\na warning\n$/);
