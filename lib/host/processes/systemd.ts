@@ -1,4 +1,5 @@
 // Runs a program in a named systemd unit, which continues after its caller has ended. systemd-run(1), systemctl(1), sd_booted(3).
+import { basename } from 'node:path';
 import { exists } from '../files/disk.ts';
 import type { Argv, Exec, Result } from './exec.ts';
 
@@ -15,13 +16,24 @@ export function hasSystemd(): boolean {
 }
 
 /**
+ * With EL's SELinux policy, the first program of a unit selects its domain. A shell selects initrc_t, from which PostgreSQL enters
+ * postgresql_t, as it does from Pacemaker. Otherwise the server would stay unconfined, and `pg_ctl promote` could not signal it.
+ */
+const throughShell = ['/bin/sh', '-c', 'exec "$@"', 'sh'] as const;
+
+/**
  * Returns the command that starts a program in a systemd unit. The command does not wait for the program to exit. With KillMode=process, as
  * in pacemaker.service, a PostgreSQL server that the unit has started keeps running after the unit has stopped. The number of the unit's
  * processes is not limited.
  */
 export function startUnitArgv(unit: string, argv: Argv): Argv {
-  const properties = ['KillMode=process', 'TasksMax=infinity', 'TimeoutStopSec=10'].map((one) => `--property=${one}`);
-  return ['systemd-run', `--unit=${unit}`, '--collect', '--quiet', ...properties, '--', ...argv];
+  const properties = [
+    'KillMode=process',
+    'TasksMax=infinity',
+    'TimeoutStopSec=10',
+    `SyslogIdentifier=${basename(argv[0])}`,
+  ].map((one) => `--property=${one}`);
+  return ['systemd-run', `--unit=${unit}`, '--collect', '--quiet', ...properties, '--', ...throughShell, ...argv];
 }
 
 export function isUnitActiveArgv(unit: string): Argv {
@@ -51,22 +63,27 @@ export function stopUnitArgvs(unit: string): readonly Argv[] {
   ];
 }
 
+// SELinux does not let D-Bus pass a service's descriptors, so `systemd-run --pipe` cannot be used. Both sides open files instead, which the
+// unit removes before the program starts. With env as its first program, the unit has the SELinux domain of an ordinary service.
+const ownUnitScript = `seconds=$1; shift
+streams=$(mktemp -d /run/cfha-unit.XXXXXX)
+trap 'rm -rf -- "$streams"' EXIT
+cat >"$streams/in"
+exec 3<>"$streams/out" 4<>"$streams/err"
+code=0
+systemd-run --wait --collect --quiet --property=RuntimeMaxSec="$seconds" --property=LimitCORE=0 -- \\
+  /usr/bin/env bash -ec 'exec <"$0/in" >>"$0/out" 2>>"$0/err"; rm -r -- "$0"; exec "$@"' "$streams" "$@" || code=$?
+cat <&3
+cat <&4 >&2
+exit "$code"`;
+
 /**
- * Returns the command that runs a program in a transient systemd unit, outside the caller's sandbox. The command waits for the exit code.
- * The program gets the caller's input and output.
+ * Returns the command that runs a program in a transient systemd unit, outside the caller's sandbox. The command passes its input to the
+ * program, and ends with the program's output and exit code. The shell is bash, because dash reports its own failures with exit code 2,
+ * by which a fence agent means "off".
  */
 export function runInOwnUnitArgv(argv: Argv, seconds: number): Argv {
-  return [
-    'systemd-run',
-    '--pipe',
-    '--wait',
-    '--collect',
-    '--quiet',
-    `--property=RuntimeMaxSec=${seconds}`,
-    '--property=LimitCORE=0',
-    '--',
-    ...argv,
-  ];
+  return ['bash', '--norc', '-euc', ownUnitScript, 'unit', String(seconds), ...argv];
 }
 
 export const unitFilePath = (name: string): string => `/etc/systemd/system/${name}`;
