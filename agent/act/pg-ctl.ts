@@ -9,6 +9,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { describeFailedStartInLog, listTablespaceDirectories } from '../../lib/postgres/recovery/log-cause.ts';
 import { switchFirstSegment } from '../../lib/postgres/server/archiver.ts';
 import { promoteServerArgv, startServerArgv, type StartOptions } from '../../lib/postgres/server/ctl.ts';
+import { removeStaleSocket } from '../../lib/postgres/server/stale-socket.ts';
 import { timeLeftMs, type ActionContext } from '../context.ts';
 import { isServerAlive } from '../look/files.ts';
 import { buildRestoreCommandEnvironment, renameForeignHistoryFiles } from '../look/foreign-timelines.ts';
@@ -20,6 +21,7 @@ import { describeProgramExit, type NamedStep, type StepOutcome } from './outcome
 import { endConflictsUntilPromoted } from './replay-conflicts.ts';
 import { buildServerEnvironment, buildServerPath, withOomProtection } from './server-environment.ts';
 import { buildSuperuserTarget, stopServer } from './server.ts';
+import { runDirectory } from './stats-directory.ts';
 
 /** How long pg_ctl waits. After that, the rules judge whether the recovery advances. */
 const waitSeconds = { start: 5, promote: 1 } as const;
@@ -55,7 +57,7 @@ function buildRecoverySourceOptions({ withoutArchive, isolated }: NamedStep<'sta
   ];
 }
 
-/** Starts PostgreSQL with pg_ctl. Before that, renames timeline history files that would prevent the start. */
+/** Starts PostgreSQL with pg_ctl. Before that, removes the sockets and renames the timeline history files that would prevent the start. */
 export async function startServer(
   step: NamedStep<'start server'>,
   context: ActionContext,
@@ -64,6 +66,7 @@ export async function startServer(
   const options = buildStartOptions(step, context);
   const renamed = await renameForeignHistoryFiles(context);
   const env = step.askingPrimary === true ? await buildRestoreCommandEnvironment(context) : {};
+  removeStaleSockets(context);
   memory.logMark = markServerLog(context);
   const startedMs = monotonicMs();
   const result = await runInServerEnvironment(context, startServerArgv(options), env);
@@ -72,6 +75,14 @@ export async function startServer(
     return { failed: await findStartFailure(context, memory, { message: describeProgramExit(result), options }) };
   if (renamed !== undefined) return { remark: { code: 'HISTORY_ASIDE', what: renamed } };
   return step.overrides === undefined ? {} : { remark: buildOverrideWarning(step.overrides) };
+}
+
+/** The packages of EL and PGDG have a second socket in /tmp. */
+function removeStaleSockets(context: ActionContext): void {
+  if (isServerAlive(context)) return;
+  const { socketdir, pgdata: data, pgport: port } = context.call.parameters;
+  for (const directory of [socketdir, runDirectory, '/tmp'].filter(Boolean))
+    asServiceUser(context.user, () => removeStaleSocket(directory, { data, port }));
 }
 
 function buildStartOptions(step: NamedStep<'start server'>, context: ActionContext): StartOptions {
