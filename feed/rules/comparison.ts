@@ -39,7 +39,9 @@ export const formatTableWithoutChildren = ({ name, isParent }: Table): string =>
 /** Returns the SQL for a row's checksum. The checksum is the same on all servers if the sessions use the same output formats and UTC. */
 function formatChecksumExpression({ columns }: Table): string {
   const names = Object.keys(columns).toSorted().map(quoteIdentifier);
-  return `('x' || left(md5(row(${names.join(', ')})::text), 16))::bit(64)::bigint`;
+  const bytes = `convert_to(row(${names.join(', ')})::text, getdatabaseencoding())`;
+  // A server in FIPS mode refuses MD5.
+  return `('x' || left(encode(sha256(${bytes}), 'hex'), 16))::bit(64)::bigint`;
 }
 
 /**
