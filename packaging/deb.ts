@@ -19,7 +19,7 @@ Section: database
 Priority: optional
 Installed-Size: ${installedKiB}
 Depends: libc6 (>= ${requiredLibraries.glibc}), libstdc++6 (>= ${requiredLibraries.libstdcxx})${architecture === 'arm64' ? ', libatomic1' : ''}
-Recommends: pacemaker (>= 2.0), corosync (>= 3.0), pcs (>= 0.10), fence-agents, resource-agents
+Recommends: pacemaker (>= 2.0), corosync (>= 3.0), pcs (>= 0.10), fence-agents | fence-agents-extra, resource-agents | resource-agents-base
 Suggests: postgresql, logrotate
 Description: ${packageSummary}
 ${packageDescription.map((line) => ` ${line}\n`).join('')}`;

@@ -25,6 +25,7 @@ export const generatedFileNames = {
   changelog: 'changelog.gz',
 } as const;
 
+export const selinuxModulePath = '/usr/share/cfha/selinux/cfha.cil';
 const documentsFolder = '/usr/share/doc/cfha';
 
 /**
@@ -56,12 +57,13 @@ export function listPackagedFiles(
       ...common,
       place('LICENSE', '/usr/share/licenses/cfha/LICENSE'),
       place('packaging/dnf-protected.conf', '/etc/dnf/protected.d/cfha.conf'),
+      place('packaging/selinux/el/cfha.cil', selinuxModulePath),
     ];
   return [
     // Debian's zsh reads site-functions only below /usr/local.
     ...common.map((file) => ({ ...file, path: file.path.replace('/zsh/site-functions/', '/zsh/vendor-completions/') })),
     ...placeNames(generated, documentsFolder, [generatedFileNames.copyright, generatedFileNames.changelog]),
-    place('packaging/selinux/cfha.cil', '/usr/share/cfha/selinux/cfha.cil'),
+    place('packaging/selinux/cfha.cil', selinuxModulePath),
     place('packaging/lintian-overrides', '/usr/share/lintian/overrides/cfha'),
   ];
 }

@@ -5,6 +5,7 @@ import {
   listOwnedFolders,
   requiredLibraries,
   packageSummary,
+  selinuxModulePath,
   isConfigurationFile,
   type PackagedFile,
   type Release,
@@ -53,6 +54,17 @@ Recommends: pacemaker >= 2.0, corosync >= 3.0, pcs >= 0.10, resource-agents
 
 %description
 ${packageDescription.join('\n')}
+
+%post
+# 200 is the priority for modules of packages.
+if selinuxenabled 2>/dev/null; then
+  semodule --priority=200 --install=${selinuxModulePath} || echo 'cfha: the SELinux module was not installed' >&2
+fi
+
+%postun
+if [ "$1" = 0 ] && selinuxenabled 2>/dev/null; then
+  semodule --priority=200 --remove=cfha || echo 'cfha: the SELinux module was not removed' >&2
+fi
 
 %preun
 # 0: the package is removed, not upgraded
