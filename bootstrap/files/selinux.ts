@@ -1,7 +1,8 @@
-// SELinux labels. PostgreSQL can use a directory outside its standard paths only if the directory has the type postgresql_db_t.
+// SELinux labels. A confined PostgreSQL can use only the directories and ports that have one of its types.
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
@@ -10,8 +11,9 @@ import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
-/** The SELinux type of PostgreSQL's data files: postgresql_selinux(8). */
-export const postgresLabelType = 'postgresql_db_t';
+/** A port is labelled like a directory, under a name such as `tcp/5433`. */
+const portPrefix = 'tcp/';
+const standardPort = 5432;
 
 /**
  * Returns the directories of a node that need PostgreSQL's SELinux type. A WAL archive on NFS is left out, because an NFS mount has one
@@ -20,8 +22,31 @@ export const postgresLabelType = 'postgresql_db_t';
 export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: string): readonly string[] {
   const storage = deriveNodeStorage(spec, layout, node);
   const archives = listLocalArchives(spec, node);
-  const log = spec.postgres.log.group === undefined ? [] : [groupLogDirectory];
+  const log = listLogFolders(spec, layout);
   return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...archives, ...log])];
+}
+
+/** Returns the directory of PostgreSQL's log if other programs use it. */
+function listLogFolders({ postgres: { log } }: RegionSpec, { data }: NodeLayout): readonly string[] {
+  if (log.group !== undefined) return [groupLogDirectory];
+  return log.rotate === 'logrotate' ? [`${data}/log`] : [];
+}
+
+/** Returns the type that a directory or a port must have. */
+export function findLabelType(name: string, spec: RegionSpec, layout: NodeLayout): string {
+  if (name.startsWith(portPrefix)) return selinuxTypes.port;
+  const isLog = listLogFolders(spec, layout).includes(name) || name === spec.postgres.settings['log_directory'];
+  return isLog ? selinuxTypes.log : selinuxTypes.data;
+}
+
+/** Returns true if the region file has a directory or a port for which the distribution's policy may have no rule. */
+export function needsPolicyRules(spec: RegionSpec): boolean {
+  const { data, port, log } = spec.postgres;
+  const archives = spec.nodes.flatMap(({ name }) => listLocalArchives(spec, name));
+  const isUnknown = (folder?: string): boolean =>
+    folder !== undefined && !/^\/var\/lib\/(pgsql|postgresql)(\/|$)/.test(folder);
+  const hasSharedLog = log.group !== undefined || log.rotate === 'logrotate';
+  return port !== standardPort || hasSharedLog || [data, spec.storage?.mount, ...archives].some(isUnknown);
 }
 
 /**
@@ -35,29 +60,73 @@ function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
   return directory === undefined || mount?.type.startsWith('nfs') === true ? [] : [directory];
 }
 
-/** Returns shell code for look-script.ts that prints the SELinux type of each directory, in the policy and on the disk. */
-export function formatLabelsScript(folders: readonly string[]): string {
+// A directory that the server has yet to create in its data would inherit their type. The service user chooses the targets of the links in
+// the data, so `print_denied` takes only that user's own directories. It skips network file systems, which cannot be labelled.
+const labelFunctions = `type_of() { timeout 10 stat -c %C -- "$1" 2>/dev/null | cut -s -d : -f 3; }
+print_label() {
+  labelled=$1
+  [ -e "$1" ] || [ ! -e "\${1%/*}/PG_VERSION" ] || labelled=\${1%/*}
+  echo "label $1 $(matchpathcon -n "$1" | cut -d : -f 3) $(type_of "$labelled")"
+}
+print_denied() {
+  target=$(timeout 10 realpath -e -- "$1" 2>/dev/null) || return 0
+  case $target in *[!A-Za-z0-9/._+@-]*) return 0 ;; esac
+  [ "$(timeout 10 stat -c %U -- "$target")" = ${serviceUser} ] || return 0
+  case $(type_of "$target") in postgresql_* | var_log_t | nfs_t | cifs_t | fusefs_t) ;; *) print_label "$target" ;; esac
+}
+print_port() {
+  semanage port -l | tr -d , | awk -v port="$1" -v type=none '
+    $1 == "${selinuxTypes.port}" && $2 == "tcp" {
+      for (i = 3; i <= NF; i++) { n = split($i, ends, "-"); if (ends[1] <= port && port <= ends[n]) type = $1 }
+    }
+    END { print "label ${portPrefix}" port, type }'
+}`;
+
+/**
+ * Returns shell code for look-script.ts that prints the SELinux type of each directory, in the policy and on the disk. For a confined
+ * server the code adds the port, and further directories that the server is denied, such as tablespaces. PGDG's server is not confined.
+ */
+export function formatLabelsScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
+  const { port, settings } = spec.postgres;
+  const data = quoted(layout.data);
+  const further = [spec.pair?.archives?.write ?? '', settings['log_directory'] ?? ''].filter((path) =>
+    path.startsWith('/'),
+  );
   return `if [ "$(getenforce 2>/dev/null)" = Enforcing ]; then
-  for folder in ${folders.map(quoted).join(' ')}; do
-    echo "label $folder $(matchpathcon -n "$folder" | cut -d : -f 3) $(stat -c %C "$folder" 2>/dev/null | cut -d : -f 3)"
-  done
+${labelFunctions}
+  for folder in ${listLabelledFolders(spec, layout, node).map(quoted).join(' ')}; do print_label "$folder"; done
+  if [ "$(type_of ${quoted(`${layout.bindir}/postgres`)})" = postgresql_exec_t ]; then
+    for folder in ${data}/pg_tblspc/*/PG_*/.. ${data}/pg_wal/archive_status/.. ${further.map(quoted).join(' ')}; do print_denied "$folder"; done
+    ${port === standardPort ? '' : `print_port ${port}`}
+  fi
 fi
 `;
 }
 
 /** Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent create next to it. */
 export function formatLabelPattern(folder: string): string {
-  return `${folder.replaceAll('.', '\\.')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
+  return `${folder.replaceAll(/[.+]/g, '\\$&')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
+const requireSemanage = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }`;
+
 // restorecon runs as the directory's owner. If restorecon ran as root, the owner could add a symbolic link during the run and get any file
-// relabelled.
-const labelProgram = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }
-semanage fcontext -a -t "$1" "$2" 2>/dev/null || semanage fcontext -m -t "$1" "$2"
+// relabelled. The directory is missing on a standby that has yet to be cloned.
+const labelDirectoryProgram = `if [ "$(matchpathcon -n "$3" | cut -d : -f 3)" != "$1" ]; then
+  ${requireSemanage}
+  semanage fcontext -a -t "$1" "$2" 2>/dev/null || semanage fcontext -m -t "$1" "$2"
+fi
+[ ! -e "\${3%/*}/PG_VERSION" ] || make_directory "$3" "$4" 700
+[ -e "$3" ] || exit 0
 as_owner "$3" "$4" restorecon "$3"
 as_owner "$3/." "$4" restorecon -R -e "$3/lost+found" "$3"`;
 
-/** Returns the command that adds a directory to the SELinux policy and labels its existing files. */
-export function labelDirectoryArgv(folder: string, user = serviceUser): Argv {
-  return rootScriptArgv(labelProgram, ['label', postgresLabelType, formatLabelPattern(folder), folder, user]);
+const labelPortProgram = `${requireSemanage}
+semanage port -a -t "$1" -p tcp "$2" 2>/dev/null || semanage port -m -t "$1" -p tcp "$2"`;
+
+/** Returns the command that adds a port or a directory to the SELinux policy, and labels the directory's files. */
+export function labelArgv(name: string, type: string): Argv {
+  return name.startsWith(portPrefix)
+    ? ['sh', '-euc', labelPortProgram, 'label-port', type, name.slice(portPrefix.length)]
+    : rootScriptArgv(labelDirectoryProgram, ['label', type, formatLabelPattern(name), name, serviceUser]);
 }

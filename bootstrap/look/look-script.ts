@@ -4,7 +4,7 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import { listLabelledFolders, formatLabelsScript } from '../files/selinux.ts';
+import { formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
@@ -179,5 +179,5 @@ export function formatHostFactsScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(listLabelledFolders(spec, layout, name))}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
 }

@@ -3,7 +3,7 @@
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { labelDirectoryArgv, postgresLabelType } from '../../files/selinux.ts';
+import { findLabelType, labelArgv } from '../../files/selinux.ts';
 import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts';
 import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
@@ -131,28 +131,29 @@ function listMountCommands(name: string, mount: Mount | undefined): Command[] {
   return [mounting, { on: name, summary: `change the owner of ${at} to postgres`, run: changeOwnerArgv(at, mode) }];
 }
 
-/** The goal that PostgreSQL's directories have the SELinux type that lets PostgreSQL use them. */
+/** The goal that PostgreSQL's directories and port have the SELinux types that let PostgreSQL use them. */
 export function buildSelinuxLabelsGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
+  const findType = (name: string): string => findLabelType(name, context.spec, context.layout);
   const lacks = (host: HostFacts): (readonly [folder: string, what: string])[] =>
     Object.entries(host.labels ?? {}).flatMap(([folder, found]): [string, string][] => {
       if (found === undefined) return [];
-      if (found.wanted !== postgresLabelType)
+      if (found.wanted !== findType(folder))
         return [[folder, `the SELinux policy has the type ${found.wanted} for ${folder}`]];
-      return found.is === undefined || found.is === postgresLabelType
+      return found.is === undefined || found.is === findType(folder)
         ? []
         : [[folder, `${folder} has the SELinux type ${found.is}`]];
     });
   return {
     id: 'nodes/labels',
-    title: `the data have the SELinux type ${postgresLabelType}, where SELinux is enforcing`,
+    title: 'PostgreSQL’s directories and port have their types, where SELinux is enforcing',
     lacks: (facts) => listProblemsOnNodes(all, facts, (host) => lacks(host).map(([, what]) => what)),
     commands: (facts) =>
       all.flatMap((name) =>
         lacks(getHostFacts(facts, name)).map(([folder]) => ({
           on: name,
           summary: `label ${folder}, and add the label to the policy`,
-          run: labelDirectoryArgv(folder),
+          run: labelArgv(folder, findType(folder)),
         })),
       ),
   };

@@ -12,6 +12,7 @@ import { exists, makeDirectory, renameFile } from '../../host/files/disk.ts';
 import { execAs } from '../../host/identity.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { expectSuccess, extractErrors } from '../client/libpq/stderr.ts';
+import { setSelinuxType } from '../selinux.ts';
 import {
   baseBackupArgv,
   supportsManifests,
@@ -119,9 +120,12 @@ export async function takeVerifiedBackup(
   const mapping =
     source.tablespaces.length === 0 ? undefined : volumeScriptArgv(cloneScripts.take, { data, copy, source });
   const argv = baseBackupArgv(replacement.pgctl, 'replication', copy);
+  const asOwner = execAs(replacement.user, replacement.exec);
   try {
-    await copySelinuxLabel(replacement);
+    // New files inherit the SELinux type of their directory.
+    await setSelinuxType(copy, 'data', asOwner);
     const copied = await run(mapping === undefined ? argv : [...mapping, ...argv]);
+    await setSelinuxType(`${copy}/log`, 'log', asOwner);
     const failed =
       copied.code !== 0
         ? { program: 'pg_basebackup', result: copied }
@@ -146,16 +150,6 @@ async function removeEarlierCopy(replacement: DataReplacement): Promise<void> {
   if (withDataPathRights(paths, user, () => exists(paths.data)))
     await removeWithTablespaces(replacement, { copy: paths.complete });
   else await replaceData(replacement);
-}
-
-/**
- * Copies the data directory's SELinux label to the empty directory of the base backup, whose files then inherit the label. With the default
- * label, that of the parent directory, PostgreSQL could be denied access. The exit code is ignored, because a file system that is mounted
- * with one label refuses chcon.
- */
-async function copySelinuxLabel({ paths, user, exec }: DataReplacement): Promise<void> {
-  if (!exists('/sys/fs/selinux/enforce')) return;
-  await execAs(user, exec)({ argv: ['chcon', `--reference=${paths.data}`, '--', paths.unfinished], timeoutMs: 10_000 });
 }
 
 /**

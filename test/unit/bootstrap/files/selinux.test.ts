@@ -60,7 +60,10 @@ describe('where SELinux enforces', () => {
 
 describe('the question', () => {
   it('says nothing where there is no SELinux, as here', async () => {
-    const result = await createSpawnExec()({ argv: ['sh', '-s'], input: formatLabelsScript(["/a'b"]) });
+    const result = await createSpawnExec()({
+      argv: ['sh', '-s'],
+      input: formatLabelsScript(spec, context.layout, 'db1'),
+    });
     expect(result).toMatchObject({ code: 0, stdout: '' });
   });
 
