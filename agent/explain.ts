@@ -1,4 +1,5 @@
 // Explains the state of this node, and what the agent would do for each action. Pure.
+import { getOwn } from '../lib/own-property.ts';
 import { isReplicated, type AgentCall } from './invocation.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './decision.ts';
@@ -166,7 +167,8 @@ function simulatePeerRecords(now: Snapshot, before: Snapshot, call: AgentCall): 
   const nodes = Object.keys(now.cluster?.nodes ?? {});
   const of = (member: string) =>
     nodes.map((node) => {
-      const known = recorded(now, node) === recorded(before, node) ? before.peerRecords?.[member]?.[node] : undefined;
+      const known =
+        recorded(now, node) === recorded(before, node) ? getOwn(getOwn(before.peerRecords, member), node) : undefined;
       return [node, known ?? recorded(now, node) ?? ''] as const;
     });
   return Object.fromEntries(listOnlinePeers(now, call).map((member) => [member, Object.fromEntries(of(member))]));

@@ -9,10 +9,12 @@ import { staticChecks } from '../verify/static/checks.ts';
 
 type BootstrapTexts = Readonly<Record<string, (details: never) => MessageText>>;
 
-const agentMessages: readonly DocumentedMessage[] = Object.entries(reasons).map(([code, text]) => ({
+const agentCodes = Object.keys(reasons) as (keyof typeof reasons)[];
+
+const agentMessages: readonly DocumentedMessage[] = agentCodes.map((code) => ({
   ...{ code, program: 'the agent', page: 'docs/messages.md' },
-  text: fillPlaceholders(text),
-  remedy: remedies[code as keyof typeof reasons],
+  text: fillPlaceholders(reasons[code]),
+  remedy: remedies[code],
 }));
 
 const bootstrapTexts: BootstrapTexts = messageTexts;

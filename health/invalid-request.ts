@@ -1,6 +1,7 @@
 // Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who tests by hand.
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { getOwn } from '../lib/own-property.ts';
 
 export const allowedMethods = ['GET', 'HEAD', 'OPTIONS'];
 export const maxHeaderSize = 4096;
@@ -18,7 +19,7 @@ const responsesByErrorCode: Readonly<Record<string, readonly [status: number, sa
 function selectErrorResponse({ code = '', rawPacket }: ParserError): readonly [status: number, says: string] {
   // An HTTP request starts with a method name. Data of other protocols, such as a TLS handshake, do not.
   const isRequest = rawPacket === undefined || /^[A-Za-z]+ /.test(rawPacket.toString('latin1', 0, 32));
-  return (isRequest ? responsesByErrorCode[code] : undefined) ?? [400, 'this is not an HTTP request'];
+  return (isRequest ? getOwn(responsesByErrorCode, code) : undefined) ?? [400, 'this is not an HTTP request'];
 }
 
 /** Sends the answer to an invalid request and closes the connection. */

@@ -1,5 +1,6 @@
 // Describes the server with the names and values of Patroni's REST API, so that monitoring tools for Patroni work.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
+import { getOwn } from '../lib/own-property.ts';
 import { programVersion } from '../meta/program-version.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { selectRegion, type NodeRecord, type RegionRecord } from '../lib/pacemaker/status-record.ts';
@@ -19,7 +20,7 @@ const failureStates: Readonly<Record<string, string>> = { ABSENT: 'stopped', STA
 export function buildPatroniServerFields({ state, record }: ClusterFacts, failure: string | undefined) {
   return {
     ...(state === undefined
-      ? { state: failureStates[failure ?? ''] ?? 'unknown', role: 'unknown' }
+      ? { state: getOwn(failureStates, failure ?? '') ?? 'unknown', role: 'unknown' }
       : buildRunningServerFields(state)),
     ...buildOwnNodeFields(selectRegion(record)),
     cfha: { version: programVersion },

@@ -33,13 +33,13 @@ export function findInvalidTlsOption(files: TlsFiles): string | undefined {
 
 /** Returns the certificate, key and CA, or the reason why OpenSSL cannot use the files. Without `tlsCert` the result is empty. */
 export function readTlsIdentity(files: TlsFiles): TlsReadResult {
-  const texts: Record<string, string> = {};
+  const texts = new Map<string, string>();
   for (const [option, path] of listTlsOptions(files)) {
     const read = readSmallFile(path);
     if ('problem' in read) return { problem: `${option} ${path} ${read.problem}` };
-    texts[option] = read.text;
+    texts.set(option, read.text);
   }
-  const { '--tls-cert': cert, '--tls-key': key, '--tls-client-ca': ca } = texts;
+  const { '--tls-cert': cert, '--tls-key': key, '--tls-client-ca': ca } = Object.fromEntries(texts);
   if (cert === undefined) return {};
   const identity = { cert, key: key ?? cert, ...(ca !== undefined && { ca }) };
   const error = findTlsError(identity);

@@ -1,4 +1,5 @@
 // Escapes text for XML and HTML.
+import { getOwn } from './own-property.ts';
 const markupEntities: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
@@ -11,7 +12,7 @@ const markupEntities: Readonly<Record<string, string>> = {
 export function escapeMarkup(text: string): string {
   return text
     .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f]/g, '')
-    .replace(/[&<>"']/g, (one) => markupEntities[one] ?? one);
+    .replace(/[&<>"']/g, (one) => getOwn(markupEntities, one) ?? one);
 }
 
 type MarkupAttributes = Readonly<Record<string, string | number>>;

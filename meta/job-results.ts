@@ -21,7 +21,7 @@ const day = 86_400;
 /** The longest permitted time between two successes, in seconds: the interval of the job, plus a margin for one late run. */
 export const maxJobAgeSeconds = { backup: 1.5 * day, proof: 9 * day } as const;
 
-export const buildJobAttributeName = (job: JobName): string => `cfha-${job}`;
+export const buildJobAttributeName = (job: JobName): `cfha-${JobName}` => `cfha-${job}`;
 
 /**
  * The attribute with the time when bootstrap installed the backup timer on a node. A backup or trial restore that has never finished is

@@ -1,5 +1,6 @@
 // `cfha explain --facts`: prints the state of PostgreSQL and of the cluster from which the agent chooses its next action, as JSON without
 // passwords. The tests in test/tools/stories feed such JSON to the agent's rules, to reproduce a decision.
+import { getOwn } from '../lib/own-property.ts';
 import type { AgentCall } from '../agent/invocation.ts';
 import { classifyServer, type Snapshot } from '../agent/snapshot.ts';
 import type { ClusterNode } from '../lib/pacemaker/cib/state.ts';
@@ -50,7 +51,7 @@ function listClusterFacts({ nodes, ...cluster }: NonNullable<Snapshot['cluster']
   const of = ({ name: _, attributes: values, ...state }: ClusterNode) => {
     const known = Object.entries(attributes).map(([key, { name, lifetime }]) => [
       key,
-      values[lifetime][name(resource)],
+      getOwn(values[lifetime], name(resource)),
     ]);
     return { ...(Object.fromEntries(known) as Readonly<Record<string, string | undefined>>), ...state };
   };

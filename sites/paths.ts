@@ -1,5 +1,6 @@
 // Paths of the files on the hosts of a pair of sites. In these paths, `global` means the pair. `keeper` means the voter, the service that
 // votes on which site may accept clients.
+import { getOwn } from '../lib/own-property.ts';
 export const stateFolder = '/var/lib/cfha';
 /** The file with this site's `SiteState`: when it was the primary or a standby, and its count of failed checks of the other site. */
 export const stateFile = `${stateFolder}/global.json`;
@@ -49,12 +50,10 @@ export const jobs: readonly Job[] = Object.values(jobsByScriptName);
 
 /** Returns the script name of a job, such as pgsql-standby-release. The job's log file has the same name. */
 export function findScriptName(job: Job): string {
-  return (
-    Object.keys(jobsByScriptName).find((name) => jobsByScriptName[name as keyof typeof jobsByScriptName] === job) ?? job
-  );
+  return Object.keys(jobsByScriptName).find((name) => getOwn(jobsByScriptName, name) === job) ?? job;
 }
 
 /** Returns the job with this script name; undefined if there is none. */
 export function findJobByScriptName(name: string): Job | undefined {
-  return Object.hasOwn(jobsByScriptName, name) ? jobsByScriptName[name as keyof typeof jobsByScriptName] : undefined;
+  return getOwn(jobsByScriptName, name);
 }

@@ -1,6 +1,7 @@
 // The steps that stop a region, and start it again from the data of one node.
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
+import { getOwn } from '../lib/own-property.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import {
   findNode,
@@ -154,7 +155,7 @@ async function setResourcePaths(
 ): Promise<void> {
   const paths = { pgctl: `${bindir}/pg_ctl`, psql: `${bindir}/psql`, pgdata: data, config };
   for (const [name, value] of Object.entries(paths))
-    if (parameters[name] !== value)
+    if (getOwn(parameters, name) !== value)
       await runOn(region, on, [
         'crm_resource',
         `--resource=${resource}`,

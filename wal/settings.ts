@@ -1,5 +1,6 @@
 // Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
 // comment. Every archive_command reads the file, so the format must be fast to parse.
+import { getOwn } from '../lib/own-property.ts';
 import { ExpectedError } from './outcome.ts';
 
 export type WalSettings = {
@@ -48,7 +49,7 @@ export function parseWalSettings(text: string): WalSettings {
 
 function parseSettingLine(line: string, number: number): readonly [string, string | number] {
   const [, key = '', value = ''] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
-  const reader = Object.hasOwn(settingReaders, key) ? settingReaders[key as keyof WalSettings] : undefined;
+  const reader = getOwn(settingReaders, key);
   const read = reader?.read(value);
   if (read !== undefined) return [key, read];
   const expected =

@@ -2,6 +2,8 @@
 import { attributes } from '../../meta/attributes.ts';
 import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import { changeNodeAttribute } from '../../lib/pacemaker/cib/state.ts';
 import { executeFileStep, prepareDirectories } from './files.ts';
 import { archiveFirstSegment, findStartFailure, promoteServer, startServer } from './pg-ctl.ts';
 import { executeRejoinJobStep } from './rejoin-job.ts';
@@ -86,7 +88,7 @@ async function setAttribute(
   const { name, lifetime } = attributes[step.key];
   const attribute = name(context.call.resource);
   // A node's name may have upper-case letters in the CIB. The snapshot has the node's name in lower case.
-  const node = cache.cluster?.nodes[step.node]?.name ?? step.node;
+  const node = getOwn(cache.cluster?.nodes, step.node)?.name ?? step.node;
   const limitMs = lifetime === 'forever' ? context.call.parameters.crm_attr_timeout * 1000 : 10_000;
   const argv = writeAttributeArgv({ node, name: attribute, lifetime, value: step.value });
   const result = await runAttributeWrite({ argv, limitMs, isRequired: step.must === true }, context);
@@ -128,10 +130,8 @@ function cacheAttribute(
   step: NamedStep<'set attribute'>,
   to: { attribute: string; lifetime: 'reboot' | 'forever' },
 ): void {
-  const node = cache.cluster?.nodes[step.node];
+  const node = getOwn(cache.cluster?.nodes, step.node);
   if (cache.cluster === undefined || node === undefined) return;
-  const { [to.attribute]: _, ...others } = node.attributes[to.lifetime];
-  const values = step.value === undefined ? others : { ...others, [to.attribute]: step.value };
-  const changed = { ...node, attributes: { ...node.attributes, [to.lifetime]: values } };
+  const changed = changeNodeAttribute(node, { lifetime: to.lifetime, name: to.attribute, value: step.value });
   cache.cluster = { ...cache.cluster, nodes: { ...cache.cluster.nodes, [step.node]: changed } };
 }

@@ -1,5 +1,6 @@
 // Reads the CIB copies of the other online nodes, to check that a written attribute has reached every copy.
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { queryNodesArgv, parseNodesAttributes, type Cluster, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { AgentCall } from '../invocation.ts';
@@ -20,7 +21,7 @@ export async function queryPeerDataStatus(
 ): Promise<NonNullable<Snapshot['peerRecords']>> {
   const key = attributes.dataStatus.name(call.resource);
   const answers = listOnlinePeers(snapshot, call).map(async (member) => {
-    const name = snapshot.cluster?.nodes[member]?.name ?? member;
+    const name = getOwn(snapshot.cluster?.nodes, member)?.name ?? member;
     const timeoutMs = Math.max(500, Math.min(peerCibTimeoutMs, leftMs / 2));
     return [member, parseDataStatus(await exec({ argv: queryNodesArgv(name), timeoutMs }), key)] as const;
   });
@@ -43,7 +44,7 @@ export function mergeWithCachedCib(
  * transient attributes reach the CIB with a short delay.
  */
 function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cluster {
-  const [cached, current] = [known.nodes[name], now.nodes[name]];
+  const [cached, current] = [getOwn(known.nodes, name), getOwn(now.nodes, name)];
   if (cached === undefined || current === undefined) return now;
   const attributes = { ...current.attributes, reboot: cached.attributes.reboot };
   return { ...now, nodes: { ...now.nodes, [name]: { ...current, attributes } } };
@@ -55,7 +56,7 @@ function keepTransientAttributes(name: string, known: Cluster, now: Cluster): Cl
  */
 export function updateMembership(known: Cluster, now: Cluster): Cluster {
   const nodes = Object.entries(now.nodes).map(([name, node]): [string, ClusterNode] => {
-    const attributes = known.nodes[name]?.attributes ?? node.attributes;
+    const attributes = getOwn(known.nodes, name)?.attributes ?? node.attributes;
     const { forever } = attributes;
     return [name, { ...node, attributes: node.online ? attributes : { ...node.attributes, forever } }];
   });
@@ -64,7 +65,10 @@ export function updateMembership(known: Cluster, now: Cluster): Cluster {
 
 function parseDataStatus(result: Result, key: string): Readonly<Record<string, string>> {
   try {
-    const records = Object.entries(parseNodesAttributes(result)).map(([node, values]) => [node, values[key] ?? '']);
+    const records = Object.entries(parseNodesAttributes(result)).map(([node, values]) => [
+      node,
+      getOwn(values, key) ?? '',
+    ]);
     return Object.fromEntries(records) as Record<string, string>;
   } catch (error) {
     if (error instanceof OperationalError) return {};

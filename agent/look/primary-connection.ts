@@ -5,6 +5,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { isAlive, listProcessesInDirectory, sendSignal } from '../../lib/host/processes/processes.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
 import { queryTimelineHistory, type HistoryAnswer } from '../../lib/postgres/wal/walsender.ts';
@@ -75,7 +76,7 @@ export function queryPrimaryHistory(
   const { host = '', hostaddr = host, port = '5432', user = '', sslmode = 'prefer' } = buildPrimaryConnection(call);
   const encrypted = ['require', 'verify-ca', 'verify-full'].includes(sslmode);
   const at = { host: hostaddr, port: Number(port), user, encrypted };
-  const notReady = async () => transientErrorMessages[await probeWithStartupMessage(at, 2000)];
+  const notReady = async () => getOwn(transientErrorMessages, await probeWithStartupMessage(at, 2000));
   const timeoutMs = Math.min(10_000, Math.max(500, deadline - monotonicMs()) / 3);
   return queryTimelineHistory(primary, { psql: call.parameters.psql, service: 'replication', timeoutMs, notReady });
 }

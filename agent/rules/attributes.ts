@@ -1,5 +1,6 @@
 // Reads node attributes, and returns the steps that change them. Each write starts a process, so no step is returned for an attribute that
 // already has the wanted value.
+import { getOwn } from '../../lib/own-property.ts';
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { changeNodeAttribute, type ClusterNode } from '../../lib/pacemaker/cib/state.ts';
 import type { AgentCall } from '../invocation.ts';
@@ -7,7 +8,7 @@ import type { Snapshot } from '../snapshot.ts';
 import type { Step } from '../steps.ts';
 
 export function findNode(snapshot: Snapshot, name: string): ClusterNode | undefined {
-  return snapshot.cluster?.nodes[name];
+  return getOwn(snapshot.cluster?.nodes, name);
 }
 
 const attributeNamesByResource = new Map<string, Readonly<Record<AttributeKey, string>>>();
@@ -28,7 +29,10 @@ export function readAttribute(
   call: AgentCall,
   at: { node: string; key: AttributeKey },
 ): string | undefined {
-  return findNode(snapshot, at.node)?.attributes[attributes[at.key].lifetime][getAttributeNames(call.resource)[at.key]];
+  return getOwn(
+    findNode(snapshot, at.node)?.attributes[attributes[at.key].lifetime],
+    getAttributeNames(call.resource)[at.key],
+  );
 }
 
 type AttributeChange = {

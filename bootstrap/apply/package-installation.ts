@@ -100,7 +100,7 @@ async function installPackages(given: PackageInstallationInput, first: SurveysBy
       }),
       collectFacts: async () => {
         seen = await surveyNodes(spec, hosts);
-        const lost = names.find((name) => !(name in selectUsableSurveys(seen)));
+        const lost = names.find((name) => !Object.hasOwn(selectUsableSurveys(seen), name));
         if (lost === undefined) return { facts: selectUsableSurveys(seen) };
         return { lost: { code: 'HOST_LOST', host: lost, because: 'the survey script failed' } };
       },

@@ -7,6 +7,7 @@ import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { listCertificateNames, findCertificateProblems, type Certificates } from './certificate.ts';
 
@@ -40,7 +41,7 @@ const authorityValidDays = 20 * 365;
 export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificates): string[] {
   const at = new Date(timeOfDayMs() + renewBeforeExpiryDays * dayMs);
   return spec.nodes.flatMap((node) => {
-    const found = issued[node.name];
+    const found = getOwn(issued, node.name);
     const wanted = { names: listCertificateNames(spec, node), authorities: [found?.ca ?? ''], at };
     return found === undefined || findCertificateProblems(found, wanted).length > 0 ? [node.name] : [];
   });

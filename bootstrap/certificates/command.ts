@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { authorityFolderPath, issueCertificates, readIssuedCertificates } from './authority.ts';
@@ -66,7 +67,7 @@ function printRefusal({ err }: Output, why: string): 2 {
 /** Returns the expiry date of each node's certificate, one line per node. */
 function formatExpiryDates({ nodes }: RegionSpec, certificates: Certificates): string {
   const lines = nodes.map(({ name }) => {
-    const found = certificates[name];
+    const found = getOwn(certificates, name);
     const expiry = found && parseExpiryDate(found);
     if (expiry === undefined) return `${name.padEnd(12)} no certificate yet: cfha bootstrap issues it`;
     const days = Math.floor((expiry.getTime() - timeOfDayMs()) / 86_400_000);

@@ -1,4 +1,5 @@
 // The roles and databases of the region file, and the SQL that creates or changes them.
+import { getOwn } from '../../lib/own-property.ts';
 import { healthRoleSql } from '../../lib/postgres/server/health-role.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -110,7 +111,7 @@ export function formatRolesAndDatabasesSql(
   const databases = listDatabases(spec);
   const grants = roles.flatMap(({ name, member_of }) => member_of.map((group) => `GRANT "${group}" TO "${name}";\n`));
   return `${disableStatementLoggingSql};
-BEGIN;${roles.map((role) => formatRoleSql(role, verifiers[role.name])).join('')}
+BEGIN;${roles.map((role) => formatRoleSql(role, getOwn(verifiers, role.name))).join('')}
 ${grants.join('')}${rewindFunctions.map((name) => `GRANT EXECUTE ON FUNCTION ${name} TO "${user}";\n`).join('')}DO $do$ BEGIN -- a rewind starts with a checkpoint of the primary; the role exists since version 15
   IF EXISTS (SELECT FROM pg_roles WHERE rolname = 'pg_checkpoint') THEN GRANT pg_checkpoint TO "${user}"; END IF;
 END $do$;

@@ -1,5 +1,6 @@
 // TLS on the nodes: the files, the server's settings, and the connection options with which standbys verify the primary. The files are
 // outside the data directory, so that pg_rewind or a base backup does not replace them by another node's files.
+import { getOwn } from '../../lib/own-property.ts';
 import type { Certificates } from '../certificates/certificate.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { authorityFilePath, certificateFilePath } from '../inventory/paths.ts';
@@ -25,7 +26,7 @@ export function formatTlsConninfo(spec: RegionSpec, layout: NodeLayout): string 
 
 /** Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate. */
 export function listTlsFiles({ name }: Node, layout: NodeLayout, certificates: Certificates) {
-  const { ca, pem } = certificates[name] ?? { ca: '', pem: '' };
+  const { ca, pem } = getOwn(certificates, name) ?? { ca: '', pem: '' };
   const common = { mode: '0600', owner: 'postgres', folderMode: '0700' };
   return [
     { ...common, path: authorityFilePath(layout), content: ca, description: 'the certificate of the CA' },

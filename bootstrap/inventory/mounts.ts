@@ -1,4 +1,5 @@
 // The mounts of the WAL archives, with the fields of /etc/fstab.
+import { getOwn } from '../../lib/own-property.ts';
 import type { ByArchive, RegionSpec } from '../region-file/schema.ts';
 import type { MountKeys } from '../region-file/schema/storage.ts';
 
@@ -49,7 +50,7 @@ export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount |
  * undefined if the site's `mounts` has no such key.
  */
 export function findSiteMount({ pair }: RegionSpec, site: string, archive: keyof ByArchive<never>): Mount | undefined {
-  const mount = pair?.archives?.mounts[site]?.[archive];
+  const mount = getOwn(pair?.archives?.mounts, site)?.[archive];
   return pair?.archives && mount && buildArchiveMount(pair.archives[archive], mount, archive === 'read');
 }
 

@@ -1,4 +1,5 @@
 // Finds the required programs that a host lacks, and the packages that contain them.
+import { getOwn } from '../../lib/own-property.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { selectServerVersion } from './node-layout.ts';
@@ -40,7 +41,7 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
 function findPackage(program: string, family: Survey['family']): string {
   if (family === 'other') return program;
   if (program.startsWith('fence_')) return family === 'debian' ? 'fence-agents' : `/usr/sbin/${program}`;
-  return packagesByProgram[program]?.[family] ?? program;
+  return getOwn(packagesByProgram, program)?.[family] ?? program;
 }
 
 export type MissingSoftware =

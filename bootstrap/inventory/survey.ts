@@ -2,6 +2,7 @@
 // host without PostgreSQL and Pacemaker.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
 import { listArchiveMounts } from './mounts.ts';
@@ -167,7 +168,7 @@ export function parseSurvey(result: Result): Survey {
     versions: parseVersions(answer),
     glibc: getTrimmedValue(answer, 'glibc') || undefined,
     machineId: getTrimmedValue(answer, 'machineid'),
-    clockSynchronised: booleansByYesNo[getTrimmedValue(answer, 'clock')],
+    clockSynchronised: getOwn(booleansByYesNo, getTrimmedValue(answer, 'clock')),
     selinux: getTrimmedValue(answer, 'selinux'),
     apparmor: answer.all('apparmor'),
     watchdog: answer.all('watchdog').length > 0,

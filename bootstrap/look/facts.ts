@@ -1,5 +1,6 @@
 // The facts that bootstrap collects about each node: files, units, data directory, PostgreSQL, cluster.
 import { isLoopback } from '../../lib/host/network/address.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import type { Cluster } from '../../lib/pacemaker/cib/state.ts';
 import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
@@ -182,7 +183,7 @@ export type Facts = { readonly hosts: Readonly<Record<string, HostFacts>> };
 
 /** Returns the facts of one node. Throws if the node is unknown. */
 export function getHostFacts(facts: Facts, name: string): HostFacts {
-  const host = facts.hosts[name];
+  const host = getOwn(facts.hosts, name);
   if (host === undefined) throw new Error(`no facts about ${name}`);
   return host;
 }

@@ -3,6 +3,7 @@
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
@@ -143,7 +144,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     formatUpgradeProbe({ spec, layout }) +
     // The script does not test sbd, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
     (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
-      .map((device) => formatFenceCall(device, passwords.fencing[device.name]))
+      .map((device) => formatFenceCall(device, getOwn(passwords.fencing, device.name)))
       .join('') +
     `rm -f "$errors"\n${findStartersScript}\n${automaticUpdatesScript}echo end\n`
   );

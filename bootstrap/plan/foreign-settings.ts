@@ -1,5 +1,6 @@
 // Classifies the settings that an administrator has written into PostgreSQL's configuration files, or with ALTER SYSTEM. Such settings are
 // called foreign, because they do not come from the region file.
+import { getOwn } from '../../lib/own-property.ts';
 import { parseConfigText } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { formatServerSettings } from '../files/server-settings.ts';
@@ -25,7 +26,9 @@ const initdbSettings: Readonly<Record<string, string | undefined>> = {
 };
 
 const isWrittenByInitdb = ({ file, name, value }: SettingLine): boolean =>
-  file.endsWith('/postgresql.conf') && name in initdbSettings && (initdbSettings[name] ?? value) === value;
+  file.endsWith('/postgresql.conf') &&
+  Object.hasOwn(initdbSettings, name) &&
+  (getOwn(initdbSettings, name) ?? value) === value;
 
 /** The configuration lines of a node that are outside cfha.conf, in three groups. */
 type ForeignSettings = {
@@ -55,7 +58,7 @@ export function classifyForeignSettings({ spec, layout }: RegionContext, host: H
       (overridesCfhaConf(one) || !written.has(one.name)),
   );
   const findWanted = (name: string) =>
-    name in spec.postgres.settings || isDeterminedByRegionFile(name) ? written.get(name) : undefined;
+    Object.hasOwn(spec.postgres.settings, name) || isDeterminedByRegionFile(name) ? written.get(name) : undefined;
   return {
     refused: lines.filter(({ error }) => error !== ''),
     conflicts: effective.flatMap((one) => {
@@ -73,7 +76,7 @@ export function classifyForeignSettings({ spec, layout }: RegionContext, host: H
  * which an administrator can override.
  */
 const isDeterminedByRegionFile = (name: string): boolean =>
-  name in reservedSettings || /^ssl(_cert_file|_key_file)?$/.test(name);
+  Object.hasOwn(reservedSettings, name) || /^ssl(_cert_file|_key_file)?$/.test(name);
 
 /**
  * Returns the lines that --remove-foreign removes; none without that option. A setting that is not allowed in `postgres.settings`, such as
@@ -82,7 +85,9 @@ const isDeterminedByRegionFile = (name: string): boolean =>
 export function listSettingsToRemove(context: RegionContext, host: HostFacts): readonly SettingLine[] {
   if (context.removeForeign !== true) return [];
   const { conflicts, others } = classifyForeignSettings(context, host);
-  const names = [...conflicts, ...others.filter(({ name }) => !(name in reservedSettings))].map(({ name }) => name);
+  const names = [...conflicts, ...others.filter(({ name }) => !Object.hasOwn(reservedSettings, name))].map(
+    ({ name }) => name,
+  );
   return listForeignLines(host).filter((one) => names.includes(one.name) && (one.last || !isWrittenByInitdb(one)));
 }
 

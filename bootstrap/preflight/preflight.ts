@@ -1,4 +1,5 @@
 // The preflight compares the facts of all nodes with the region file, and returns all findings before bootstrap changes anything.
+import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../look/facts.ts';
 import { listTimeoutFindings } from './findings/agent.ts';
@@ -53,7 +54,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
       ...listDatabaseFindings(context, host, found),
     ]),
     ...hosts.flatMap(([host, found]) => {
-      const probe = probes[host];
+      const probe = getOwn(probes, host);
       return [
         ...listProbeFindings(context, host, { found, isBuilt, probe }),
         ...listStartedElsewhereFindings(context, host, probe),
@@ -64,7 +65,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
           ? []
           : listSpaceFindings(context.spec, host, probe.space)),
         // With `firewall` in the region file, closed ports are not reported, because bootstrap opens the ports after the preflight.
-        ...(context.spec.firewall === undefined ? listPortCheckFindings(host, ports[host]) : []),
+        ...(context.spec.firewall === undefined ? listPortCheckFindings(host, getOwn(ports, host)) : []),
       ];
     }),
     ...listReplacementFindings(context, facts),

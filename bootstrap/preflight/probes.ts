@@ -1,4 +1,5 @@
 // Decides which tests of the preflight run on the nodes, and runs them.
+import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
@@ -21,7 +22,7 @@ export async function probeRunningCluster(
 ): Promise<Pick<PreflightInput, 'probes' | 'ports'>> {
   const { adoption, replaced = '' } = context;
   if (adoption === 'adopt') return { probes: await probeNodes(context, hosts, Object.keys(facts.hosts)), ports: {} };
-  const machine = facts.hosts[replaced];
+  const machine = getOwn(facts.hosts, replaced);
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
   // Only connections to the new machine are evaluated. On the remaining nodes Corosync occupies the tested UDP port, so the test cannot
@@ -59,7 +60,7 @@ export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, f
 
 /** Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is built. */
 export async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
-  const first = facts.hosts[context.layout.first.name];
+  const first = getOwn(facts.hosts, context.layout.first.name);
   if (context.spec.postgres.source === undefined || first === undefined) return [];
   if (first.data.state === 'ours' || isRegionBuilt(context, facts)) return [];
   const findings = listSourceContentFindings(context, await inspectSource(context, hosts, Object.keys(facts.hosts)));

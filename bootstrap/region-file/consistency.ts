@@ -2,6 +2,7 @@
 // once.
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findAgentProblems } from './consistency/agent.ts';
 import { findAccessProblems } from './consistency/access.ts';
@@ -96,7 +97,7 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
   if (postgres['archive'] === undefined) return [];
   const archive = toMapping(postgres['archive']);
   const given = ['directory', 'mount', 'space', 'keep_days', 'keepDays', 'archive_command', 'restore_command'].filter(
-    (key) => archive[key] !== undefined,
+    (key) => getOwn(archive, key) !== undefined,
   );
   const essential = given.filter((key) => key !== 'mount' && key !== 'space');
   const forms = ['directory', 'directory,keep_days', 'directory,keepDays', 'archive_command,restore_command'];
@@ -120,7 +121,7 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
 function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
   const backup = toMapping(top['backup']);
-  const tools = ['pgbackrest', 'barman'].filter((name) => backup[name] !== undefined);
+  const tools = ['pgbackrest', 'barman'].filter((name) => getOwn(backup, name) !== undefined);
   const needed = tools.length === 0 ? 'directory' : 'archive_command';
   const checks = [
     [tools.length > 1, { path: 'backup', given: tools.join(' and '), expected: 'at most one of them' }],

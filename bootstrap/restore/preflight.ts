@@ -1,4 +1,5 @@
 // Runs the preflight's inspections of the region's archive, and of the backups in `postgres.source.backup`.
+import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import type { Message } from '../messages/messages.ts';
@@ -18,7 +19,7 @@ import { checkPlaces, type Inspector } from './places.ts';
 /** Returns the findings about the region's archive. Until the first node has its data, also those about `postgres.source.backup`. */
 export async function collectArchiveFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
   const { context } = inspector;
-  const first = facts.hosts[context.layout.first.name];
+  const first = getOwn(facts.hosts, context.layout.first.name);
   // Without the built executable, the preflight fails with NOT_BUILT. A pair of sites has archives of its own.
   if (first === undefined || context.executable.path === '' || context.spec.pair !== undefined) return [];
   if (first.data.state === 'ours') return checkArchiveOfData(inspector, first, first.data.systemId);
@@ -36,7 +37,7 @@ async function inspectOwnPlace({ context, hosts }: Inspector, place: BackupPlace
 }
 
 const isUnmounted = ({ mount, name }: BackupPlace, { folders }: HostFacts): boolean =>
-  mount !== undefined && folders?.[name]?.from === undefined;
+  mount !== undefined && getOwn(folders, name)?.from === undefined;
 
 async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemId: string): Promise<Message[]> {
   const place = findOwnPlace(inspector.context.spec);
@@ -69,6 +70,6 @@ async function checkBackupSource(inspector: Inspector, source: BackupSource, fac
 
 /** Whether the first node has yet to get routes of the region file, without which it may not reach the archive. */
 function lacksRoutes({ layout: { first } }: RegionContext, facts: Facts): boolean {
-  const present = facts.hosts[first.name]?.routes ?? [];
+  const present = getOwn(facts.hosts, first.name)?.routes ?? [];
   return first.routes.some(({ to }) => !present.some((route) => route.to === to));
 }

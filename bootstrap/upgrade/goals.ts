@@ -1,5 +1,6 @@
 // The rules of `cfha upgrade`: the order of the nodes, the desired states (goals) of one node, and the problems that stop the command. The
 // functions here have no side effects.
+import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
 import type { RegionContext } from '../context.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
@@ -48,7 +49,9 @@ function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal 
     if (!listNodesWithOtherExecutable(context, facts).includes(node)) return outdatedServices;
     // The new executable is not installed yet, as with --plan. The result predicts the services that will need a restart after the
     // installation.
-    return context.spec.monitoring === undefined ? monitoringUnits.filter((unit) => units[unit]?.active === true) : [];
+    return context.spec.monitoring === undefined
+      ? monitoringUnits.filter((unit) => getOwn(units, unit)?.active === true)
+      : [];
   };
   return {
     id: 'nodes/services',

@@ -1,4 +1,5 @@
 // Reads which tables, columns and rows of a region a comparison covers.
+import { getOwn } from '../../lib/own-property.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings.ts';
@@ -21,12 +22,12 @@ export async function listPublishedTables(
   const parts = await readPublishedParts(region, candidate.publication);
   return listComparableTables(candidate.tables, facts.global.tables).map((table) => {
     const published = Object.entries(table.columns).filter(
-      ([name]) => parts[table.name]?.columns?.includes(name) ?? true,
+      ([name]) => getOwn(parts, table.name)?.columns?.includes(name) ?? true,
     );
     const columns = Object.fromEntries(published);
     const all = Object.keys(facts.global.tables.find(({ name }) => name === table.name)?.columns ?? {});
     const unpublished = all.filter((name) => !Object.hasOwn(columns, name));
-    return { table: { ...table, columns }, filter: parts[table.name]?.filter, unpublished };
+    return { table: { ...table, columns }, filter: getOwn(parts, table.name)?.filter, unpublished };
   });
 }
 

@@ -98,7 +98,7 @@ async function tryRowFilters(
   tables: readonly Table[],
   filters: Readonly<Record<string, string>>,
 ): Promise<string | undefined> {
-  const filtered = tables.filter(({ name }) => name in filters);
+  const filtered = tables.filter(({ name }) => Object.hasOwn(filters, name));
   if (filtered.length === 0) return undefined;
   const trial = 'cfha_feed_trial';
   try {

@@ -27,7 +27,7 @@ export function listComparableTables(region: readonly Table[], global: readonly 
   return region.filter(hasNumericId).flatMap((table) => {
     const other = others.get(table.name);
     if (other === undefined) return [];
-    const common = Object.entries(table.columns).filter(([name]) => name in other.columns);
+    const common = Object.entries(table.columns).filter(([name]) => Object.hasOwn(other.columns, name));
     return [{ ...table, columns: Object.fromEntries(common) }];
   });
 }

@@ -1,4 +1,5 @@
 // Computes the progress of the initial copies.
+import { getOwn } from '../../lib/own-property.ts';
 import type { Table, TableState } from './facts.ts';
 
 export type CopyFacts = {
@@ -26,16 +27,16 @@ export type CopyProgress = {
 const copiedStates: readonly (TableState | undefined)[] = ['f', 's', 'r'];
 
 export function computeCopyProgress(tables: readonly Table[], facts: CopyFacts): CopyProgress {
-  const sizes = tables.filter(({ name }) => name in facts.states);
-  const isCopied = ({ name }: Table): boolean => copiedStates.includes(facts.states[name]);
+  const sizes = tables.filter(({ name }) => Object.hasOwn(facts.states, name));
+  const isCopied = ({ name }: Table): boolean => copiedStates.includes(getOwn(facts.states, name));
   // COPY counts bytes of text, which may exceed the table's size on disk.
   const copied = sizes.map((table) =>
-    isCopied(table) ? table.bytes : Math.min(table.bytes, facts.copiedBytes[table.name] ?? 0),
+    isCopied(table) ? table.bytes : Math.min(table.bytes, getOwn(facts.copiedBytes, table.name) ?? 0),
   );
   return {
     tables: sizes.length,
     copiedTables: sizes.filter(isCopied).length,
-    streamingTables: sizes.filter(({ name }) => facts.states[name] === 'r').length,
+    streamingTables: sizes.filter(({ name }) => getOwn(facts.states, name) === 'r').length,
     bytes: sumNumbers(sizes.map(({ bytes }) => bytes)),
     copiedBytes: sumNumbers(copied),
     errors: facts.errors,

@@ -1,4 +1,5 @@
 // Checks whether a feed can be created, before anything is changed. All findings are reported together.
+import { getOwn } from '../../lib/own-property.ts';
 import {
   findSubscription,
   type GlobalFacts,
@@ -265,7 +266,7 @@ function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegi
 }
 
 function findUniqueIndexRisks({ tables }: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
-  const unique = tables.filter(({ name }) => (global.uniqueWithoutId[name] ?? []).length > 0);
-  const names = unique.map(({ name }) => `${name} (${global.uniqueWithoutId[name]?.join(', ')})`);
+  const unique = tables.filter(({ name }) => (getOwn(global.uniqueWithoutId, name) ?? []).length > 0);
+  const names = unique.map(({ name }) => `${name} (${getOwn(global.uniqueWithoutId, name)?.join(', ')})`);
   return unless(unique.length === 0, 'UNIQUE', `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');
 } // prettier-ignore

@@ -1,4 +1,5 @@
 // Decides which tables of a region are replicated to the global database, and formats the SQL for the publication.
+import { getOwn } from '../../lib/own-property.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import type { RegionFacts, Table } from './facts.ts';
 
@@ -21,7 +22,7 @@ export function hasNumericId({ columns }: Table): boolean {
 
 /** Returns a table and its row filter in the syntax of CREATE PUBLICATION and ALTER PUBLICATION. */
 export function formatPublishedTable(name: string, filters: Readonly<Record<string, string>>): string {
-  const filter = filters[name];
+  const filter = getOwn(filters, name);
   return `public.${quoteIdentifier(name)}${filter === undefined ? '' : ` where (${filter})`}`;
 }
 

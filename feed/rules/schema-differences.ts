@@ -1,4 +1,5 @@
 // Compares the table definitions of a region with those of the global database. Logical replication sends rows, but no DDL.
+import { getOwn } from '../../lib/own-property.ts';
 import type { Table } from './facts.ts';
 
 export type SchemaDifference = {
@@ -23,9 +24,9 @@ export function findSchemaDifferences(region: readonly Table[], global: readonly
 }
 
 function compareColumns(here: Table, there: Table): readonly Omit<SchemaDifference, 'table'>[] {
-  const missing = Object.keys(here.columns).filter((name) => !(name in there.columns));
-  const required = there.required.filter((name) => !(name in here.columns));
-  const changed = Object.entries(here.columns).filter(([name, type]) => (there.columns[name] ?? type) !== type);
+  const missing = Object.keys(here.columns).filter((name) => !Object.hasOwn(there.columns, name));
+  const required = there.required.filter((name) => !Object.hasOwn(here.columns, name));
+  const changed = Object.entries(here.columns).filter(([name, type]) => (getOwn(there.columns, name) ?? type) !== type);
   const fatal = (text: string) => ({ isFatal: true, text });
   return [
     ...(missing.length === 0 ? [] : [fatal(`the global table lacks the columns ${missing.join(', ')}`)]),
@@ -34,7 +35,7 @@ function compareColumns(here: Table, there: Table): readonly Omit<SchemaDifferen
       : [fatal(`the global table requires the columns ${required.join(', ')}, which the region does not have`)]),
     ...changed.map(([name, type]) => ({
       isFatal: false,
-      text: `the column ${name} is ${type} in the region and ${there.columns[name]} in the global database`,
+      text: `the column ${name} is ${type} in the region and ${getOwn(there.columns, name)} in the global database`,
     })),
   ];
 }

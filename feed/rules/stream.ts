@@ -1,4 +1,5 @@
 // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
+import { getOwn } from '../../lib/own-property.ts';
 import { findUnsubscribedTable, type TableState } from './facts.ts';
 import {
   findMissingRowsCause,
@@ -206,7 +207,7 @@ function findLostCopySlot(
   { tables, errors = 1, record }: SubscriberFacts,
   publisher: PublisherFacts,
 ): MissingRowsCause | undefined {
-  const table = Object.keys(tables).find((name) => tables[name] === 'f');
+  const table = Object.keys(tables).find((name) => getOwn(tables, name) === 'f');
   const isLost = !publisher.hasCopySlot && errors > 0 && isPromotedSince(record, publisher);
   return isLost && table !== undefined
     ? { state: 'lost', reason: `the region was promoted during the copy of ${table}` }

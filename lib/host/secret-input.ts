@@ -1,6 +1,7 @@
 // Reads secrets from the environment of this process, or from its terminal.
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
+import { getOwn } from '../own-property.ts';
 
 export type SecretInput = {
   readonly fromEnvironment: (name: string) => string | undefined;
@@ -14,7 +15,7 @@ const secretsFromEnvironment = new Map<string, string>();
  * Returns the value of an environment variable. The variable is removed from the environment, so that child processes do not inherit it.
  */
 function moveSecretFromEnvironment(name: string): string | undefined {
-  const value = process.env[name];
+  const value = getOwn(process.env, name);
   if (value !== undefined) secretsFromEnvironment.set(name, value);
   Reflect.deleteProperty(process.env, name);
   return secretsFromEnvironment.get(name);

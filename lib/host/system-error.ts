@@ -1,5 +1,6 @@
 // Describes errors of the operating system, such as a full or read-only disk. Such errors are faults of the host, never defects of cfha.
 import { constants } from 'node:os';
+import { getOwn } from '../own-property.ts';
 
 const knownErrors: Readonly<Record<string, readonly [cause: string, remedy: string]>> = {
   ENOSPC: ['the file system is full', 'Free space or inodes: df -h, df -i'],
@@ -39,7 +40,7 @@ function findSystemError(error: unknown): NodeJS.ErrnoException | undefined {
 /** Returns the cause of a failed system call, with its code and its path. */
 function describeSystemCause(error: NodeJS.ErrnoException): string {
   const code = getErrorCode(error) ?? '';
-  const cause = knownErrors[code]?.[0] ?? /^\w+: ([^,]+),/.exec(error.message)?.[1] ?? error.message;
+  const cause = getOwn(knownErrors, code)?.[0] ?? /^\w+: ([^,]+),/.exec(error.message)?.[1] ?? error.message;
   return `${cause} (${code}, ${[error.syscall, error.path].filter(Boolean).join(' ')})`;
 }
 
@@ -47,7 +48,7 @@ function describeSystemCause(error: NodeJS.ErrnoException): string {
 export function describeSystemError(error: unknown): string | undefined {
   const found = findSystemError(error);
   if (found === undefined) return undefined;
-  const remedy = knownErrors[getErrorCode(found) ?? '']?.[1] ?? 'Repair that, and try again';
+  const remedy = getOwn(knownErrors, getErrorCode(found) ?? '')?.[1] ?? 'Repair that, and try again';
   return `${describeSystemCause(found)}. ${remedy}`;
 }
 

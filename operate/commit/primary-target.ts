@@ -2,6 +2,7 @@
 // agent's psql, such a session needs no file on the data disk, and can be abandoned at any time.
 import type { User } from '../../lib/host/identity.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
@@ -40,7 +41,7 @@ async function selectTls(
   read: ReadFile,
 ): Promise<Pick<ConnectionTarget, 'ca' | 'prefersTls' | 'requiresTlsOfAnyHost'>> {
   const { sslmode = 'prefer', sslrootcert = `${home}/.postgresql/root.crt` } = options;
-  const unsupported = ['channel_binding', 'gssencmode'].find((name) => options[name] === 'require');
+  const unsupported = ['channel_binding', 'gssencmode'].find((name) => getOwn(options, name) === 'require');
   if (unsupported !== undefined)
     throw new OperationalError(`cfha's own sessions do not support ${unsupported}=require`);
   if (['disable', 'allow', 'prefer'].includes(sslmode)) return { prefersTls: sslmode !== 'disable' };

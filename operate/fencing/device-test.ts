@@ -25,7 +25,8 @@ export function createDeviceTester(): Measurer<DeviceTests> {
   const measure = async (context: MeasureContext): Promise<DeviceTests> => {
     const { view, node } = context;
     const devices = view.fenceSetup.devices.filter(
-      (device) => reportsState(device) && !device.disabled && !(getNodeName(findNode(view, node)) in device.bans),
+      (device) =>
+        reportsState(device) && !device.disabled && !Object.hasOwn(device.bans, getNodeName(findNode(view, node))),
     );
     const isPrimary = findNode(view, node)?.role === 'Promoted';
     for (const [id, last] of tests) tests.set(id, { ...last, isPrimary });

@@ -1,4 +1,5 @@
 // Parses the log lines from which the history of a region is built. Each known line becomes one logged event.
+import { getOwn } from '../../lib/own-property.ts';
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { attributes, type PromotionScore } from '../../meta/attributes.ts';
@@ -188,7 +189,7 @@ function parsePostgresOperationResult({ operation, node, result, atMs }: Operati
   if (!harmlessResults.includes(code.toLowerCase()))
     return { kind: 'failed', node, operation, because: because ?? code, atMs };
   const changes = { promote: 'promoted', demote: 'demoted' } as const;
-  const kind = /^ok$/i.test(code) ? changes[operation as keyof typeof changes] : undefined;
+  const kind = /^ok$/i.test(code) ? getOwn(changes, operation) : undefined;
   return kind && { kind, node, atMs };
 }
 

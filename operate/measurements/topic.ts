@@ -1,5 +1,6 @@
 // What the nodes have measured about themselves, by topic. A topic without a fresh measurement is unknown. Pure.
 import type * as z from 'zod';
+import { getOwn } from '../../lib/own-property.ts';
 import type { NodeView } from '../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { Problem } from '../../meta/status-problems.ts';
@@ -32,7 +33,7 @@ export function readTopic<T>(measurements: Measurements | undefined, node: Measu
   const entries = node.online ? findValueForNode(measurements, node.name) : undefined;
   if (entries === undefined)
     return { unknown: `${node.name} publishes no measurements: no watcher of this version of cfha works there` };
-  const reading = parseEntry(entries[topic.name] ?? {}, node, topic);
+  const reading = parseEntry(getOwn(entries, topic.name) ?? {}, node, topic);
   return 'value' in reading ? reading : { unknown: `${node.name} has not measured ${topic.subject}${reading.unknown}` };
 }
 

@@ -1,5 +1,6 @@
 // The steps of `cfha migrate`. In maintenance mode, the new agent probes PostgreSQL on all nodes. If the new agent finds the same roles as
 // the old agent, maintenance mode ends. If the roles differ, the old agent is restored before maintenance mode ends.
+import { getOwn } from '../../lib/own-property.ts';
 import type { ResourceState } from '../../lib/pacemaker/cib/migration.ts';
 import { parametersUnknownToPgsql } from '../../meta/parameters.ts';
 import { formatAgentName, isOwnAgent, ownAgent, type AgentName } from '../../meta/agent-names.ts';
@@ -110,7 +111,7 @@ function listUnsupportedParameters(
   { target, replacesParameters }: MigrationProgress,
 ): string[] {
   if (target !== 'pgsql' || replacesParameters === true) return [];
-  return parametersUnknownToPgsql.filter((name) => parameters[name] !== undefined);
+  return parametersUnknownToPgsql.filter((name) => getOwn(parameters, name) !== undefined);
 }
 
 const endMaintenanceCommand = 'pcs property set maintenance-mode=false';
@@ -215,7 +216,7 @@ function decideAfterProbes(
  * While that history still shows a primary, no standby starts to elect a new one.
  */
 function nextProbeStep(open: readonly string[], running: ResourceState, { done }: MigrationProgress): MigrationStep {
-  const node = open.find((name) => running.probes[name]?.code !== 8) ?? open[0] ?? '';
+  const node = open.find((name) => getOwn(running.probes, name)?.code !== 8) ?? open[0] ?? '';
   const since = done.slice(done.findLastIndex(({ do: move }) => move === 'set agent') + 1);
   return since.some((move) => move.do === 'refresh' && move.node === node)
     ? { do: 'wait', for: `the agent to answer on ${node}` }
@@ -240,9 +241,11 @@ function describeUnfinishedMigration(running: ResourceState, { resource }: Migra
  */
 function describeRoleChanges(roles: MonitorExitCodes, before: MonitorExitCodes): string | undefined {
   const known = isRegionHealthy(before);
-  const wrong = Object.entries(roles).filter(([node, code]) => known && code !== before[node]);
+  const wrong = Object.entries(roles).filter(([node, code]) => known && code !== getOwn(before, node));
   if (wrong.length > 0)
-    return wrong.map(([node, code]) => `${node}: ${String(code)} instead of ${String(before[node])}`).join(', ');
+    return wrong
+      .map(([node, code]) => `${node}: ${String(code)} instead of ${String(getOwn(before, node))}`)
+      .join(', ');
   return isRegionHealthy(roles) ? undefined : formatExitCodes(roles);
 }
 

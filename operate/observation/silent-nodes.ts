@@ -1,6 +1,7 @@
 // Finds nodes and PostgreSQL servers that do not answer, although Pacemaker still lists them as running. Pacemaker detects such a failure
 // only at the next monitor, or when Corosync's token timeout expires.
 import type { Exec } from '../../lib/host/processes/exec.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
@@ -31,7 +32,7 @@ async function probePrimary(view: View): Promise<Readonly<Record<string, string>
     () => probePostmaster({ host: vip.address, port }, answerLimitMs),
     (one) => one === 'ETIMEDOUT',
   );
-  return answer === 'answers' ? {} : { [primary.name]: reasonsByErrorCode[answer] ?? answer };
+  return answer === 'answers' ? {} : { [primary.name]: getOwn(reasonsByErrorCode, answer) ?? answer };
 }
 
 const reasonsByErrorCode: Readonly<Record<string, string>> = {

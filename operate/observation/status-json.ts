@@ -1,4 +1,5 @@
 // The JSON object of `cfha status --json`: numbers and codes for programs, and messages for an administrator.
+import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { selectExitCode, type FactsOutsideCib, type RegionStatus } from '../status/region-status.ts';
@@ -75,7 +76,7 @@ function buildNodeJson(view: View, node: NodeView, { lags, silent }: FactsOutsid
   return {
     name: node.name,
     online: node.online,
-    answers: node.online && silent?.[node.name] === undefined,
+    answers: node.online && getOwn(silent, node.name) === undefined,
     role: node.role && jsonRoleNames[node.role],
     in_standby: node.standby,
     status: getAttribute(view, node, 'status'),

@@ -1,6 +1,7 @@
 // Whether the servers of the other nodes answer over the network. A standby streams even if a firewall closes its own port.
 import * as z from 'zod';
 import { readText } from '../../lib/host/files/disk.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
@@ -38,9 +39,9 @@ async function measure({ view, node }: MeasureContext): Promise<Reach> {
 export const reachMeasurer: Measurer<Reach> = { topic, intervalMs: 5000, limitMs: 2 * probeLimitMs, measure };
 
 export const findUnreachableStandbys = compareWithPrimary(topic, ({ node, port, silent }, primary) => {
-  const error = primary.silent[node];
+  const error = getOwn(primary.silent, node);
   // If the primary does not answer at its node's address either, the cluster's network is not meant for PostgreSQL.
-  if (error === undefined || silent[primary.node] !== undefined) return [];
+  if (error === undefined || getOwn(silent, primary.node) !== undefined) return [];
   const says = `no: ${primary.node} does not reach the server on ${node} at port ${port} (${error})`;
   const todo = `open port ${port} in the firewall of ${node}. If it is open, the server hangs: cfha explain, on ${node}`;
   return [{ code: 'SERVER_SILENT', node, says, todo }];
@@ -50,7 +51,7 @@ export const findUnreachableStandbys = compareWithPrimary(topic, ({ node, port, 
 export function isCutOffFromPrimary(view: View, standby: NodeView, measurements: Measurements | undefined): boolean {
   const readAnswer = (from: NodeView, { name }: NodeView): string => {
     const reading = readTopic(measurements, from, topic);
-    return 'value' in reading ? (reading.value.silent[name] ?? 'answers') : 'unknown';
+    return 'value' in reading ? (getOwn(reading.value.silent, name) ?? 'answers') : 'unknown';
   };
   const primary = findPrimaryNode(view);
   if (primary === undefined) return false;

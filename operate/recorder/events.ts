@@ -1,5 +1,6 @@
 // Decides which events (notifications for a monitoring system) a node sends. Each entry of the history causes one event. A lasting problem
 // causes one event, and another when the problem is solved. Pure.
+import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
@@ -105,7 +106,7 @@ export function findEvents(
     ),
     ...[...present].map(([key, one]) => ({
       key,
-      ...trackPresentProblem({ sinceMs: facts.nowMs, isSent: false, ...memory.problems[key], ...one }, facts),
+      ...trackPresentProblem({ sinceMs: facts.nowMs, isSent: false, ...getOwn(memory.problems, key), ...one }, facts),
     })),
   ];
   const fresh = due.filter(({ id }) => !memory.sent.includes(id));

@@ -1,4 +1,5 @@
 // Predicts how Pacemaker reacts to the state of the servers when a pause (maintenance mode with an end time) ends.
+import { getOwn } from '../../lib/own-property.ts';
 import { findNode, isStreaming, getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { CommandPlan } from '../region-command.ts';
 
@@ -21,7 +22,9 @@ export function predictReactionToResume(
   servers: ServerStates,
 ): PacemakerReaction | Extract<CommandPlan, { refused: string }> {
   const expected = getNodeName(findPrimaryNode(view));
-  const promotedByHand = Object.keys(servers).filter((name) => servers[name]?.role === 'primary' && name !== expected);
+  const promotedByHand = Object.keys(servers).filter(
+    (name) => getOwn(servers, name)?.role === 'primary' && name !== expected,
+  );
   if (promotedByHand.length > 0) return refuseResumeAfterManualPromotion(promotedByHand, expected, servers);
   if (expected === '')
     return {
@@ -30,13 +33,13 @@ export function predictReactionToResume(
       ],
       wait: 'until the promotion (clients cannot write now)',
     };
-  const state = servers[expected];
+  const state = getOwn(servers, expected);
   if (state?.role === 'primary')
     return {
       lines: [`${expected} is the primary, as Pacemaker expects`, ...describeStandbys(view, servers, expected)],
       wait: 'not at all',
     };
-  const successor = Object.keys(servers).find((name) => name !== expected && servers[name]?.role === 'standby');
+  const successor = Object.keys(servers).find((name) => name !== expected && getOwn(servers, name)?.role === 'standby');
   return {
     lines: [
       `${expected} was the primary: ${describeServer(state)}`,
@@ -59,7 +62,7 @@ export function predictReactionToResume(
  */
 export function describeLostPrimary(view: View, servers: ServerStates): string | undefined {
   const name = getNodeName(findPrimaryNode(view));
-  const state = servers[name];
+  const state = getOwn(servers, name);
   if (name === '' || state?.role === 'primary') return undefined;
   return `no: ${name} was the primary, and ${describeServer(state)}`;
 }
@@ -77,7 +80,7 @@ function refuseResumeAfterManualPromotion(
   servers: ServerStates,
 ): Extract<CommandPlan, { refused: string }> {
   const [firstPromoted = ''] = promotedByHand;
-  const both = servers[expected]?.role === 'primary' ? `, and so does the server on ${expected}` : '';
+  const both = getOwn(servers, expected)?.role === 'primary' ? `, and so does the server on ${expected}` : '';
   return {
     refused: `the server on ${promotedByHand.join(', ')} runs as a primary${both}, but Pacemaker has promoted ${expected === '' ? 'no node' : expected}: Pacemaker would stop the server on ${firstPromoted}`,
     todo: `save what was written on ${firstPromoted}, then stop its server there (pg_ctl stop -m fast) and run cfha resume again. The pause also ends automatically; to extend it: cfha pause`,
@@ -88,7 +91,7 @@ function describeStandbys(view: View, servers: ServerStates, primary: string): r
   return view.nodes
     .filter(({ name, standby }) => name !== primary && !standby)
     .map((node) => {
-      const state = servers[node.name];
+      const state = getOwn(servers, node.name);
       if (state === undefined)
         return `${node.name} is offline: Pacemaker fences it unless it was shut down, and a failover is impossible until it is back`;
       if (state.role === 'none') return `${node.name}: ${describeServer(state)}; Pacemaker starts PostgreSQL there`;

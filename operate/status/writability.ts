@@ -1,4 +1,5 @@
 // Decides whether clients can write. Only a test commit makes the answer yes. The CIB and the storage guards add the cause of a no.
+import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
@@ -48,7 +49,7 @@ function doubtCommit(view: View, facts: FactsOutsideCib): Writability | undefine
 /** On the primary the test commit uses the socket, so it says nothing about the clients' way to the server. */
 function doubtLocalCommit(view: View, { local, silent = {}, measurements }: FactsOutsideCib): Writability | undefined {
   const primary = getNodeName(findPrimaryNode(view));
-  const because = isPrimaryCutOff(view, measurements) ? 'no standby reaches its port' : silent[primary];
+  const because = isPrimaryCutOff(view, measurements) ? 'no standby reaches its port' : getOwn(silent, primary);
   if (local?.role !== 'primary' || because === undefined) return undefined;
   return toWritability({
     code: 'WRITE_UNTESTED',
@@ -94,7 +95,7 @@ function findServerFault(view: View, facts: FactsOutsideCib): Writability | unde
 
 /** Another node cannot tell a primary that is down from a network that fails only between the two. */
 function judgeSilence(primary: string, { silent = {}, commit, node = '' }: FactsOutsideCib): Writability | undefined {
-  const because = silent[primary];
+  const because = getOwn(silent, primary);
   if (because === undefined || commit?.outcome === 'committed') return undefined;
   const answer = isSameNode(node, primary) ? 'no' : 'unknown';
   return notWritable('SERVER_SILENT', `${answer}: the server on ${primary} does not answer (${because})`);

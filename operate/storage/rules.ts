@@ -1,4 +1,5 @@
 // Decides when a node whose storage hangs is fenced, and when a hang must not fail a monitor. docs/storage.md. Pure.
+import { getOwn } from '../../lib/own-property.ts';
 import {
   findNode,
   findPrimaryNode,
@@ -140,8 +141,8 @@ function measureStall({ view, reports, counting }: Evidence, primary: NodeView, 
   // only if its own Pacemaker still works, and the sign of that is a report that counts on.
   const unreportedSeconds = view.fenceSetup.watchdog ? 0 : own.primaryWalSeconds;
   // A guard that reports knows better than the WAL, because it also counts the other writes of a slow disk.
-  if (report === undefined || counting[primary.name] === undefined) return unreportedSeconds;
-  return report.state === 'stalled' && counting[primary.name] === 'now' ? report.seconds : 0;
+  if (report === undefined || getOwn(counting, primary.name) === undefined) return unreportedSeconds;
+  return report.state === 'stalled' && getOwn(counting, primary.name) === 'now' ? report.seconds : 0;
 }
 
 /**
@@ -172,7 +173,7 @@ function findBlockingStandby(
   if (own?.state !== 'works' || own.limitSeconds === 0 || !view.quorate || !view.stonith) return undefined;
   const isOverdue = (node: NodeView): boolean => {
     const report = findReport(reports, node);
-    const seconds = report?.state === 'stalled' && counting[node.name] === 'now' ? report.seconds : 0;
+    const seconds = report?.state === 'stalled' && getOwn(counting, node.name) === 'now' ? report.seconds : 0;
     return Math.min(seconds, workingSeconds) >= Math.max(own.limitSeconds, dropSeconds);
   };
   return view.nodes.find((node) => isSynchronous(view, node) && !isUnmanaged(view, node) && isOverdue(node))?.name;

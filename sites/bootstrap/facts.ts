@@ -1,5 +1,6 @@
 // The facts that `cfha sites bootstrap` collects: the same facts about each site as about a region's node, and the state of the pair on
 // each host.
+import { getOwn } from '../../lib/own-property.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../bootstrap/look/facts.ts';
 import type { PairStatus } from '../rules/pair-status.ts';
 
@@ -42,7 +43,7 @@ export const mergeSiteAndWitnessFacts = ({ hosts, witnesses }: PairFacts): Facts
 
 /** Returns all facts of one site or witness. Throws if the host is unknown. */
 export function getMember(facts: PairFacts, name: string): HostFacts & MemberFacts {
-  const member = facts.members[name];
+  const member = getOwn(facts.members, name);
   if (member === undefined) throw new Error(`no facts about ${name}`);
   return { ...getHostFacts(mergeSiteAndWitnessFacts(facts), name), ...member };
 }

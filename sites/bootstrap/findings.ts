@@ -1,6 +1,7 @@
 // The checks of `cfha sites bootstrap` before it changes anything. A finding is one problem that a check reports. This file adds the
 // findings that only a pair can have, and filters out those that apply only to a Pacemaker cluster (a region).
 import { isDeepStrictEqual } from 'node:util';
+import { getOwn } from '../../lib/own-property.ts';
 import { agentPath } from '../../bootstrap/inventory/paths.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -74,7 +75,7 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
   const installed = parseInstalledConfig(text);
   if (installed === undefined || !text.startsWith(formatConfigHeader(context.keys)))
     return [{ code: 'PAIR_FOREIGN', host, file: configFile }];
-  const secrets = context.installations[host]?.inputs.filter(({ path }) => path === voterSecretPath) ?? [];
+  const secrets = getOwn(context.installations, host)?.inputs.filter(({ path }) => path === voterSecretPath) ?? [];
   const changed = [
     ...fixedSections.flatMap(([name, keys]) => (isDeepStrictEqual(installed[name], context.config[name]) ? [] : keys)),
     ...secrets.filter((file) => isFileChanging(file, member)).map(() => 'the secret of the witnesses'),
@@ -84,7 +85,7 @@ function listInstalledPairFindings(context: PairContext, facts: PairFacts, host:
 
 /** Whether a host has this file with other content. False for a missing file. */
 const isFileChanging = ({ path, sha256 }: WantedFile, { files }: HostFacts): boolean =>
-  (files[path]?.sha256 ?? sha256) !== sha256;
+  (getOwn(files, path)?.sha256 ?? sha256) !== sha256;
 
 /**
  * Returns a finding if a new password could cause a failover. A run writes the password files before it changes the roles. In between, the

@@ -10,6 +10,7 @@ import {
 } from '../../bootstrap/plan/goals/nodes.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { hashText } from '../../lib/host/files/transfer.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { ownArchiveMarkFile } from '../archive/records.ts';
 import { listWitnessNodes, type Installation, type PairContext } from './context.ts';
 import { getMember, mergeSiteAndWitnessFacts, listPrimaries, type PairFacts } from './facts.ts';
@@ -61,10 +62,11 @@ function listInstallationProblems(facts: PairFacts, name: string, { inputs, unit
   const host = getMember(facts, name);
   const differing = [
     ...inputs.filter((file) => !isFileUpToDate(file, host)),
-    ...units.filter(({ path, text }) => host.files[path]?.sha256 !== hashText(text)),
+    ...units.filter(({ path, text }) => getOwn(host.files, path)?.sha256 !== hashText(text)),
   ];
   const isRunning = (unit: string) =>
-    host.units[unit]?.enabled === true && (host.units[unit].active || bootJobPattern.test(unit));
+    getOwn(host.units, unit)?.enabled === true &&
+    (getOwn(host.units, unit)?.active === true || bootJobPattern.test(unit));
   const stopped = units.flatMap(({ enable }) => enable ?? []).filter((unit) => !isRunning(unit));
   if (differing.length > 0) return differing.map(({ path }) => `${path} is missing or differs`);
   return [
@@ -87,7 +89,7 @@ function buildInstalledGoal(
 ): Goal<PairFacts> {
   const listOpen = (facts: PairFacts) =>
     listHosts(facts).flatMap((name) => {
-      const wanted = context.installations[name];
+      const wanted = getOwn(context.installations, name);
       const problems = wanted === undefined ? [] : listInstallationProblems(facts, name, wanted);
       return wanted === undefined || problems.length === 0 ? [] : [{ name, wanted, problems }];
     });

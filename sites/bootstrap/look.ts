@@ -16,6 +16,7 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { standbySettingNames } from '../commands/standby-files.ts';
 import { configFile } from '../config/site-name.ts';
 import { rewindMarkFile, stateFile, witnessFile } from '../paths.ts';
@@ -50,7 +51,7 @@ const isSite = ({ spec }: PairContext, name: string): boolean => spec.nodes.some
  */
 export function formatMemberScript(context: PairContext, name: string, known = ''): string {
   const { secretFiles, installations } = context;
-  const { inputs = [], units = [] } = installations[name] ?? {};
+  const { inputs = [], units = [] } = getOwn(installations, name) ?? {};
   const files = [...inputs, ...units, ...(isSite(context, name) ? secretFiles : [])].map(({ path }) => path);
   const variables = {
     files: [...files, installationRecordPath, agentPath].join(' '),

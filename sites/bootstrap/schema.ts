@@ -59,7 +59,7 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
 /** Returns a problem for each key or value that is valid in a region file, but not supported by a pair. `file`: the parsed YAML. */
 export function findUnsupportedKeys(file: unknown): Problem[] {
   const at = (path: string) => findValueAt(file, path.split('.'));
-  const omitted = Object.keys(regionFileSchema.shape).filter((name) => !(name in sitesFileSchema.shape));
+  const omitted = Object.keys(regionFileSchema.shape).filter((name) => !Object.hasOwn(sitesFileSchema.shape, name));
   const reasons = Object.entries({
     ...Object.fromEntries(omitted.map((name) => [name, 'only a region has this key'])),
     ...reasonsByRefusedKey,

@@ -1,5 +1,6 @@
 // Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes. Journal times are
 // converted to the local clock.
+import { getOwn } from '../../lib/own-property.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';
@@ -30,7 +31,7 @@ export async function readJournals(
   const text = `journalctl --quiet --no-pager --output=short-unix --since=@${since} 2>/dev/null | grep -E ' (${services})' | tail -n 4000\n`;
   const readHost = async (host: string) => {
     const { stdout } = await runScript(hosts, host, { text, seconds: 30 });
-    return parseJournal(host, stdout, offsets[host] ?? 0);
+    return parseJournal(host, stdout, getOwn(offsets, host) ?? 0);
   };
   return (await Promise.all(hosts.names.map(readHost))).flat();
 }

@@ -3,6 +3,7 @@ import { startLoadClients } from '../client/writer.ts';
 import { runScript } from '../hosts.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import type { DrillBaseline, DrillObservation, DrillStep } from './drill.ts';
 import { observeSystem, waitForNextPoll, StepFailed, type DrillRun } from './drill-run.ts';
 import { runRecordedUndo } from './undo.ts';
@@ -88,7 +89,7 @@ async function waitForCondition<S extends DrillBaseline, State>(
   const startedMs = monotonicMs();
   const isStillRunning = ({ states, before }: DrillObservation<State>): boolean =>
     nodeExpectedDown !== undefined &&
-    states[nodeExpectedDown] !== undefined &&
+    getOwn(states, nodeExpectedDown) !== undefined &&
     !system.rebooted(states, before).includes(nodeExpectedDown);
   for (;;) {
     const observation = await observeSystem(run);

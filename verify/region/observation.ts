@@ -1,4 +1,5 @@
 // Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the region is healthy.
+import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, isStreaming, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
@@ -18,8 +19,8 @@ export function isPrimaryInAnyCib({ states }: Pick<RegionObservation, 'states'>,
 
 /** True if the node has rebooted since `before` was read; false if the node does not answer. */
 export function hasRebooted({ states, before }: Pick<RegionObservation, 'states' | 'before'>, node: string): boolean {
-  const boot = states[node]?.boot;
-  return boot !== undefined && boot !== '' && boot !== before[node]?.boot;
+  const boot = getOwn(states, node)?.boot;
+  return boot !== undefined && boot !== '' && boot !== getOwn(before, node)?.boot;
 }
 
 /**
@@ -27,8 +28,10 @@ export function hasRebooted({ states, before }: Pick<RegionObservation, 'states'
  * virtual IP, and all standbys stream from it.
  */
 export function findRegionProblems(states: RegionStates, names: readonly string[]): readonly string[] {
-  const silent = names.filter((name) => states[name]?.view === undefined).map((name) => `${name} does not answer`);
-  const views = names.flatMap((name) => states[name]?.view ?? []);
+  const silent = names
+    .filter((name) => getOwn(states, name)?.view === undefined)
+    .map((name) => `${name} does not answer`);
+  const views = names.flatMap((name) => getOwn(states, name)?.view ?? []);
   const primaries = new Set(views.map((view) => findPrimaryNode(view)?.name));
   return [
     ...silent,
@@ -57,7 +60,7 @@ export function findViewProblems(view: View): readonly string[] {
 /** Returns the state of each node and the primary, in one line. */
 export function describeRegion({ states, before }: RegionObservation): string {
   const nodes = Object.keys(states).map((name) => {
-    if (states[name] === undefined) return `${name} does not answer`;
+    if (getOwn(states, name) === undefined) return `${name} does not answer`;
     return `${name} ${hasRebooted({ states, before }, name) ? 'has rebooted' : 'has not rebooted'}`;
   });
   const primary = findAgreedPrimary(states);

@@ -2,6 +2,7 @@
 // checks.
 import { isArchiveConfigured } from '../static/archive-settings.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
 import { findOwnNetworkDevice } from '../static/checks/nodes.ts';
@@ -33,7 +34,7 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
     gapLimits: calculateGapLimits(cib, nodes),
     containers: each(({ container }) => container),
     walOnRoot: each(({ walOnRoot }) => walOnRoot),
-    macs: each((node) => node.macs[findOwnNetworkDevice(node) ?? ''] ?? ''),
+    macs: each((node) => getOwn(node.macs, findOwnNetworkDevice(node) ?? '') ?? ''),
     archive: {
       configured: isArchiveConfigured(settings(primary)),
       restoreCommand: settings(standby)['restore_command'] ?? '',

@@ -8,6 +8,7 @@ import type { RegionVerificationResult } from '../region/verify.ts';
 import { formatVerdictCounts } from './static-text.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { formatPhases, judgeVerification } from './text.ts';
 import { drawTimeline } from './timeline.ts';
 
@@ -130,7 +131,7 @@ function formatProblems({ checks, drills, changed }: VerificationResult): string
 function formatConfiguration({ facts: { cib, nodes } }: RegionVerificationResult): string {
   const versions = nodes.map(({ node, versions: of }) => [
     escapeMarkup(node),
-    ...['postgres', 'pacemaker', 'corosync', 'cfha'].map((what) => escapeMarkup(of[what] ?? '')),
+    ...['postgres', 'pacemaker', 'corosync', 'cfha'].map((what) => escapeMarkup(getOwn(of, what) ?? '')),
   ]);
   const pairs = (of: Readonly<Record<string, string>>) =>
     Object.entries(of).map(([name, value]) => [

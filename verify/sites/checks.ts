@@ -1,4 +1,5 @@
 // The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
+import { getOwn } from '../../lib/own-property.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
 import type { JudgedCheck, CheckVerdict, Severity } from '../static/check.ts';
 import {
@@ -38,7 +39,7 @@ const createEqualValueJudge = (key: string, name: string) =>
   createBothSitesJudge((first, second) =>
     passIfEqual(
       name,
-      [first, second].map(({ host, answers }) => [host, answers[key] ?? '']),
+      [first, second].map(({ host, answers }) => [host, getOwn(answers, key) ?? '']),
     ),
   );
 

@@ -132,7 +132,7 @@ function findDatabaseTargets(
   });
   const { name, user } = database;
   const { port } = postgres;
-  const targets: Record<string, DatabaseTarget> = {};
+  const targets = new Map<string, DatabaseTarget>();
   for (const { host, address } of [first, second]) {
     const key = { port: String(port), database: name, user };
     const find = (text: string) =>
@@ -142,9 +142,9 @@ function findDatabaseTargets(
       return {
         problem: `no password was found for ${user} on ${host}: add a line ${address}:${String(port)}:${name}:${user}:PASSWORD to ${files.join(' or ')}`,
       };
-    targets[host] = { host: address, port, database: name, user, password, prefersTls: database.ca !== undefined };
+    targets.set(host, { host: address, port, database: name, user, password, prefersTls: database.ca !== undefined });
   }
-  return { targets };
+  return { targets: Object.fromEntries(targets) };
 }
 
 function createDrillContext(hosts: ReachableHosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {

@@ -1,4 +1,5 @@
 // The types, steps and refusals that the drills of a pair of sites share.
+import { getOwn } from '../../lib/own-property.ts';
 import type { Drill, DrillStep } from '../drills/drill.ts';
 import { acceptsWrites, type ObservedSite } from './observation.ts';
 
@@ -43,7 +44,7 @@ export const buildPromotionWaitStep = ({ standby, failoverSeconds }: PairBaselin
   do: 'wait',
   says: `${standby} is promoted`,
   seconds: failoverSeconds + 60,
-  until: ({ states }) => acceptsWrites(states[standby]),
+  until: ({ states }) => acceptsWrites(getOwn(states, standby)),
 });
 
 export const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseline): string | undefined =>

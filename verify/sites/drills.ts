@@ -1,6 +1,7 @@
 // The drills of a pair of sites, as data.
 import { remoteCommand } from '../../sites/paths.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { buildServerThaw, buildTableRemoval } from '../drills/repairs.ts';
 import {
   buildPromotionWaitStep,
@@ -21,7 +22,7 @@ const buildStaysWritableStep = ({ primary }: PairBaseline, seconds: number): Pai
   do: 'stays',
   says: `${primary} accepts writes for ${String(seconds)} s`,
   seconds,
-  while: ({ states }) => acceptsWrites(states[primary]),
+  while: ({ states }) => acceptsWrites(getOwn(states, primary)),
 });
 
 /** Returns a command that drops all TCP packets between the sites, except those of ssh. Both sites still reach the witnesses. */
@@ -90,7 +91,7 @@ export const pairDrills: readonly PairDrill[] = [
     source: 'docs/sites.md, The gate',
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the gate of ${s.primary}, its packet filter for clients, is removed`, breaks: true, script: 'nft delete table inet cfha_global' },
-      { do: 'wait', says: 'the gate exists again and is open', seconds: s.failoverSeconds + 30, until: ({ states }) => states[s.primary]?.here.gate === 'open' },
+      { do: 'wait', says: 'the gate exists again and is open', seconds: s.failoverSeconds + 30, until: ({ states }) => getOwn(states, s.primary)?.here.gate === 'open' },
     ],
     undo: listNoUndoScripts,
     expected: { ...unchangedRolesOutcome, gapSeconds: 15 },
@@ -114,7 +115,7 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the table is deleted; if cfha is killed, a timer on the site deletes it twenty minutes after the start of the drill',
     source: 'docs/sites.md, Split brain',
     refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(s.addresses[s.primary] ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
+    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(getOwn(s.addresses, s.primary) ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
     undo: (s) => [{ on: s.standby, ...buildTableRemoval(`ip ${firewallTable}`) }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },

@@ -1,4 +1,5 @@
 // Evaluates the status that each site has reported: which site accepts writes, and whether the standby streams.
+import { getOwn } from '../../lib/own-property.ts';
 import type { DrillObservation, HostStates } from '../drills/drill.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 
@@ -33,12 +34,12 @@ type PairRoles = { readonly primary: string; readonly standby: string };
 /** Returns why the pair is not healthy: its primary does not accept writes, or its standby does not stream. */
 export function findPairProblems(states: HostStates<PairStatus>, { primary, standby }: PairRoles): readonly string[] {
   const describe = (host: string): string => {
-    const status = states[host];
+    const status = getOwn(states, host);
     return status === undefined ? 'no answer' : `${describeServerAndGate(status)}: ${status.todo}`;
   };
   return [
-    ...(acceptsWrites(states[primary]) ? [] : [`${primary} does not accept writes (${describe(primary)})`]),
-    ...(isStreaming(states[standby]) ? [] : [`${standby} does not stream (${describe(standby)})`]),
+    ...(acceptsWrites(getOwn(states, primary)) ? [] : [`${primary} does not accept writes (${describe(primary)})`]),
+    ...(isStreaming(getOwn(states, standby)) ? [] : [`${standby} does not stream (${describe(standby)})`]),
   ];
 }
 
@@ -54,7 +55,7 @@ const describeServerAndGate = ({ here }: PairStatus): string => `${here.server},
 /** Returns the sites that have booted between two observations. */
 export function listRebootedSites(now: HostStates<ObservedSite>, before: HostStates<ObservedSite>): readonly string[] {
   return Object.keys(now).filter((host) => {
-    const [boot, earlier] = [now[host]?.boot, before[host]?.boot];
+    const [boot, earlier] = [getOwn(now, host)?.boot, getOwn(before, host)?.boot];
     return boot !== undefined && earlier !== undefined && boot !== earlier;
   });
 }

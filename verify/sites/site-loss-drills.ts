@@ -1,6 +1,7 @@
 // The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
 // agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { buildFenceAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
 import type { PowerAction } from '../drills/power-scripts.ts';
 import { buildTableRemoval } from '../drills/repairs.ts';
@@ -17,7 +18,7 @@ import { acceptsWrites } from './observation.ts';
 const bootTimeoutSeconds = 600;
 
 function buildFenceCommand({ fencing }: PairBaseline, host: string, action: PowerAction): string {
-  const plug = fencing?.hosts[host];
+  const plug = getOwn(fencing?.hosts, host);
   return fencing === undefined || plug === undefined ? 'false' : buildFenceAgentCommand(fencing, plug, action);
 }
 
@@ -38,7 +39,7 @@ const buildFenceDeviceTestStep = (s: PairBaseline): PairStep => ({
 
 const buildPrimaryDownWaitStep = ({ primary }: PairBaseline): PairStep => ({
   ...{ do: 'wait', says: `${primary} does not answer`, seconds: 180 },
-  until: ({ states }) => states[primary] === undefined,
+  until: ({ states }) => getOwn(states, primary) === undefined,
 });
 
 const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
@@ -48,7 +49,7 @@ const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
   },
   {
     ...{ do: 'wait', says: `${s.primary} has booted`, seconds: bootTimeoutSeconds },
-    until: ({ states }) => states[s.primary] !== undefined,
+    until: ({ states }) => getOwn(states, s.primary) !== undefined,
   },
 ];
 
@@ -57,7 +58,7 @@ function listPowerOnScripts(s: PairBaseline) {
   const callForBoth = (action: PowerAction) =>
     [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, action)} >/dev/null 2>&1`);
   // A site that answers is on, even if the fence device cannot be asked.
-  const answers = `timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try ${quoted(s.addresses[s.primary] ?? s.primary)} ${s.sshPort}`;
+  const answers = `timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try ${quoted(getOwn(s.addresses, s.primary) ?? s.primary)} ${s.sshPort}`;
   const proof = `${answers} || { ${callForBoth('status').join(' && ')}; }`;
   return [{ on: s.standby, script: callForBoth('on').join('\n'), proof, problem: `${s.primary} may still be off` }];
 }
@@ -90,7 +91,7 @@ export const siteLossDrills: readonly PairDrill[] = [
     steps: (s) => [
       { do: 'run', on: s.primary, says: `${s.primary} reaches no other host`, breaks: true, script: buildIsolationCommand(s.sshPort) },
       buildPromotionWaitStep(s),
-      { do: 'wait', says: `${s.primary} reports a closed gate: it blocks clients`, seconds: 60, until: ({ states }) => states[s.primary]?.here.gate === 'closed' && acceptsWrites(states[s.standby]) },
+      { do: 'wait', says: `${s.primary} reports a closed gate: it blocks clients`, seconds: 60, until: ({ states }) => getOwn(states, s.primary)?.here.gate === 'closed' && acceptsWrites(getOwn(states, s.standby)) },
     ],
     undo: (s) => [{ on: s.primary, ...buildTableRemoval(`inet ${firewallTable}`) }],
     expected: { ...siteLossOutcome, rebooted: () => [] },

@@ -1,4 +1,5 @@
 // Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
+import { getOwn } from '../../lib/own-property.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { remoteCommand } from '../../sites/paths.ts';
 import type { HostStates } from '../drills/drill.ts';
@@ -27,7 +28,7 @@ export function createPairSystem(context: DrillContext, baseline: PairBaseline):
     context,
     observe: () => readSiteStatuses(context.hosts),
     problems: findPairProblems,
-    primaryIn: (states) => Object.keys(states).find((host) => acceptsWrites(states[host])),
+    primaryIn: (states) => Object.keys(states).find((host) => acceptsWrites(getOwn(states, host))),
     rebooted: listRebootedSites,
     describe: describePair,
     waitUntilHealthy: () => waitUntilHealthy(context, baseline),
@@ -59,9 +60,9 @@ async function continueFailback(
   { hosts, log }: DrillContext,
   { primary, standby }: PairBaseline,
 ): Promise<void> {
-  if (!acceptsWrites(states[standby])) return;
-  const isStopped = states[primary]?.here.server === 'stopped';
-  const command = isStopped ? 'rejoin' : isStreaming(states[primary]) ? 'switchover' : undefined;
+  if (!acceptsWrites(getOwn(states, standby))) return;
+  const isStopped = getOwn(states, primary)?.here.server === 'stopped';
+  const command = isStopped ? 'rejoin' : isStreaming(getOwn(states, primary)) ? 'switchover' : undefined;
   if (command === undefined) return;
   log(`cfha sites ${command} on ${primary}`);
   await runScript(hosts, primary, { text: `${remoteCommand.join(' ')} ${command} --yes\n`, seconds: 600 });

@@ -1,6 +1,7 @@
 // Parses the output of node-script.ts into facts.
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
 
@@ -28,7 +29,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     units: Object.fromEntries(answer.all('unit').map(parseUnit)),
     clockMs: clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2,
     clockErrorMs: (clock.receivedMs - clock.sentMs) / 2,
-    synchronised: { yes: true, no: false }[answer.one('synchronised') ?? ''],
+    synchronised: getOwn({ yes: true, no: false }, answer.one('synchronised') ?? ''),
     server: parseServerFacts(decodeBase64(answer.one('server'))),
     lock: answer.one('lock') === 'yes',
     ports: answer.all('port').map(parseConnectionTest),

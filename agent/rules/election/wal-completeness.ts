@@ -1,5 +1,6 @@
 // Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list run as standbys, one node might have
 // the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
+import { getOwn } from '../../../lib/own-property.ts';
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
 import { listPeers } from '../../invocation.ts';
@@ -145,7 +146,7 @@ function describeNodeWalLoss(
     case 'diverged':
       return bytesAfter(found.fork);
     case 'within':
-      if (sum !== undefined && comparison.sums[node] === sum) return undefined;
+      if (sum !== undefined && getOwn(comparison.sums, node) === sum) return undefined;
       return `what ${node} wrote after an unknown point before ${formatLsn(other.end)}: its WAL differs from this node's, or is missing for the comparison`;
   }
 }

@@ -1,6 +1,7 @@
 // Finds settings that override the agent's own settings: in a later line of the configuration, in postgresql.auto.conf or in start_opt. A
 // start then passes the agent's values on the command line, where they override all others. If the command line cannot correct a setting,
 // the start fails and reports where the setting is. docs/decisions/0016.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { SettingSource } from '../../../lib/postgres/settings/config-files.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import {
@@ -87,7 +88,7 @@ export function formatSettingPlace({ file, line }: SettingSource): string {
 /** Returns the configured settings that override the agent's, with the agent's values. */
 export function findOverridingSettings(known: KnownSettings, call: AgentCall): readonly SettingOverride[] {
   return buildRequiredSettings(call).flatMap(({ name, value, fits }) => {
-    const found = known.settings[name];
+    const found = getOwn(known.settings, name);
     return found === undefined || found.value === value || fits?.(found.value) === true
       ? []
       : [{ name, value, instead: formatSettingPlace(found) }];

@@ -1,5 +1,6 @@
 // Decides when the agent reads the configuration files: before a server starts, or if replication has a problem. A monitor of a healthy
 // server reads none.
+import { getOwn } from '../../../lib/own-property.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 import { getServerStatus, hasPromotedNode, type Snapshot } from '../../snapshot.ts';
 import { readAttribute } from '../attributes.ts';
@@ -30,7 +31,7 @@ const settingsReadConditions: Readonly<Record<string, SettingsReadCondition>> = 
 };
 
 export function needsConfiguredSettings(action: string, snapshot: Snapshot, call: AgentCall): boolean {
-  return settingsReadConditions[action]?.(snapshot, call) === true;
+  return getOwn(settingsReadConditions, action)?.(snapshot, call) === true;
 }
 
 function isServerStopped({ postmaster }: Snapshot): boolean {

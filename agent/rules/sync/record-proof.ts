@@ -3,6 +3,7 @@
 // online node has the record in its own CIB copy. Second, the out-of-date node is online, fenced or shut down. A primary needs this proof
 // before its commits stop waiting for a lost standby. A standby needs the same proof before it is promoted.
 // docs/decisions/0006-going-alone.md has the argument.
+import { getOwn } from '../../../lib/own-property.ts';
 import { listPeers, type AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type Snapshot } from '../../snapshot.ts';
@@ -63,7 +64,7 @@ export function findConcurrentPromotion({ snapshot, call }: RuleArguments): Bloc
   const { node } = call;
   if (isRecordedOutOfDate(node, { snapshot, call })) return undefined;
   const peer = listOnlinePeers(snapshot, call).find(
-    (member) => !isEligibleDataStatus(snapshot.peerRecords?.[member]?.[node], call),
+    (member) => !isEligibleDataStatus(getOwn(getOwn(snapshot.peerRecords, member), node), call),
   );
   return peer === undefined
     ? undefined
@@ -158,7 +159,7 @@ function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArgume
   if (findNode(snapshot, peer) === undefined) return undefined;
   if (!isRecordedOutOfDate(peer, { snapshot, call })) return 'the record is not written yet';
   const unconfirmedMember = listOnlinePeers(snapshot, call).find((member) =>
-    isEligibleDataStatus(snapshot.peerRecords?.[member]?.[peer], call),
+    isEligibleDataStatus(getOwn(getOwn(snapshot.peerRecords, member), peer), call),
   );
   return unconfirmedMember === undefined ? undefined : `${unconfirmedMember} has not confirmed the record`;
 }
@@ -170,7 +171,9 @@ function findWhyRecordIsUnconfirmed(peer: string, { snapshot, call }: RuleArgume
  */
 export function findMemberWithoutRecord(peer: string, { snapshot, call }: RuleArguments): string | undefined {
   if (!needsRecordProof(call)) return undefined;
-  return listOnlinePeers(snapshot, call).find((member) => !isSynchronousStatus(snapshot.peerRecords?.[member]?.[peer]));
+  return listOnlinePeers(snapshot, call).find(
+    (member) => !isSynchronousStatus(getOwn(getOwn(snapshot.peerRecords, member), peer)),
+  );
 }
 
 /** Returns the names of the other online nodes, in lower case. */

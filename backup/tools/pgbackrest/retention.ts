@@ -1,4 +1,5 @@
 // Finds the backups that pgBackRest keeps longer than the WAL after them. Source: pgBackRest src/command/expire/expire.c.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { Pgbackrest } from './catalog.ts';
 import type { Repository } from './info.ts';
 
@@ -9,7 +10,7 @@ const countedTypes: Readonly<Record<string, string>> = { full: 'F', diff: 'FD', 
 export async function listOutlivingWal(program: Pgbackrest, { key, backups }: Repository): Promise<readonly string[]> {
   const count = backups.length < 2 ? undefined : await readOption(program, 'repo-retention-archive', key);
   if (count === undefined) return [];
-  const letters = countedTypes[(await readOption(program, 'repo-retention-archive-type', key)) ?? 'full'] ?? '';
+  const letters = getOwn(countedTypes, (await readOption(program, 'repo-retention-archive-type', key)) ?? 'full') ?? '';
   const labels = backups.map(({ label }) => label);
   const oldest = labels.filter((label) => letters.includes(label.slice(-1))).at(-Number(count));
   return oldest === undefined ? [] : labels.slice(0, labels.indexOf(oldest));

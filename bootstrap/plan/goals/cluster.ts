@@ -1,6 +1,7 @@
 // Goals for the cluster: Corosync and Pacemaker are configured, enabled and running on all nodes.
 import { reloadLinkTimeoutsArgv } from '../../../lib/pacemaker/corosync-links.ts';
 import { isSameAddress } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
@@ -152,7 +153,7 @@ export function buildClusterStartedGoal(context: RegionContext): Goal {
     title: 'Corosync and Pacemaker run on all nodes',
     lacks: (facts) =>
       listProblemsOnNodes(all, facts, (host) =>
-        units.filter((unit) => host.units[unit]?.active !== true).map((unit) => `${unit} does not run`),
+        units.filter((unit) => getOwn(host.units, unit)?.active !== true).map((unit) => `${unit} does not run`),
       ),
     commands: () => [{ on: layout.first.name, summary: 'start the cluster', run: pcs.clusterStartArgv(120) }],
   };
@@ -166,7 +167,7 @@ export function buildClusterEnabledGoal(context: RegionContext): Goal {
     title: 'Corosync and Pacemaker start at boot',
     lacks: (facts) =>
       listProblemsOnNodes(all, facts, (host) =>
-        units.filter((unit) => host.units[unit]?.enabled !== true).map((unit) => `${unit} is not enabled`),
+        units.filter((unit) => getOwn(host.units, unit)?.enabled !== true).map((unit) => `${unit} is not enabled`),
       ),
     // `systemctl enable` on each node does the same as `pcs cluster enable --all`, ten times faster.
     commands: () =>

@@ -1,5 +1,6 @@
 // Goals for Pacemaker's configuration. pcs changes a copy of the CIB, and only the difference is pushed to the cluster.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
@@ -20,7 +21,7 @@ import { isOwnAgent } from '../../../meta/agent-names.ts';
 function findConfigurationDifferences({ spec, layout, adoption }: RegionContext, facts: Facts): CibDifference[] {
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
-  const agent = configuration.resources[spec.cluster.resources.postgresql]?.agent;
+  const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;
   // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these are left out here.
   return adoption === 'adopt' && !isOwnAgent(agent) ? all.filter((one) => !isFixableDuringAdoption(one)) : all;
 }

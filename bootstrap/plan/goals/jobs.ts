@@ -7,6 +7,7 @@ import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 
 export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
@@ -23,14 +24,14 @@ const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
 const listOutdatedFiles = ({ jobFiles }: RegionContext, host: HostFacts) =>
   jobFiles.filter((file) => !isFileUpToDate(file, host));
 const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
-  jobFilePaths.filter((path) => files[path] !== undefined && !jobFiles.some((file) => file.path === path));
+  jobFilePaths.filter((path) => getOwn(files, path) !== undefined && !jobFiles.some((file) => file.path === path));
 
 function listJobDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
     ...listOutdatedFiles(context, host).map(({ path }) => `${path} is missing or differs`),
     ...listSurplusFiles(context, host).map((path) => `${path} exists, but the region file no longer needs it`),
     ...listWantedUnits(context)
-      .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
+      .filter((unit) => getOwn(host.units, unit)?.active !== true || getOwn(host.units, unit)?.enabled !== true)
       .map((unit) => `${unit} does not run or is not enabled`),
   ];
 }
@@ -51,7 +52,7 @@ const recordBackupsEnabledArgv = (node: string): Command['run'] => [
  */
 function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: string): readonly Command[] {
   if (listJobDifferences(context, host).length === 0) return [];
-  const present = jobs.filter(({ unit }) => host.files[unitFilePath(unit)] !== undefined);
+  const present = jobs.filter(({ unit }) => getOwn(host.files, unitFilePath(unit)) !== undefined);
   const results = present.flatMap((job) => (isJobWanted(context.spec, job) ? [] : job.attributes));
   const beginsBackups = context.spec.backup !== undefined && !present.some(({ key }) => key === 'backup');
   const describe = (summary: string, run: Command['run']): Command => ({ on, summary, run });

@@ -1,5 +1,6 @@
 // The goal that each node runs the health endpoint, and cfha-status.service, which records the status history and sends events. The goal
 // exists only with `monitoring` in the region file.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { installEndpointArgv, monitoringUnits } from '../../files/monitoring.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
@@ -13,7 +14,7 @@ export function buildMonitoringRunningGoals(context: RegionContext): Goal[] {
   const listMissing = (host: HostFacts): readonly string[] => [
     ...(isFileUpToDate(file, host) ? [] : [`${file.path} is missing or differs`]),
     ...monitoringUnits
-      .filter((unit) => host.units[unit]?.active !== true || !host.units[unit].enabled)
+      .filter((unit) => getOwn(host.units, unit)?.active !== true || getOwn(host.units, unit)?.enabled !== true)
       .map((unit) => `${unit} does not run or is not enabled`),
   ];
   const goal: Goal = {

@@ -1,4 +1,5 @@
 // The goal that the region is healthy: one node is the primary, all others stream from it, and PostgreSQL answers at the virtual IP.
+import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
 import { getClientAddress, listVirtualIps } from '../../inventory/virtual-ips.ts';
@@ -23,7 +24,9 @@ function buildAttributeNames({ cluster: { resources } }: RegionSpec) {
 export function findPrimary(context: RegionContext, facts: Facts): string | undefined {
   const nodes = findClusterFacts(facts)?.status.nodes ?? {};
   const { status } = buildAttributeNames(context.spec);
-  return listNodeNames(context).find((name) => findValueForNode(nodes, name)?.attributes.reboot[status] === 'PRI');
+  return listNodeNames(context).find(
+    (name) => getOwn(findValueForNode(nodes, name)?.attributes.reboot, status) === 'PRI',
+  );
 }
 
 export function buildRegionHealthyGoal(context: RegionContext): Goal {
@@ -33,7 +36,9 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
     withinSeconds: 180,
     recoveries: (facts) => {
       const name = attributes.recovery.name(context.spec.cluster.resources.postgresql);
-      return Object.values(findClusterFacts(facts)?.status.nodes ?? {}).map((node) => node.attributes.reboot[name]);
+      return Object.values(findClusterFacts(facts)?.status.nodes ?? {}).map((node) =>
+        getOwn(node.attributes.reboot, name),
+      );
     },
     lacks: (facts) => {
       const cluster = findClusterFacts(facts)?.status;
@@ -70,7 +75,7 @@ function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string
   const { server, addresses } = getHostFacts(facts, name);
   const { role, attributes: found } = findValueForNode(findClusterFacts(facts)?.status.nodes, name) ?? {};
   const { data: dataName } = buildAttributeNames(spec);
-  const data = found?.forever[dataName] ?? 'not set';
+  const data = getOwn(found?.forever, dataName) ?? 'not set';
   const vip = getClientAddress(spec);
   const missing = listVirtualIps(spec).filter(({ address }) => !addresses.includes(address));
   return [
@@ -120,8 +125,8 @@ function findStandbyAttributeProblems(
 ): string[] {
   const names = buildAttributeNames(spec);
   const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);
-  const found = node?.attributes.reboot[names.status];
-  const data = node?.attributes.forever[names.data];
+  const found = getOwn(node?.attributes.reboot, names.status);
+  const data = getOwn(node?.attributes.forever, names.data);
   return [
     ...listProblemUnless(
       found === wanted.status,

@@ -1,5 +1,6 @@
 // Goals for disks, mounts, SELinux labels and static routes. The goals for disks, mounts and routes exist only if the region file
 // configures them.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts, type MountPointFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
@@ -91,7 +92,7 @@ function buildFileSystemMountedGoal(context: RegionContext, id: string, of: (nam
   };
   // A mount whose file server does not answer is not repaired, because any command on it could block forever.
   const isRepairable = (host: HostFacts, name: string) =>
-    lacking(host, name).length > 0 && host.folders?.[of(name)?.at ?? '']?.fault !== 'silent';
+    lacking(host, name).length > 0 && getOwn(host.folders, of(name)?.at ?? '')?.fault !== 'silent';
   const open = (facts: Facts) => all.filter((name) => isRepairable(getHostFacts(facts, name), name));
   return {
     id,
@@ -110,7 +111,7 @@ const faultTexts: Record<NonNullable<MountPointFacts['fault']>, (mount: Mount) =
 
 function findMountProblems(mount: Mount, { folders = {} }: HostFacts): string[] {
   const { at, mode } = mount;
-  const found = folders[at] ?? { owner: '', mode: '' };
+  const found = getOwn(folders, at) ?? { owner: '', mode: '' };
   if (found.fault !== undefined) return [faultTexts[found.fault](mount)];
   const lacks: readonly (readonly [boolean, string])[] = [
     [found.fstab === undefined, `${at} is not in /etc/fstab`],
@@ -165,7 +166,7 @@ export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
   const missing = (host: HostFacts, name: string) =>
-    (routeFiles[name] ?? []).filter((file) => !isFileUpToDate(file, host));
+    (getOwn(routeFiles, name) ?? []).filter((file) => !isFileUpToDate(file, host));
   const lacking = (host: HostFacts, name: string): string[] => {
     const wanted = nodes.find((node) => node.name === name)?.routes ?? [];
     const unit = host.units[routesUnit];

@@ -1,4 +1,5 @@
 // Findings about access: weak authentication methods in the region file, and lines in pg_hba.conf that an administrator has added.
+import { getOwn } from '../../../lib/own-property.ts';
 import { formatRule } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import type { Facts } from '../../look/facts.ts';
@@ -18,7 +19,7 @@ const weakMethodConsequences: Readonly<Record<string, string | undefined>> = {
 /** Returns a warning for each access rule of the region file whose authentication method is weaker than SCRAM. */
 export function listWeakAccessFindings({ postgres }: RegionSpec, locateKey: LocateKey): Message[] {
   return postgres.access.flatMap(({ type, method = '' }, i) => {
-    const consequence = weakMethodConsequences[method];
+    const consequence = getOwn(weakMethodConsequences, method);
     if (type === 'local' || consequence === undefined) return [];
     const rule = `postgres.access[${String(i)}]`;
     return [{ code: 'ACCESS_WEAK', at: locateKey(`${rule}.method`), rule, method, consequence }];
@@ -34,7 +35,7 @@ export function listClientNameFindings(spec: RegionSpec, { hosts }: Facts, locat
     if (!clients.includes(name)) return [];
     const found = Object.entries(hosts).map(([host, { names }]) => ({
       host,
-      to: (names[name] ?? []).join(', ') || 'nothing',
+      to: (getOwn(names, name) ?? []).join(', ') || 'nothing',
     }));
     if (found.every(({ to }) => to === found[0]?.to && to !== 'nothing')) return [];
     const rule = `postgres.access[${String(i)}]`;

@@ -1,4 +1,5 @@
 // Findings of `cfha adopt` about a running cluster that an administrator has built, and of `cfha adopt --release`.
+import { getOwn } from '../../../lib/own-property.ts';
 import { emptyConfiguration, type ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import { matchesMd5Verifier, matchesVerifier } from '../../../lib/postgres/sql/password-verifier.ts';
 import type { RegionContext } from '../../context.ts';
@@ -24,7 +25,7 @@ export function listAdoptionFindings(context: RegionContext, facts: Facts, isBui
   const { postgresql: resource } = spec.cluster.resources;
   if (adoption === undefined) return [];
   const { resources, properties } = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  const found = resources[resource];
+  const found = getOwn(resources, resource);
   if (!isBuilt || found === undefined) return [{ code: 'ADOPT_NO_CLUSTER', resource }];
   const isAdopted = isOwnAgent(found.agent);
   if (isSameValue('true', properties['maintenance-mode'])) return [buildMaintenanceModeFinding(resource, isAdopted)];
@@ -104,7 +105,7 @@ function listSavedConfigurationFindings(
   isAdopted: boolean,
 ): Message[] {
   const { former } = adoptionFiles;
-  const isSaved = getHostFacts(facts, first.name).files[former] !== undefined;
+  const isSaved = getOwn(getHostFacts(facts, first.name).files, former) !== undefined;
   return isSaved || !isAdopted ? [] : [{ code: 'RELEASE_UNSAVED', host: first.name, file: former }];
 }
 
@@ -122,7 +123,7 @@ function listPasswordFindings({ spec, passwords }: RegionContext, facts: Facts):
     server.state === 'primary' ? [server.roles] : [],
   )[0];
   return Object.entries(listRolePasswords(spec, passwords)).flatMap(([role, password]): Message[] => {
-    const verifier = stored?.[role];
+    const verifier = getOwn(stored, role);
     if (
       verifier === undefined ||
       matchesVerifier(verifier, password) ||

@@ -1,4 +1,5 @@
 // Findings about the resource agent's keys in the region file: a renamed key, and timeouts that are too short or differ from the CIB.
+import { getOwn } from '../../../lib/own-property.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import type { OperationTime } from '../../../lib/pacemaker/cib/operations.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
@@ -34,7 +35,7 @@ function listShortTimeoutFindings(operation: TimedOperation, seconds: number | u
 export function listTimeoutFindings({ spec, layout }: RegionContext, facts: Facts): Message[] {
   const cluster = findClusterFacts(facts);
   const { postgresql } = spec.cluster.resources;
-  const found = cluster?.configuration.resources[postgresql];
+  const found = getOwn(cluster?.configuration.resources, postgresql);
   const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === postgresql);
   if (found === undefined || wanted === undefined) return [];
   const timeouts = operationsWithTimeoutKey.map((operation) => {

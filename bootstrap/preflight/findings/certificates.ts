@@ -1,5 +1,6 @@
 // Findings about the certificates of the nodes. Only the files in `nodes[].tls` are checked, because cfha reissues its own certificates
 // when they are invalid.
+import { getOwn } from '../../../lib/own-property.ts';
 import { authorityFolderPath } from '../../certificates/authority.ts';
 import { listCertificateNames, findCertificateProblems, type Certificates } from '../../certificates/certificate.ts';
 import type { RegionContext } from '../../context.ts';
@@ -24,7 +25,7 @@ export function listCertificateFindings(
 ): Message[] {
   const authorities = [...new Set(Object.values(certificates).flatMap((one) => one?.ca ?? []))];
   return spec.nodes.flatMap((node, i) => {
-    const found = certificates[node.name];
+    const found = getOwn(certificates, node.name);
     if (node.tls === undefined || found === undefined) return [];
     const [names, file] = [listCertificateNames(spec, node), node.tls.cert];
     const comparesNamesOnly = layout.version < firstVersionWithIpMatching;
@@ -47,7 +48,8 @@ export function listMissingCaFindings(
   certificates: Certificates,
   { hosts }: Facts,
 ): Message[] {
-  const [host] = Object.entries(hosts).find(([, { files }]) => files[authorityFilePath(layout)] !== undefined) ?? [];
+  const [host] =
+    Object.entries(hosts).find(([, { files }]) => getOwn(files, authorityFilePath(layout)) !== undefined) ?? [];
   if (spec.tls === undefined || Object.keys(certificates).length > 0 || host === undefined) return [];
   return [{ code: 'CA_ELSEWHERE', host, folder: authorityFolderPath(spec, '') }];
 }

@@ -1,5 +1,6 @@
 // Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that differs from the
 // region file.
+import { getOwn } from '../../../lib/own-property.ts';
 import { listDatabases } from '../../files/roles.ts';
 import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
@@ -21,7 +22,7 @@ export function listDatabaseFindings({ spec }: RegionContext, host: string, foun
 function findEncodingOrLocaleMismatches(spec: RegionContext['spec'], { server }: HostFacts) {
   if (server.state !== 'primary') return [];
   return listDatabases(spec).flatMap(({ name, encoding, locale }) => {
-    const is = server.locales[name];
+    const is = getOwn(server.locales, name);
     if (is === undefined) return [];
     const isSame = (encoding ?? is.encoding) === is.encoding && isSameLocale(locale ?? is.locale, is.locale);
     const wanted = `${encoding ?? is.encoding} ${locale ?? is.locale}`;

@@ -1,5 +1,6 @@
 // Findings about the network: names, addresses, ports, virtual IPs, fence devices.
 import { isInNetwork, isLoopback, isSameAddress, findAddressFamily } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { listVirtualIps } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
@@ -20,7 +21,7 @@ export function listNameAndAddressFindings(spec: RegionSpec, host: string, { nam
       .filter((address) => !addresses.includes(address))
       .map((address) => ({ code: 'ADDRESS_ELSEWHERE', host, address, found: listed }) as const),
     ...listHostsToResolve(spec).flatMap(({ name, address }): Message[] => {
-      const found = (names[name] ?? []).filter((one) => findAddressFamily(one) === findAddressFamily(address));
+      const found = (getOwn(names, name) ?? []).filter((one) => findAddressFamily(one) === findAddressFamily(address));
       if (found.length === 0 || found.includes(address)) return [];
       const details = { host, name, found: found.join(', '), expected: address };
       // Debian's installer maps the host's own name to 127.0.1.1 in /etc/hosts.

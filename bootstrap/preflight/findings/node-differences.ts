@@ -1,4 +1,5 @@
 // Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU scheduling delays.
+import { getOwn } from '../../../lib/own-property.ts';
 import { defaultTokenMs, listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
 import { calculateMinimumClockSkew, type ClockOffset } from '../../look/clocks.ts';
@@ -32,7 +33,7 @@ export function listNodeDifferenceFindings(
   return [
     ...(systems === undefined ? [] : [{ code: 'SYSTEMS_DIFFER', found: systems } as const]),
     ...['pacemaker', 'corosync', 'pcs'].flatMap((program): Message[] => {
-      const found = describeDifferingValues(surveys, (one) => one.versions[program]);
+      const found = describeDifferingValues(surveys, (one) => getOwn(one.versions, program));
       return found === undefined ? [] : [{ code: 'VERSIONS_DIFFER', program, found }];
     }),
     ...(minor === undefined ? [] : [{ code: 'SERVERS_DIFFER', found: minor } as const]),

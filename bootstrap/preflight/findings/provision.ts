@@ -1,4 +1,5 @@
 // Findings about storage and mounts: a device that is not blank, a mount point that is in use.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import { listMounts } from '../../files/storage.ts';
@@ -36,7 +37,7 @@ function listMountFindings(
   { folders = {} }: HostFacts,
 ): Message[] {
   return listMounts(spec, layout, host).flatMap(({ at, from }): Message[] => {
-    const { fstab, from: mounted } = folders[at] ?? {};
+    const { fstab, from: mounted } = getOwn(folders, at) ?? {};
     const other = [fstab, mounted].find((one) => one !== undefined && one !== from);
     return other === undefined ? [] : [{ code: 'MOUNT_TAKEN', host, at, found: other, wanted: from }];
   });

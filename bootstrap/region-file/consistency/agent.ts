@@ -16,7 +16,7 @@ export function findAgentProblems(top: UntypedMapping): Problem[] {
         expected: 'nothing: postgres.archive determines it',
       })),
     ...Object.keys(former)
-      .filter((name) => name in parameters)
+      .filter((name) => Object.hasOwn(parameters, name))
       .map((name) => ({
         path: `postgres.parameters.${name}`,
         given: 'the parameter a second time',

@@ -1,5 +1,6 @@
 // Checks that `postgres.source.backup` names one place with backups, and one target.
 import { findValueAt, type Problem } from '../../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { toMapping, toText, type UntypedMapping } from './untyped-values.ts';
 
 const path = 'postgres.source.backup';
@@ -8,7 +9,7 @@ export function findBackupSourceProblems(top: UntypedMapping): Problem[] {
   const at = (key: string) => findValueAt(top, key.split('.'));
   if (at(path) === undefined) return [];
   const source = toMapping(at(path));
-  const listGiven = (...names: readonly string[]) => names.filter((name) => source[name] !== undefined);
+  const listGiven = (...names: readonly string[]) => names.filter((name) => getOwn(source, name) !== undefined);
   const places = listGiven('directory', 'pgbackrest', 'barman');
   const defaults = ['postgres.archive.directory', 'backup.pgbackrest', 'backup.barman'];
   const own = toText(at('postgres.archive.directory')) ?? '';

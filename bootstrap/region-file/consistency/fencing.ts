@@ -1,6 +1,7 @@
 // Checks that each node has a fence device, and that the devices name only nodes of the region. Within one device, each node must have a
 // different machine name.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { toList, toMapping, toText, type UntypedMapping, type UnvalidatedNode } from './untyped-values.ts';
 
@@ -8,7 +9,7 @@ export function findFencingProblems(fencing: UntypedMapping, nodes: readonly Unv
   const names = [...new Set(nodes.flatMap(({ name }) => name ?? []))];
   if (fencing['sbd'] !== undefined) return [];
   if (fencing['devices'] !== undefined) return findDeviceListProblems(fencing, names);
-  const needed = ['agent', 'password', 'hosts'].filter((key) => fencing[key] === undefined);
+  const needed = ['agent', 'password', 'hosts'].filter((key) => getOwn(fencing, key) === undefined);
   return [
     ...(Object.keys(fencing).length === 0
       ? []
@@ -33,7 +34,7 @@ export function findSbdProblems(top: UntypedMapping): Problem[] {
   const fast = { path: 'cluster.failover', given: 'fast', expected: 'safe or normal: fast is not tested with sbd' };
   return [
     ...['agent', 'options', 'password', 'hosts', 'devices', 'power_on', 'watchdog']
-      .filter((key) => fencing[key] !== undefined)
+      .filter((key) => getOwn(fencing, key) !== undefined)
       .map((key) => buildFencingProblem(key, 'a value', 'nothing, because the nodes fence by sbd')),
     ...(new Set(disks).size < disks.length
       ? [buildFencingProblem('sbd.disks', 'a disk twice', 'different disks')]
@@ -50,7 +51,9 @@ const buildFencingProblem = (path: string, given: string, expected: string): Pro
 
 function findDeviceListProblems(fencing: UntypedMapping, names: readonly string[]): Problem[] {
   const devices = toList(fencing['devices']).map(toMapping);
-  const singleDeviceKeys = ['agent', 'options', 'password', 'hosts'].filter((key) => fencing[key] !== undefined);
+  const singleDeviceKeys = ['agent', 'options', 'password', 'hosts'].filter(
+    (key) => getOwn(fencing, key) !== undefined,
+  );
   const served = devices.flatMap((device) => listControlledNodes(device));
   return [
     ...singleDeviceKeys.map((key) =>
@@ -80,7 +83,7 @@ const listControlledNodes = (device: UntypedMapping): readonly string[] => [
 ];
 
 function findDeviceProblems(device: UntypedMapping, path: string, names: readonly string[]): Problem[] {
-  const ways = ['hosts', 'nodes'].filter((key) => device[key] !== undefined);
+  const ways = ['hosts', 'nodes'].filter((key) => getOwn(device, key) !== undefined);
   const unknownNodes = toList(device['nodes']).flatMap((one) =>
     includesNodeName(String(one), names) ? [] : [String(one)],
   );

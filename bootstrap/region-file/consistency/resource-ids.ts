@@ -1,5 +1,6 @@
 // Checks that the resources of a region have different ids in Pacemaker. pcs would refuse duplicate ids only after the databases are built.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './untyped-values.ts';
 
@@ -23,7 +24,10 @@ export function findResourceIdProblems(top: UntypedMapping): Problem[] {
  */
 function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
   const ids = toMapping(toMapping(top['cluster'])['resources']);
-  const read = (key: string, usual: string) => ({ path: `cluster.resources.${key}`, id: toText(ids[key]) ?? usual });
+  const read = (key: string, usual: string) => ({
+    path: `cluster.resources.${key}`,
+    id: toText(getOwn(ids, key)) ?? usual,
+  });
   const vip = read('vip', 'pgvip');
   const hasReplicationVip = toMapping(toMapping(top['postgres'])['replication'])['vip'] !== undefined;
   return [

@@ -1,5 +1,6 @@
 // Checks that each password of the region file has exactly one source: `file`, `env` or `prompt`.
 import { formatKeyPath, findValueAt, type Problem } from '../../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import {
   buildDevicePasswordKeyPath,
   buildRolePasswordKeyPath,
@@ -13,7 +14,7 @@ export function findSecretProblems(top: UntypedMapping): Problem[] {
   const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => buildRolePasswordKeyPath(i));
   return [singleDevicePasswordKeyPath, ...devices, ...roles, ...Object.values(passwordKeyPaths)].flatMap((path) => {
     const secret = findValueAt(top, path);
-    const ways = ['file', 'env', 'prompt'].filter((way) => toMapping(secret)[way] !== undefined);
+    const ways = ['file', 'env', 'prompt'].filter((way) => getOwn(toMapping(secret), way) !== undefined);
     // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.
     if (typeof secret !== 'object' || secret === null || Array.isArray(secret) || ways.length === 1) return [];
     return [

@@ -25,6 +25,7 @@ import { parseCorosyncConf, type CorosyncConf } from '../../../lib/pacemaker/cor
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { isLoopback } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
 
 /** The output of `cfha init`, and the function that reads an answer from the terminal. */
@@ -51,7 +52,7 @@ export function schemaCommand({ out }: Output): number {
 export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
   if (options.fromCluster) return initFromCluster(options, terminal);
   const answers = await readAnswers(options.answers, terminal);
-  const missing = Object.entries(questions).filter(([name]) => answers[name as keyof Answers] === '');
+  const missing = Object.entries(questions).filter(([name]) => getOwn(answers, name) === '');
   if (missing.length > 0) {
     const flags = missing.map(([, { flag, example }]) => `  --${flag} '${example}'\n`);
     terminal.err(`cfha: required options are missing:\n${flags.join('')}`);

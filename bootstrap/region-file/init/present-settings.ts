@@ -1,5 +1,6 @@
 // Selects the settings of a running server that cfha's own configuration file, cfha.conf, would change. `cfha init --from-cluster` writes
 // the current values of these settings into the region file, so that `cfha adopt` does not change them.
+import { getOwn } from '../../../lib/own-property.ts';
 import { parseConfigText } from '../../../lib/postgres/settings/config-text.ts';
 import { formatServerSettings } from '../../files/server-settings.ts';
 import { findSettingProblems } from '../consistency/settings.ts';
@@ -27,7 +28,7 @@ export function selectSettingsToPreserve(present: Settings, nodes: number): Sett
     formatServerSettings(regionFileSchema.parse(buildRegionFile(exampleAnswers)), { home: '' }),
   );
   const differing = written.flatMap(({ name, value }) => {
-    const now = present[name];
+    const now = getOwn(present, name);
     return now === undefined || now === value || !isAllowedInRegionFile(name, now, nodes) ? [] : [[name, now] as const];
   });
   return Object.fromEntries(differing);

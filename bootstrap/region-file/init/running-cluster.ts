@@ -1,5 +1,6 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
 import { parameters } from '../../../meta/parameters.ts';
@@ -121,7 +122,7 @@ function deriveClusterKeys(
 ): object {
   const { resourceDefaults: defaults } = configuration;
   const clone = findCloneId(configuration, database.id);
-  const meta = (name: string) => database.meta[name] ?? defaults[name];
+  const meta = (name: string) => getOwn(database.meta, name) ?? getOwn(defaults, name);
   const number = (key: string, value: number | undefined) =>
     value === undefined || value < 0 ? {} : { [key]: Math.min(value, 1_000_000) };
   return {

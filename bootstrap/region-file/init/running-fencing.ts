@@ -42,7 +42,9 @@ export function deriveFencingKeys(
       const level = levels.find((other) => other.devices.split(',').includes(one.name))?.index;
       // Without fencing levels, Pacemaker tries the devices of a node one after the other. Each further device of a node therefore gets the
       // next level.
-      const earlier = devices.slice(0, i).filter(({ hosts }) => Object.keys(hosts).some((node) => node in one.hosts));
+      const earlier = devices
+        .slice(0, i)
+        .filter(({ hosts }) => Object.keys(hosts).some((node) => Object.hasOwn(one.hosts, node)));
       return { ...one, level: level === undefined ? earlier.length + 1 : Number(level) };
     }),
   };

@@ -1,5 +1,6 @@
 // Reads the history of a resource's operations on a node, as Pacemaker records it in the CIB (lrm_resource, lrm_rsc_op). The functions do
 // no I/O. Source: Pacemaker Explained, "Status -- Here be dragons".
+import { getOwn } from '../../own-property.ts';
 import { child, children, getElementId, type Element, type Values } from './element.ts';
 import { parseScore } from './values.ts';
 
@@ -172,7 +173,7 @@ function findRoleAfter(before: InstanceRole | undefined, operation: Values): Ins
   const code = operation['rc-code'] ?? '';
   switch (operation['operation']) {
     case 'monitor':
-      return code === '7' ? undefined : (rolesByMonitorCode[code] ?? before);
+      return code === '7' ? undefined : (getOwn(rolesByMonitorCode, code) ?? before);
     case 'start':
       return code === '0' ? 'Unpromoted' : before;
     case 'promote': // Pacemaker counts an instance whose promotion failed as promoted until it is demoted.

@@ -3,6 +3,7 @@ import { isSameNode } from '../node-name.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
+import { getOwn } from '../../own-property.ts';
 import { children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { listLocationConstraints, type Constraint } from './location-constraints.ts';
 import {
@@ -202,7 +203,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
 
 /** Returns the value of a node attribute that the resource agent writes. meta/attributes.ts describes each key. */
 export function getAttribute(view: View, node: NodeView | undefined, key: AttributeKey): string | undefined {
-  return node?.attributes[attributes[key].name(view.resource)];
+  return getOwn(node?.attributes, attributes[key].name(view.resource));
 }
 
 /** Returns the logical slots that must survive a failover, as the present or the last primary has recorded them. */

@@ -36,14 +36,11 @@ type AttributeChange = {
   readonly value: string | undefined;
 };
 
-/**
- * Returns the node with one attribute changed, or deleted if the new value is undefined. The object is built key by key, because V8 is slow
- * to read an object that rest destructuring has created.
- */
+/** Returns the node with one attribute changed, or deleted if the new value is undefined. */
 export function changeNodeAttribute<N extends ClusterNode>(node: N, { lifetime, name, value }: AttributeChange): N {
-  const values: Record<string, string> = {};
-  for (const [known, had] of Object.entries(node.attributes[lifetime])) if (known !== name) values[known] = had;
-  if (value !== undefined) values[name] = value;
+  const entries = Object.entries(node.attributes[lifetime]).filter(([known]) => known !== name);
+  if (value !== undefined) entries.push([name, value]);
+  const values = Object.fromEntries(entries);
   const { forever, reboot } = node.attributes;
   const attributes = lifetime === 'forever' ? { forever: values, reboot } : { forever, reboot: values };
   return { ...node, attributes };

@@ -2,6 +2,7 @@
 // a monitor action. This parser accepts what libxml2 writes: elements, attributes, white space and comments. The parser refuses anything
 // else, and every incomplete document. test/unit/lib/pacemaker/cib/xml-parser.test.ts compares this parser with xml2js.
 import { OperationalError } from '../../host/processes/exec.ts';
+import { getOwn } from '../../own-property.ts';
 import type { Element } from './element.ts';
 
 const attributePattern = /\s+([\w.:-]+)=(?:"([^"<]*)"|'([^'<]*)')/y;
@@ -67,16 +68,16 @@ function skipBlank(reader: ScanPosition): void {
 
 function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedElement; readonly empty: boolean } {
   const name = matchPattern(reader, openingPattern)?.[1] ?? throwInvalidXml(reader, 'an element');
-  const attributes: Record<string, string> = {};
+  const attributes: [string, string][] = [];
   for (
     let pair = matchPattern(reader, attributePattern);
     pair !== undefined;
     pair = matchPattern(reader, attributePattern)
   ) {
-    attributes[pair[1] ?? ''] = decodeEntities(pair[2] ?? pair[3] ?? '');
+    attributes.push([pair[1] ?? '', decodeEntities(pair[2] ?? pair[3] ?? '')]);
   }
   const end = matchPattern(reader, openingEndPattern) ?? throwInvalidXml(reader, 'the end of an element');
-  return { element: { name, attributes, children: [] }, empty: end[1] === '/' };
+  return { element: { name, attributes: Object.fromEntries(attributes), children: [] }, empty: end[1] === '/' };
 }
 
 /** Returns the value of an XML attribute with its entities, such as `&amp;`, decoded. */
@@ -86,7 +87,9 @@ export function decodeEntities(value: string): string {
 
 function decodeEntity(all: string, ...[decimal, hexadecimal, name]: readonly (string | undefined)[]): string {
   const code = Number(decimal ?? `0x${hexadecimal ?? ''}`);
-  return name === undefined && code <= 0x10ffff ? String.fromCodePoint(code) : (namedEntities[name ?? ''] ?? all);
+  return name === undefined && code <= 0x10ffff
+    ? String.fromCodePoint(code)
+    : (getOwn(namedEntities, name ?? '') ?? all);
 }
 
 function throwInvalidXml({ text, at }: ScanPosition, expected: string): never {

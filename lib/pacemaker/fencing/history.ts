@@ -1,5 +1,6 @@
 // Reads Pacemaker's history of fencing from `stonith_admin --history`.
 import type { Argv, Result } from '../../host/processes/exec.ts';
+import { getOwn } from '../../own-property.ts';
 import { parseXmlDocument } from '../cib/xml-parser.ts';
 import { descendants, type Values } from '../cib/element.ts';
 
@@ -53,7 +54,7 @@ function parseFenceEvents(text: string): readonly Values[] {
 }
 
 function readFenceEvent(values: Values): FenceEvent {
-  const text = (name: string): string => values[name] ?? '';
+  const text = (name: string): string => getOwn(values, name) ?? '';
   const [status, ended] = [text('status'), Date.parse(text('completed'))];
   return {
     ...{ action: text('action'), target: text('target'), client: text('client'), origin: text('origin') },

@@ -1,4 +1,5 @@
 // Judges by the configuration alone whether other nodes can fence a node. A fencing succeeds if all devices of one level succeed. Pure.
+import { getOwn } from '../../own-property.ts';
 import { listNodePlugs } from './device.ts';
 import type { FenceSetup, PlacedDevice } from './setup.ts';
 
@@ -26,14 +27,14 @@ export function listFenceLevels(
   const findDevice = (id: string) => setup.devices.find((device) => device.id === id);
   const buildStep = (id: string): FenceStep => {
     const device = findDevice(id);
-    const executors = survivors.filter((node) => device?.bans[node] === undefined);
+    const executors = survivors.filter((node) => getOwn(device?.bans, node) === undefined);
     return {
       id,
       executors,
       obstacle: findAbsence(setup, id, target) ?? (device && findObstacle(device, target, survivors)),
     };
   };
-  const topology = setup.topology[target] ?? [];
+  const topology = getOwn(setup.topology, target) ?? [];
   const single = setup.devices.filter((device) => knowsNode(device, target)).map(({ id }) => [id]);
   const levels = (topology.length > 0 ? topology : single)
     .filter((ids) => !ids.every((id) => /:fence_(kdump|heuristics)/.test(findDevice(id)?.agent ?? '')))
@@ -94,8 +95,8 @@ function findObstacle(device: PlacedDevice, target: string, survivors: readonly 
     };
   if (!knowsNode(device, target))
     return { says: `the fence device ${id} has no machine for ${target}`, todo: describeMapRemedy(target) };
-  if (survivors.some((node) => bans[node] === undefined)) return undefined;
-  const constraints = [...new Set(survivors.flatMap((node) => bans[node] ?? []))];
+  if (survivors.some((node) => getOwn(bans, node) === undefined)) return undefined;
+  const constraints = [...new Set(survivors.flatMap((node) => getOwn(bans, node) ?? []))];
   return {
     says: `the fence device ${id} is banned from ${survivors.join(', ')}, so it cannot fence ${target}`,
     todo:

@@ -1,5 +1,6 @@
 // Finds where the configuration forbids a fence device. No node uses a disabled device, and a node with a negative score for a device does
 // not use it. Where the device is started does not matter. Source in Pacemaker: daemons/fenced/fenced_scheduler.c. Pure.
+import { getOwn } from '../../own-property.ts';
 import { child, children, descendants, getElementId, readNvpairs, type Element } from '../cib/element.ts';
 import type { Cib } from '../cib/sections.ts';
 import { isTrue, parseRole, parseScore } from '../cib/values.ts';
@@ -61,7 +62,7 @@ function isAbout(location: Element, id: string): boolean {
 function listScores(location: Element, input: RuleInput): readonly number[] {
   const { node } = location.attributes;
   const readScore = ({ attributes }: Element): number =>
-    parseScore(attributes['score'] ?? input.attributes[attributes['score-attribute'] ?? '']) ?? -Infinity;
+    parseScore(attributes['score'] ?? getOwn(input.attributes, attributes['score-attribute'] ?? '')) ?? -Infinity;
   if (node !== undefined) return isSameNode(node, input.attributes['#uname'] ?? '') ? [readScore(location)] : [];
   return children(location, 'rule')
     .filter((rule) => evaluateRule(rule, input) ?? readScore(rule) < 0)

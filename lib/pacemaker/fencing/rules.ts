@@ -1,4 +1,5 @@
 // Evaluates the rules of a CIB, as far as they decide where a fence device may be used. Source: Pacemaker Explained, "Rules". Pure.
+import { getOwn } from '../../own-property.ts';
 import type { Element, Values } from '../cib/element.ts';
 
 /** `attributes`: those of a node, with `#uname`. `resource`: the class, provider and type of an agent. `now`: ms since 1970. */
@@ -9,7 +10,7 @@ type Truth = boolean | undefined;
 
 export function evaluateRule(rule: Element, input: RuleInput): Truth {
   if ('id-ref' in rule.attributes) return undefined;
-  const results = rule.children.map((condition) => conditions[condition.name]?.(condition, input));
+  const results = rule.children.map((condition) => getOwn(conditions, condition.name)?.(condition, input));
   const deciding = rule.attributes['boolean-op'] === 'or';
   if (results.includes(deciding)) return deciding;
   return results.includes(undefined) ? undefined : !deciding;
@@ -22,7 +23,9 @@ const conditions: Readonly<Record<string, (condition: Element, input: RuleInput)
   date_expression: (condition, { now }) =>
     condition.children.length === 0 ? evaluatePeriod(condition.attributes, now) : undefined,
   rsc_expression: ({ attributes }, { resource }) =>
-    ['class', 'provider', 'type'].every((key) => !(key in attributes) || attributes[key] === resource[key]),
+    ['class', 'provider', 'type'].every(
+      (key) => !Object.hasOwn(attributes, key) || getOwn(attributes, key) === getOwn(resource, key),
+    ),
 };
 
 const signsByOperation: Readonly<Record<string, readonly number[]>> = {
@@ -35,9 +38,9 @@ const signsByOperation: Readonly<Record<string, readonly number[]>> = {
 };
 
 function evaluateComparison({ attribute = '', operation = '', value = '' }: Values, { attributes }: RuleInput): Truth {
-  const found = attributes[attribute];
+  const found = getOwn(attributes, attribute);
   if (found === undefined) return ['not_defined', 'ne'].includes(operation);
-  const signs = signsByOperation[operation];
+  const signs = getOwn(signsByOperation, operation);
   return signs === undefined ? operation === 'defined' : signs.includes(Math.sign(compareValues(found, value)));
 }
 
@@ -58,7 +61,9 @@ function evaluatePeriod({ start, end }: Values, now: number): Truth {
 export function matchesPattern(pattern: string, name: string): boolean {
   const classes: Values = { digit: '0-9', alpha: 'A-Za-z', alnum: 'A-Za-z0-9', lower: 'a-z', upper: 'A-Z' };
   try {
-    return new RegExp(pattern.replaceAll(/\[:(\w+):\]/g, (all, kind: string) => classes[kind] ?? all)).test(name);
+    return new RegExp(pattern.replaceAll(/\[:(\w+):\]/g, (all, kind: string) => getOwn(classes, kind) ?? all)).test(
+      name,
+    );
   } catch (error) {
     if (error instanceof SyntaxError) return false;
     throw error;

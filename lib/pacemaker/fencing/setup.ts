@@ -1,4 +1,5 @@
 // Reads from a CIB how Pacemaker would fence each node: by which devices, and from which nodes. Source: Pacemaker Explained, "Fencing". Pure.
+import { getOwn } from '../../own-property.ts';
 import { descendants, getElementId, type Values } from '../cib/element.ts';
 import { readPrimitive, type Cib, type Primitive } from '../cib/sections.ts';
 import { buildCluster, type ClusterNode } from '../cib/state.ts';
@@ -69,5 +70,5 @@ function readLevels({ configuration }: Cib, node: ClusterNode): readonly (readon
 function matchesNode(level: Values, { name, attributes }: ClusterNode): boolean {
   const { 'target-pattern': pattern, 'target-attribute': attribute, 'target-value': value } = level;
   if (pattern !== undefined) return matchesPattern(pattern, name);
-  return attribute !== undefined && attributes.forever[attribute] === value;
+  return attribute !== undefined && getOwn(attributes.forever, attribute) === value;
 }

@@ -1,6 +1,7 @@
 // Classifies failed sessions by SQLSTATE and errno, because the messages of a server can be in any language.
 // https://www.postgresql.org/docs/current/errcodes-appendix.html
 import { cleanLine } from '../../host/foreign-text.ts';
+import { getOwn } from '../../own-property.ts';
 import { InvalidServerDataError, ForbiddenAuthMethodError } from './guarded-socket.ts';
 import { describeUnanswerableRequest, findLockoutCause, type LockoutCause, type ServerError } from './lockout.ts';
 
@@ -89,9 +90,9 @@ const hungSessionMessages = [
 
 function classifySessionError(error: unknown): SessionFailure['kind'] {
   const state = readSqlState(error);
-  if (state !== undefined) return kindsBySqlState[state] ?? 'failed';
+  if (state !== undefined) return getOwn(kindsBySqlState, state) ?? 'failed';
   if (error instanceof ForbiddenAuthMethodError) return 'insecure';
   if (error instanceof InvalidServerDataError) return 'failed';
-  const errno = kindsByErrno[readErrorCode(error)];
+  const errno = getOwn(kindsByErrno, readErrorCode(error));
   return errno ?? (error instanceof Error && hungSessionMessages.includes(error.message) ? 'hung' : 'failed');
 }

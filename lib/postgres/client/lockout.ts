@@ -1,6 +1,7 @@
 // Tells errors that keep one role out of a working server (a lockout) from errors of a damaged server. The SQLSTATE is not enough: a
 // missing library and a missing data file have the same one. An error also names its place in PostgreSQL's source, in every language.
 // https://www.postgresql.org/docs/current/protocol-error-fields.html
+import { getOwn } from '../../own-property.ts';
 
 /** What keeps a role from using a server. */
 export type LockoutCause = 'pg_hba.conf' | 'password' | 'role' | 'database' | 'privilege' | 'settings' | 'socket';
@@ -31,7 +32,7 @@ const causesByRoutine: Readonly<Record<string, LockoutCause>> = {
 /** Returns what keeps the role out; undefined if the error may come from damaged data, or from a failure of the host. */
 export function findLockoutCause(error: ServerError): LockoutCause | undefined {
   if (mayAffectAllClients(error)) return undefined;
-  return causesByRoutine[error.routine ?? ''] ?? causesBySqlState[error.code] ?? 'settings';
+  return getOwn(causesByRoutine, error.routine ?? '') ?? getOwn(causesBySqlState, error.code) ?? 'settings';
 }
 
 function mayAffectAllClients({ code, message, detail = '', file = '' }: ServerError): boolean {

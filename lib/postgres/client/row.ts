@@ -1,6 +1,7 @@
 // Reads the columns of an SQL row. Each function throws `OperationalError` with the name of the column if its value has another type.
 import { OperationalError } from '../../host/processes/exec.ts';
 import { parseJson } from '../../json.ts';
+import { getOwn } from '../../own-property.ts';
 import { parseLsn, type Lsn } from '../wal/lsn.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -16,36 +17,36 @@ export function throwInvalidColumn(column: string, value: unknown): never {
 }
 
 export function readBoolean(row: Row, column: string): boolean {
-  const value = row[column];
+  const value = getOwn(row, column);
   return typeof value === 'boolean' ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns the text in a column. Throws if the value is not a text, or does not match `form`. */
 export function readText(row: Row, column: string, form?: RegExp): string {
-  const value = row[column];
+  const value = getOwn(row, column);
   return typeof value === 'string' && form?.test(value) !== false ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns the number in a column. Throws if the value is negative or not a number. */
 export function readCount(row: Row, column: string): number {
-  const value = row[column];
+  const value = getOwn(row, column);
   return typeof value === 'number' && value >= 0 ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns the number in a column; undefined for NULL. */
 export function readOptionalNumber(row: Row, column: string): number | undefined {
-  const value = row[column] ?? null;
+  const value = getOwn(row, column) ?? null;
   if (value === null) return undefined;
   return typeof value === 'number' && Number.isFinite(value) ? value : throwInvalidColumn(column, value);
 }
 
 /** Returns the LSN in a column; undefined for NULL. */
 export function readOptionalLsn(row: Row, column: string): Lsn | undefined {
-  return (row[column] ?? null) === null ? undefined : readLsn(row, column);
+  return (getOwn(row, column) ?? null) === null ? undefined : readLsn(row, column);
 }
 
 export function readLsn(row: Row, column: string): Lsn {
-  const value = row[column];
+  const value = getOwn(row, column);
   return (typeof value === 'string' ? parseLsn(value) : undefined) ?? throwInvalidColumn(column, value);
 }
 

@@ -3,6 +3,7 @@
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
+import { getOwn } from '../../own-property.ts';
 import { parseConfigText, type ConfigLine } from './config-text.ts';
 
 /** The value of a setting, and the place that sets it. */
@@ -104,7 +105,7 @@ function listAssignments(args: readonly string[]): readonly string[] {
     const [, letter = '', rest] = /^-([cNpk])(.*)$/s.exec(arg) ?? [];
     const value = rest === '' ? args[n + 1] : rest;
     if (value === undefined) return [];
-    return [letter === 'c' ? value : `${shortOptions[letter] ?? ''}=${value}`];
+    return [letter === 'c' ? value : `${getOwn(shortOptions, letter) ?? ''}=${value}`];
   });
 }
 

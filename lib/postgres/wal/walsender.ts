@@ -4,6 +4,7 @@
 // channel binding, GSSAPI). psql sends each query of `-c` without substituting variables. No answer is stored in a psql variable. psql
 // could later interpret that text, which would let a malicious server start programs.
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
+import { getOwn } from '../../own-property.ts';
 import type { ServiceClient } from '../client/libpq/service-file.ts';
 import { parseHistoryFile, type EarlierTimeline, type TimelineHistory } from './timeline-history.ts';
 import { parseLsn } from './lsn.ts';
@@ -132,7 +133,7 @@ function isStandbyAnswer({ standby = '', readonly = '' }: PsqlOutputFields): boo
 /** Returns the timeline history from psql's output, where it has the form `00000002.history|…`. Timeline 1 has no history file. */
 function buildTimelineHistory(sections: PsqlOutputFields): TimelineHistory {
   const [systemId, id, position, history] = ['system', 'timeline', 'position', 'history'].map(
-    (name) => sections[name] ?? '',
+    (name) => getOwn(sections, name) ?? '',
   ) as [string, string, string, string];
   const timeline = Number(id);
   const ancestors = parseHistoryFile(/^[0-9A-F]{8}\.history\|([^]*)$/.exec(history)?.[1] ?? '');

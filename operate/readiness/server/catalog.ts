@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session.ts';
 import { parseJson } from '../../../lib/json.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { queryRows } from '../service-access.ts';
 import { localReplicationSql } from '../../status/local-server.ts';
 
@@ -91,7 +92,7 @@ export async function readServerCatalog(target: ConnectionTarget): Promise<Serve
 
 /** Returns the value that a setting has after the next restart. */
 export function readNextValue({ files, settings }: ServerCatalog, setting: string): string {
-  return files.findLast(({ name }) => name === setting)?.setting ?? settings[setting] ?? '';
+  return files.findLast(({ name }) => name === setting)?.setting ?? getOwn(settings, setting) ?? '';
 }
 
 /** Each database costs a session, so a server with many of them is read in turns. */

@@ -1,4 +1,5 @@
 // Compares what each standby has measured about itself with what the primary has. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import {
   findPrimaryNode,
   getAttribute,
@@ -46,7 +47,7 @@ export const compareDefects: Comparison<{ readonly defects: readonly Defect[] }>
 
 const compareSorting: Comparison<ServerFitness> = ({ node, sorting }, primary) =>
   Object.entries(sorting).flatMap(([library, version]): Problem | [] => {
-    const wanted = primary.sorting[library] ?? version;
+    const wanted = getOwn(primary.sorting, library) ?? version;
     const says = `unsure: the collations of ${library} have version ${version} on ${node} and ${wanted} on ${primary.node}, so indexes may miss rows`;
     const todo = `install the same ${library} on all nodes; if the version of the primary changes, rebuild the indexes on text`;
     return wanted === version ? [] : { code: 'COLLATIONS_DIFFER', node, says, todo };

@@ -1,6 +1,7 @@
 // The steps for which an administrator may have to wait. The CIB has no start time for most of them, and its other times come from the
 // clocks of other nodes. So each watcher times the steps by its own monotonic clock. Pure.
 import * as z from 'zod';
+import { getOwn } from '../../../lib/own-property.ts';
 import {
   findPrimaryNode,
   getAttribute,
@@ -104,7 +105,7 @@ export function combineStepTimes(view: View, measurements: Measurements): StepTi
   if (all.length === 0) return {};
   return Object.fromEntries(
     listSteps(view).map(({ key }) => {
-      const times = all.flatMap((one) => one[key] ?? []).toSorted((a, b) => a.seconds - b.seconds);
+      const times = all.flatMap((one) => getOwn(one, key) ?? []).toSorted((a, b) => a.seconds - b.seconds);
       const time = times.find(({ advances }) => advances) ?? times.at(-1) ?? { seconds: 0 };
       return [key, { ...time, cause: times.find(({ cause }) => cause !== undefined)?.cause }];
     }),

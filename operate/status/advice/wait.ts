@@ -1,4 +1,5 @@
 // The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { StepTimes } from '../../readiness/steps/steps.ts';
 
 /**
@@ -34,7 +35,7 @@ type TimedStep = { readonly key: string; readonly step: string; readonly limitSe
 
 /** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
 export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): string {
-  const time = steps?.[key];
+  const time = getOwn(steps, key);
   if (time === undefined) return `if ${step} stands still for ${limitSeconds} s: ${otherwise}`;
   const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
   return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);

@@ -1,4 +1,5 @@
 // Judges whether the other nodes could fence a node now: by the configuration, by Pacemaker's monitor, and by their own tests. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { describeMissingDevice, listFenceLevels, type FenceStep } from '../../../lib/pacemaker/fencing/levels.ts';
 import type { Problem } from '../../../meta/status-problems.ts';
@@ -64,7 +65,7 @@ function judgeTest(
   { id, from }: Readonly<Record<'id' | 'from', string>>,
   { view, target }: Question,
 ): readonly Problem[] {
-  const { on, failure } = devices[id] ?? {};
+  const { on, failure } = getOwn(devices, id) ?? {};
   const repeat = `systemctl restart ${unit}, on ${from}`;
   if (failure !== undefined && findNode(view, failure.node)?.online === true) {
     const says = `no: asked from ${from}, the fence device ${id} ${failure.says}`;

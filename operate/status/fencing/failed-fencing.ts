@@ -1,4 +1,5 @@
 // Finds the fencings that have failed, with the fence agent's error and the next step. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import { findNode, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
@@ -64,7 +65,8 @@ function listFailingAttempt(view: View, facts: Facts): readonly FenceEvent[] {
 
 function hasOneWay({ fenceSetup: { topology, devices } }: View, { name }: NodeView): boolean {
   return (
-    (topology[name] ?? []).length < 2 && devices.filter((device) => listNodePlugs(device, name).length > 0).length === 1
+    (getOwn(topology, name) ?? []).length < 2 &&
+    devices.filter((device) => listNodePlugs(device, name).length > 0).length === 1
   );
 }
 

@@ -1,4 +1,5 @@
 // Whether a lost node could be fenced, for `cfha status`. Pure.
+import { getOwn } from '../../../lib/own-property.ts';
 import { findPrimaryNode, getNodeName, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { FenceProof } from '../../../lib/pacemaker/fencing/device.ts';
 import { isConfirmation, type FenceEvent } from '../../../lib/pacemaker/fencing/history.ts';
@@ -76,7 +77,7 @@ export function describeReadyFencing(view: View, { fencing, measurements }: Fenc
 
 function listTests(nodes: View['nodes'], id: string, measurements: Measurements | undefined): readonly DeviceTest[] {
   const readings = nodes.map((node) => readTopic(measurements, node, deviceTestsTopic));
-  return readings.flatMap((reading) => ('value' in reading ? (reading.value.devices[id] ?? []) : []));
+  return readings.flatMap((reading) => ('value' in reading ? (getOwn(reading.value.devices, id) ?? []) : []));
 }
 
 function describeAge(tests: readonly DeviceTest[]): string {

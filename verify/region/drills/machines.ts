@@ -1,4 +1,5 @@
 // Drills in which a node fails: it is fenced, loses its power, panics or reboots; or the whole cluster is stopped.
+import { getOwn } from '../../../lib/own-property.ts';
 import { buildPowerOnScript, buildWaitForPowerOffScript } from '../../drills/power-scripts.ts';
 import type { UndoScript } from '../../drills/drill.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
@@ -46,7 +47,7 @@ function buildHostMapTestSteps(s: RegionBaseline, target: string): readonly Regi
       do: 'wait',
       says: `${target} does not answer`,
       seconds: 120,
-      until: ({ states }) => states[target] === undefined,
+      until: ({ states }) => getOwn(states, target) === undefined,
     },
     {
       do: 'run',
@@ -154,7 +155,7 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     source: 'CloudForms reference architecture, C.5',
     faults: [18],
     losesNode: true,
-    refuse: ({ containers, primary }) => (containers[primary] === undefined ? undefined : `${primary} is a container without its own kernel (${containers[primary] ?? ''}): a panic would stop its host`),
+    refuse: ({ containers, primary }) => (getOwn(containers, primary) === undefined ? undefined : `${primary} is a container without its own kernel (${getOwn(containers, primary) ?? ''}): a panic would stop its host`),
     steps: (s) => [
       { do: 'run', on: s.primary, says: `the kernel of ${s.primary} panics`, breaks: true, mayFail: true, seconds: 10, script: 'sync; echo 1 >/proc/sys/kernel/sysrq; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &' },
       buildFailoverWaitStep(s),

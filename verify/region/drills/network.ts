@@ -1,6 +1,7 @@
 // Drills in which the cluster network fails or the WAL disk is full, and a drill under write load.
 import { findEnclosingNetwork } from '../../../lib/host/network/address.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { buildRepairScript, buildRouteRemoval } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionObservation, RegionBaseline, RegionStep } from '../drill.ts';
 import { hasRebooted, isPrimaryInAnyCib } from '../observation.ts';
@@ -98,7 +99,7 @@ export const networkDiskAndLoadDrills: readonly RegionDrill[] = [
     undone: 'the file is removed, and the failure cleaned up',
     source: 'the bug reports ClusterLabs/PAF#205 and patroni#2997; fault 38 in docs/faults.md',
     faults: [38],
-    refuse: ({ walOnRoot, primary }) => (walOnRoot[primary] === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
+    refuse: ({ walOnRoot, primary }) => (getOwn(walOnRoot, primary) === false ? undefined : `the WAL of ${primary} is on the root file system: filling it would stop more than PostgreSQL`),
     steps: (s) => [
       { do: 'run', on: s.primary, says: 'a file fills the WAL disk', breaks: true, seconds: 120, script: `cat /dev/zero >${buildFillerFilePath(s)} 2>/dev/null; df ${buildFillerFilePath(s)}` },
       // shellcheck disable=SC2069 -- only errors of psql are shown

@@ -1,6 +1,7 @@
 // Drills without a failure of PostgreSQL or of a node: replication, the virtual IP, WAL archiving, and planned changes of the primary.
 import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.ts';
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
 import {
   constraintId,
@@ -136,7 +137,7 @@ echo "$wal is not archived after 60 s"`,
         buildSwitchoverStep(s.standby),
         buildFailoverWaitStep(s),
         buildWriteWaitStep(),
-        { do: 'poll', on: s.primary, says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`, seconds: 30, script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`, expects: new RegExp(s.macs[s.standby] ?? 'unknown', 'i') },
+        { do: 'poll', on: s.primary, says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`, seconds: 30, script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`, expects: new RegExp(getOwn(s.macs, s.standby) ?? 'unknown', 'i') },
       ];
     },
     undo: buildSwitchoverUndoScripts,

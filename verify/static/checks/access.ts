@@ -1,4 +1,5 @@
 // Checks of access to the server: passwords must use SCRAM, and the health endpoint must not connect as a superuser.
+import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import type { WeakPasswords } from '../facts.ts';
 import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
@@ -14,7 +15,7 @@ const authMethodRisks: Readonly<Record<string, string>> = {
 function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string[] {
   return [
     ...(roles.length === 0 ? [] : [`roles with an md5 hash, which cannot log in with SCRAM: ${roles.join(', ')}`]),
-    ...lines.map(({ line, method }) => `${line} ${authMethodRisks[method] ?? `has the method ${method}`}`),
+    ...lines.map(({ line, method }) => `${line} ${getOwn(authMethodRisks, method) ?? `has the method ${method}`}`),
   ];
 }
 

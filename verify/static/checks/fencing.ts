@@ -104,7 +104,7 @@ export const fencingChecks: readonly Check[] = [
     judge: ({ cib }) =>
       failIfProblems(
         listFenceDevices(cib).flatMap(({ id, attributes }) =>
-          ['password', 'passwd'].filter((name) => name in attributes).map((name) => `${id} has ${name}=`),
+          ['password', 'passwd'].filter((name) => Object.hasOwn(attributes, name)).map((name) => `${id} has ${name}=`),
         ),
         'no password was found',
       ),

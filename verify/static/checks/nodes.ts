@@ -1,6 +1,7 @@
 // Checks of the nodes: versions, clocks, names, addresses and locks.
 import { readParameter } from '../cib-queries.ts';
 import { isLoopback, isSameAddress } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { NodeFacts } from '../facts.ts';
 import {
@@ -32,7 +33,7 @@ function findVipDevice(node: NodeFacts, vip: string): string | undefined {
 
 /** Returns the network device that has the IP address to which the node’s name resolves. */
 export function findOwnNetworkDevice(node: NodeFacts): string | undefined {
-  const own = node.names[node.node] ?? [];
+  const own = getOwn(node.names, node.node) ?? [];
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');
 }
 
@@ -123,7 +124,7 @@ export const nodeChecks: readonly Check[] = [
     source: 'docs/bootstrap.md; fault 55 in docs/faults.md',
     judge: ({ nodes, cib }) => {
       const bad = cib.view.nodes.flatMap(({ name }) => {
-        const addresses = nodes.map(({ node, names }) => [node, (names[name] ?? []).join(' ')] as const);
+        const addresses = nodes.map(({ node, names }) => [node, (getOwn(names, name) ?? []).join(' ')] as const);
         const different = new Set(addresses.map(([, address]) => address)).size > 1 || addresses.some(([, address]) => address === '' || address.split(' ').some(isLoopback));
         return different ? addresses.map(([on, address]) => `${name} on ${on}: ${address === '' ? 'unknown' : address}`) : [];
       });

@@ -1,11 +1,12 @@
 // Checks of the PostgreSQL resource: its clone, its operations and its parameters.
+import { getOwn } from '../../../lib/own-property.ts';
 import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import type { CibFacts, PrimitiveOperation } from '../facts.ts';
 import { passIf, failIfProblems, type Check } from '../check.ts';
 import { readOperationTimeout } from '../cib-queries.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
-import { parameters, type ParameterName } from '../../../meta/parameters.ts';
+import { parameters } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 
 const promotableCloneCitation =
@@ -56,8 +57,9 @@ function findMonitorProblems(cib: CibFacts): readonly string[] {
 
 function findParameterProblems({ postgres }: CibFacts): readonly string[] {
   return Object.entries(postgres.attributes).flatMap(([name, value]) => {
-    if (!(name in parameters)) return [`the agent has no parameter ${name}`];
-    const kind = parameterTypes[parameters[name as ParameterName].type];
+    const parameter = getOwn(parameters, name);
+    if (parameter === undefined) return [`the agent has no parameter ${name}`];
+    const kind = parameterTypes[parameter.type];
     return kind.read(value) === undefined ? [`${name}="${value}": ${kind.expects} expected`] : [];
   });
 }
@@ -73,7 +75,7 @@ function createCloneMetaCheck(
   return {
     ...{ code, asks: 'configuration', source: promotableCloneCitation, ...rest },
     judge: ({ cib }) => {
-      const value = cib.cloneMeta[meta] ?? cib.cloneMeta[meta.replace('promoted', 'master')];
+      const value = getOwn(cib.cloneMeta, meta) ?? getOwn(cib.cloneMeta, meta.replace('promoted', 'master'));
       return passIf(isRight(value), `${meta} of ${cib.view.clone} is ${value ?? 'not set'}`);
     },
     remedy: `pcs resource meta CLONE ${meta}=…`,

@@ -1,4 +1,5 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
+import { getOwn } from '../../../lib/own-property.ts';
 import { readOperationTimeout } from '../cib-queries.ts';
 import type { NodeFacts, ServerFacts } from '../facts.ts';
 import { settingsEqualOnAllNodes } from '../setting-names.ts';
@@ -37,7 +38,7 @@ function judgeEachServer(
 }
 
 function readSetting(server: ServerFacts, name: string): string {
-  return server.settings[name] ?? '';
+  return getOwn(server.settings, name) ?? '';
 }
 
 type SettingCondition = (value: string, nodes: number) => boolean;

@@ -1,6 +1,7 @@
 // Goals for Corosync's second ring and for the quorum device. Each goal exists only if the region file has `second_address` or `quorum`,
 // respectively.
 import { isSameAddress } from '../../../../lib/host/network/address.ts';
+import { getOwn } from '../../../../lib/own-property.ts';
 import { isSameNode } from '../../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { listSecondRingAddresses } from '../../../inventory/virtual-ips.ts';
@@ -36,7 +37,7 @@ export const quorumDeviceUnit = 'corosync-qdevice.service';
 
 function areWatchdogTimeouts(found: Readonly<Record<string, string>> = {}): boolean {
   const wanted = Object.entries(quorumDeviceTimeouts);
-  return Object.keys(found).length === wanted.length && wanted.every(([name, value]) => found[name] === value);
+  return Object.keys(found).length === wanted.length && wanted.every(([name, value]) => getOwn(found, name) === value);
 }
 
 /** Whether the node has a quorum device with other timeouts than those for a watchdog. */

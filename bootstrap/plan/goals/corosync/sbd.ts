@@ -1,4 +1,5 @@
 // The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with Corosync.
+import { getOwn } from '../../../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
 import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
@@ -26,7 +27,7 @@ export function describeSbdFile({ layout }: RegionContext, content: string): Wan
  */
 function buildDisksSharedGoal(context: RegionContext, sbd: SbdSpec): Goal {
   const first = context.layout.first.name;
-  const findDisk = (facts: Facts, node: string, disk: string) => getHostFacts(facts, node).sbd?.disks[disk];
+  const findDisk = (facts: Facts, node: string, disk: string) => getOwn(getHostFacts(facts, node).sbd?.disks, disk);
   const listProblems = (facts: Facts, disk: string): string[] => {
     const written = findDisk(facts, first, disk);
     if (written?.state !== 'made') return [`${first}: ${disk} has no sbd header`];

@@ -1,4 +1,5 @@
 // The goal that the primary has the roles, databases and extensions of the region file.
+import { getOwn } from '../../../../lib/own-property.ts';
 import { healthRole } from '../../../../lib/postgres/server/health-role.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
@@ -24,11 +25,11 @@ function findRoleMismatches(
   const secrets = listRolePasswords(spec, passwords);
   return [
     ...listRoles(spec).flatMap((role) => {
-      const stored = roles[role.name];
+      const stored = getOwn(roles, role.name);
       if (stored === undefined) return [`role ${role.name} is missing`];
-      const secret = secrets[role.name];
+      const secret = getOwn(secrets, role.name);
       const password = secret === undefined || matchesVerifier(stored, secret) ? [] : ['different password'];
-      const differences = [...password, ...findRoleDifferences(role, attributes[role.name] ?? [])];
+      const differences = [...password, ...findRoleDifferences(role, getOwn(attributes, role.name) ?? [])];
       return differences.length === 0
         ? []
         : [`role ${role.name} differs from the region file: ${differences.join(', ')}`];
@@ -46,8 +47,8 @@ function findDatabaseMismatches(
   { spec }: RegionContext,
 ): readonly string[] {
   return listDatabases(spec).flatMap(({ name, owner, extensions: wanted }) => {
-    if (server.databases[name] !== owner) return [`database ${name} is missing or does not belong to ${owner}`];
-    const missing = wanted.filter((one) => extensions[name]?.includes(one) !== true);
+    if (getOwn(server.databases, name) !== owner) return [`database ${name} is missing or does not belong to ${owner}`];
+    const missing = wanted.filter((one) => getOwn(extensions, name)?.includes(one) !== true);
     return missing.length === 0 ? [] : [`database ${name} lacks the extension ${missing.join(', ')}`];
   });
 }

@@ -1,4 +1,5 @@
 // The goal that a region with the key `backup` has a backup. Without one, the archived WAL cannot be restored.
+import { getOwn } from '../../../../lib/own-property.ts';
 import { findNewestJobResult } from '../../../../meta/job-results.ts';
 import type { RegionContext } from '../../../context.ts';
 import { executablePath } from '../../../inventory/paths.ts';
@@ -34,7 +35,7 @@ function hasSucceededBefore(facts: Facts): boolean {
 function listMissingBackups({ spec, layout }: RegionContext, facts: Facts): string[] {
   if (!hasSucceededBefore(facts)) return ['no node has taken a backup'];
   const directory = spec.postgres.archive?.directory;
-  const isEmpty = directory !== undefined && facts.hosts[layout.first.name]?.hasBackup !== true;
+  const isEmpty = directory !== undefined && getOwn(facts.hosts, layout.first.name)?.hasBackup !== true;
   return isEmpty ? [`${directory} has no backup`] : [];
 }
 

@@ -1,6 +1,7 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { maskSecrets } from '../../../../lib/host/log.ts';
+import { getOwn } from '../../../../lib/own-property.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
 import { listSecrets } from '../../../secrets.ts';
@@ -14,7 +15,7 @@ import type { Survey } from '../../../inventory/survey.ts';
 export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
   const devices = listFenceDevices(spec);
   const metadata = (agent: string) =>
-    surveys.map(({ fenceAgents }) => fenceAgents[agent]).find((one) => one !== undefined);
+    surveys.map(({ fenceAgents }) => getOwn(fenceAgents, agent)).find((one) => one !== undefined);
   return [
     ...devices.flatMap((device) => listOptionFindings(device, metadata(device.agent))),
     ...(risksFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
@@ -83,7 +84,7 @@ export function listDeviceAnswerFindings(
   answers: HostProbe['fencing'],
 ): Message[] {
   return listFenceDevices(context.spec).flatMap(({ name, machines = {} }): Message[] => {
-    const answer = answers[name];
+    const answer = getOwn(answers, name);
     if (answer === undefined) return [];
     // An agent's error may quote a command line with the device's password.
     if ('failed' in answer)

@@ -1,4 +1,5 @@
 // Findings about sbd: the watchdog, the shared disks, and changes that cfha does not make to an existing cluster.
+import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import { sbdUnit } from '../../../files/sbd.ts';
 import type { HostFacts, SbdDiskFacts } from '../../../look/facts.ts';
@@ -20,7 +21,7 @@ export function listSbdFindings(context: RegionContext, host: string, found: Hos
   return [
     ...(found.sbd?.hasWatchdog === true ? [] : [{ code: 'SBD_WATCHDOG', host, watchdog: sbd.watchdog } as const]),
     ...sbd.disks.flatMap((disk): Message[] => {
-      const problem = describeDiskProblem(sbd, found.sbd?.disks[disk] ?? { state: 'absent' });
+      const problem = describeDiskProblem(sbd, getOwn(found.sbd?.disks, disk) ?? { state: 'absent' });
       return problem === undefined ? [] : [{ code: 'SBD_DISK', host, disk, problem }];
     }),
     ...(change === undefined ? [] : [{ code: 'SBD_LATE', host, change } as const]),
@@ -48,7 +49,7 @@ function describeDiskProblem(sbd: SbdSpec, disk: SbdDiskFacts): string | undefin
   return found === wanted ? undefined : `has an sbd header with the timeouts ${found ?? ''} s, not ${wanted ?? ''} s`;
 }
 
-const getUnitState = ({ units }: HostFacts, unit: string) => units[unit] ?? { active: false, enabled: false };
+const getUnitState = ({ units }: HostFacts, unit: string) => getOwn(units, unit) ?? { active: false, enabled: false };
 
 /**
  * Returns how the sbd setup of an existing cluster differs from the region file; undefined if bootstrap may continue. Bootstrap refuses

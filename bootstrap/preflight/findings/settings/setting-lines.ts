@@ -11,7 +11,7 @@ import type { LocateKey } from './settings.ts';
  */
 export function listSettingLineFindings(context: RegionContext, facts: Facts, locateKey: LocateKey): Message[] {
   const locate = (name: string) =>
-    name in context.spec.postgres.settings ? locateKey(`postgres.settings.${name}`) : 'in cfha.conf';
+    Object.hasOwn(context.spec.postgres.settings, name) ? locateKey(`postgres.settings.${name}`) : 'in cfha.conf';
   return Object.entries(facts.hosts).flatMap(([host, found]) => {
     const { refused, conflicts, others } = classifyForeignSettings(context, found);
     const removed = listSettingsToRemove(context, found);

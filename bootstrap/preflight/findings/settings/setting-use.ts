@@ -1,5 +1,6 @@
 // Findings about settings, such as max_wal_senders, that are too low for the existing replication slots, connected receivers or replication
 // origins.
+import { getOwn } from '../../../../lib/own-property.ts';
 import { parseConfigText } from '../../../../lib/postgres/settings/config-text.ts';
 import { parseIntegerSetting } from '../../../../lib/postgres/settings/standby-limits.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -38,7 +39,7 @@ function findSettingAfterRestart(
 ): SettingAfterRestart {
   const line = found.settingLines?.findLast(({ name, last, error }) => name === setting && last && error === '');
   if (line !== undefined) return { setting, value: line.value, at: `${line.file} line ${String(line.line)}` };
-  const isInFile = spec.postgres.settings[setting] !== undefined;
+  const isInFile = getOwn(spec.postgres.settings, setting) !== undefined;
   const at = isInFile ? locateKey(`postgres.settings.${setting}`) : 'the default';
   const own = parseConfigText(formatServerSettings(spec, layout)).findLast(({ name }) => name === setting);
   return { setting, value: own?.value ?? defaultOriginLimit, at };

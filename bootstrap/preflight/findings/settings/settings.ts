@@ -1,6 +1,7 @@
 // Findings about `postgres.settings`: names and values that the installed PostgreSQL refuses, and missing libraries.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../../lib/config-file/values.ts';
+import { getOwn } from '../../../../lib/own-property.ts';
 import type { RegionContext } from '../../../context.ts';
 import type { SettingCheckResult } from '../../../look/setting-test.ts';
 import type { Message } from '../../../messages/messages.ts';
@@ -34,6 +35,13 @@ function buildRefusedSettingFinding(
 ): Message {
   const [at, version] = [locateKey(`postgres.settings.${name}`), String(layout.version)];
   if (!error.startsWith('unrecognized configuration parameter'))
-    return { code: 'SETTING_REFUSED', at, setting: name, value: spec.postgres.settings[name] ?? '', version, error };
+    return {
+      code: 'SETTING_REFUSED',
+      at,
+      setting: name,
+      value: getOwn(spec.postgres.settings, name) ?? '',
+      version,
+      error,
+    };
   return { code: 'SETTING_UNKNOWN', at, setting: name, version, near: formatSuggestion(findClosestWord(name, known)) };
 }

@@ -101,22 +101,22 @@ type RelayedServices = { readonly file: string; readonly relays: readonly Relay[
 async function openRelays(options: AuthRestrictionOptions): Promise<RelayedServices> {
   const { folder, user, passwords, services } = options;
   const relays: Relay[] = [];
-  const changed: Record<string, Conninfo> = {};
+  const changed = new Map<string, Conninfo>();
   for (const [index, [name, pairs]] of Object.entries(services).entries()) {
     const password = asServiceUser(user, () => findServicePassword(pairs, user));
     if (password === undefined || passwords === 'password' || isServerVerified(pairs, user)) {
       // No relay is needed: there is no password to steal, every method is permitted, or the server is verified. If no password was found,
       // passfile=/dev/null ensures that libpq cannot find one in a password file, and send it without a relay's check.
-      changed[name] = password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs;
+      changed.set(name, password === undefined ? { ...pairs, passfile: '/dev/null' } : pairs);
       continue;
     }
     const port = String(index + 1);
     const path = join(folder, `.s.PGSQL.${port}`);
     relays.push(await openRelay({ path, user, passwords, to: asServiceUser(user, () => buildUpstream(pairs, user)) }));
-    changed[name] = { ...removeDirectConnectionParameters(pairs), host: folder, port, password };
+    changed.set(name, { ...removeDirectConnectionParameters(pairs), host: folder, port, password });
   }
   const file = join(folder, 'relayed');
-  writeServiceFile(file, options, changed);
+  writeServiceFile(file, options, Object.fromEntries(changed));
   return { file, relays };
 }
 
