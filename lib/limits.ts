@@ -14,6 +14,14 @@ export type Limit = Readonly<{
 export const limits = {
   // Files that an administrator writes
   configFile: { of: 'a configuration, password or certificate file of cfha', max: megabyte, unit: 'bytes' },
+  yamlLines: { of: 'a YAML file', max: 50_000, unit: 'lines' },
+  yamlTokens: { of: 'a YAML file, also with its aliases written out', max: 50_000, unit: 'keys, values and signs' },
+  yamlDepth: { of: 'the nesting of a YAML file', max: 32, unit: 'levels' },
+  yamlKey: { of: 'a key in a YAML file', max: 255, unit: 'characters' },
+  yamlMapping: { of: 'a mapping in a YAML file', max: 5000, unit: 'keys' },
+  yamlList: { of: 'a list in a YAML file, unless its key has a lower limit', max: 10_000, unit: 'entries' },
+  fileProblems: { of: 'the report on a YAML file', max: 100, unit: 'problems', beyond: 'the others are not shown' },
+  password: { of: 'a password', max: 500, unit: 'characters' },
 
   // Answers of other hosts and programs
   httpAnswer: { of: 'an answer of a health endpoint or a webhook', max: megabyte, unit: 'bytes' },

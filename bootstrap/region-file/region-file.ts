@@ -1,6 +1,6 @@
 // Parses and checks a region file. Returns either its content with the passwords, or all its problems.
 import type * as z from 'zod';
-import { parseYaml, convertIssueToProblems, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { parseYaml, listSchemaProblems, type ParsedYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
 import { findConsistencyProblems } from './consistency.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
@@ -23,18 +23,12 @@ export function parseRegionFile(
   folder: string,
   here: SecretInput = secretInput,
 ): RegionFile | { problems: Problem[] } {
-  const parsed = parseYaml(text);
+  const parsed = parseYaml(text, regionFileSchema);
   if ('problems' in parsed) return parsed;
   const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
   return completeRegionFile(parsed, result, { folder, here, problems: listSchemaProblems(result, parsed.value) });
 }
 
-/** Returns the problems that a schema has found in `value`. */
-export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value: unknown): Problem[] {
-  return result.error?.issues.flatMap((issue) => convertIssueToProblems(issue, value)) ?? [];
-}
-
-type ParsedYaml = Extract<ReturnType<typeof parseYaml>, { value: unknown }>;
 /**
  * `folder`: the region file's directory. `here`: reads passwords from the environment or the terminal. `problems`: the problems that the
  * caller has found already.

@@ -1,7 +1,7 @@
 // Reads a feed file and the password file that the feed file names. Returns the content of both files, or the problems that make a file
 // unusable.
 import { dirname } from 'node:path';
-import { convertIssueToProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { excludePresets } from './exclude-presets.ts';
 import { feedSchema, type FeedSpec, type RegionSpec } from './schema.ts';
@@ -13,13 +13,7 @@ export type FeedFile = {
 };
 
 export function parseFeedSpec(text: string): { spec: FeedSpec } | { problems: readonly Problem[] } {
-  const parsed = parseYaml(text);
-  if ('problems' in parsed) return parsed;
-  const result = feedSchema.safeParse(parsed.value);
-  const problems = result.success
-    ? findDuplicateRegions(result.data)
-    : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
-  return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
+  return parseConfigText(text, feedSchema, findDuplicateRegions);
 }
 
 function findDuplicateRegions({ regions }: FeedSpec): readonly Problem[] {

@@ -1,5 +1,6 @@
 // Creates the JSON Schema of a configuration file, so that text editors can complete and validate the file.
 import * as z from 'zod';
+import { acceptsValue } from './expected-type.ts';
 import { keyDescriptions } from './values.ts';
 
 /**
@@ -10,10 +11,17 @@ export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<
   const made = z.toJSONSchema(schema, {
     io: 'input',
     target: 'draft-2020-12',
-    override: ({ zodSchema, jsonSchema }) => {
+    override: ({ zodSchema, jsonSchema, path }) => {
       const words = keyDescriptions.get(zodSchema as unknown as z.ZodType);
       if (words?.is !== undefined) jsonSchema.description = words.is;
+      if (jsonSchema.type === 'string' && path.at(-1) !== 'propertyNames' && mayLookLikeNumber(zodSchema))
+        Object.assign(jsonSchema, { type: ['string', 'number'] });
     },
   });
   return { title, ...made };
+}
+
+/** Whether a text may consist of digits. An editor sees a number in them, where cfha reads the text. */
+function mayLookLikeNumber(type: z.core.$ZodType): boolean {
+  return ['1', '1000'].some((digits) => acceptsValue([type], digits));
 }

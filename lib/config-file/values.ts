@@ -8,6 +8,15 @@ export type KeyDescription = { readonly is?: string; readonly must?: string; rea
 
 export const keyDescriptions = z.registry<KeyDescription>();
 
+/** What the YAML reader must know about a type before the validation. */
+type ReadingRule = Readonly<{
+  maxEntries?: number;
+  /** Whether a scalar is meant as the number or boolean that YAML sees in it, and not as the typed text. */
+  isNumberOrBoolean?: (key: string, typed: string) => boolean;
+}>;
+
+export const readingRules = z.registry<ReadingRule>();
+
 /** Returns the Zod type of a key, with the key's description. `is`: the key's meaning. `without`: what applies if the key is missing. */
 export function key<T extends z.ZodType>(type: T, is: string, without = 'required'): T {
   // Several keys may share one Zod type but need different descriptions, so the description is added to a copy of the type.
@@ -75,7 +84,10 @@ export function mappingOrShortForm<T>(keys: z.ZodType<T>, shortForms: readonly z
 }
 
 function describeUnknownKey(given: unknown, known: readonly string[]): string {
-  const meant = (Array.isArray(given) ? given : []).map(String).flatMap((one) => findClosestWord(one, known) ?? []);
+  const meant = (Array.isArray(given) ? given : [])
+    .slice(0, known.length)
+    .map(String)
+    .flatMap((one) => findClosestWord(one, known) ?? []);
   return `no such key${formatSuggestion(meant.length === 0 ? undefined : meant.join(', '))}; the keys here are ${known.join(', ')}`;
 }
 
@@ -93,10 +105,12 @@ export function oneOf<const W extends readonly [string, ...string[]]>(words: W) 
 
 /** Returns the Zod type of a list with `min` to `max` elements of `type`. */
 export function valueList<T extends z.ZodType>(type: T, must: string, [min, max]: readonly [number, number]) {
-  return registerExpectedValue(
-    z.array(type, { error: must }).min(min, { error: must }).max(max, { error: must }),
-    must,
-  );
+  const list = z
+    .array(type, { error: must })
+    .min(min, { error: must })
+    .max(max, { error: `at most ${max} entries` });
+  readingRules.add(list, { maxEntries: max });
+  return registerExpectedValue(list, must);
 }
 
 /** Returns the Zod type of a value that is one text or a list of texts. The parsed value is always a list. */
@@ -136,7 +150,14 @@ export const passwordSourceSchema = mapping({
     'exactly one of `file`, `env` and `prompt` is required',
   ),
 });
-/** The Zod type of a one-line text, a number or a boolean. The parsed value is always a text. */
-export const scalar = z
-  .union([z.string().regex(/^[^\n\r\0]*$/), z.number(), z.boolean()], { error: 'a text of one line, or a number' })
-  .transform(String);
+
+/** Returns the Zod type of a one-line text, a number or a boolean. The parsed value is always a text. */
+export function scalarWith(rule: ReadingRule) {
+  const error = 'a text of one line, or a number';
+  const line = z.string().regex(/^[^\n\r\0]*$/, { error });
+  readingRules.add(line, rule);
+  return z.union([line, z.number(), z.boolean()], { error }).transform(String);
+}
+
+/** The Zod type of a value of one line, which is read as it was typed. */
+export const scalar = scalarWith({});

@@ -1,6 +1,14 @@
 // Parses a YAML configuration file, and describes its problems: position, given value, expected value.
-import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, type YAMLMap } from 'yaml';
 import type { z } from 'zod';
+import { revealHiddenCharacters } from '../host/files/saved-text.ts';
+import { parseJson } from '../json.ts';
+import { limits } from '../limits.ts';
+import { describeGivenValue } from './given-value.ts';
+import { convertDocument } from './yaml/conversion.ts';
+import { removeMarkdownFence } from './yaml/pasted-text.ts';
+import { findKeyOffset, findPosition, parseKeyPath, type FilePosition } from './yaml/positions.ts';
+import { YamlRefusal } from './yaml/refusal.ts';
+import { parseOnlyDocument } from './yaml/syntax.ts';
 
 /** A problem in a configuration file. */
 export type Problem = {
@@ -8,100 +16,80 @@ export type Problem = {
   readonly given: string;
   readonly expected: string;
   /** The position in the file. */
-  readonly at?: { readonly line: number; readonly column: number };
+  readonly at?: FilePosition;
 };
 
 /** Returns the problem as one line for an administrator. */
 export function formatProblem({ path, given, expected, at }: Problem): string {
   const where = at === undefined ? '' : `line ${at.line}, column ${at.column}: `;
-  return `${where}${path}: given ${given}; expected ${expected}`;
+  return revealHiddenCharacters(`${where}${path}: given ${given}; expected ${expected}`);
 }
 
 /** Returns all problems of a file as one line, for the message of an error. */
 export const formatFileProblems = (file: string, problems: readonly Problem[]): string =>
   `${file}: ${problems.map(formatProblem).join('; ')}`;
 
-type FilePosition = NonNullable<Problem['at']>;
-/** The keys and list indexes that lead to a value, such as `['postgres', 'clients', 0]`. */
-type KeyPath = readonly (string | number)[];
+/** A parsed file. `placed` sorts the problems that a caller has found in `value`, and adds their lines and columns. */
+export type ParsedYaml = Readonly<{ value: unknown; placed: (problems: readonly Problem[]) => Problem[] }>;
 
 /**
- * Returns the parsed value and the function `placed`. The caller passes the problems that it finds in the value to `placed`, which adds
- * their lines and columns and sorts them. If the text is not valid YAML, returns only its syntax errors.
+ * Returns the value of a YAML text, or the first reason why the text cannot be read. `schema` decides which scalars are texts, and how long
+ * lists may be. The value is not validated yet.
  */
-export function parseYaml(
-  text: string,
-): { value: unknown; placed: (problems: readonly Problem[]) => Problem[] } | { problems: Problem[] } {
-  const lines = new LineCounter();
-  const place = (offset: number): FilePosition => {
-    const { line, col } = lines.linePos(offset);
-    return { line, column: col };
-  };
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
-  const problems = document.errors.map(({ message, pos }) => {
-    return { path: 'the file', given: `a syntax error (${message.trim()})`, expected: 'YAML', at: place(pos[0]) };
-  });
-  if (problems.length > 0) return { problems };
+export function parseYaml(saved: string, schema: z.ZodType): ParsedYaml | { problems: Problem[] } {
+  const text = removeMarkdownFence(saved.replaceAll(/\r\n?/g, '\n'));
   try {
-    const value = document.toJS({ maxAliasCount: 20 }) as unknown;
-    const at = (path: string) => place(findKeyOffset(document.contents, parseKeyPath(path)));
-    const placed = (all: readonly Problem[]) => all.map((problem) => ({ ...problem, at: at(problem.path) }));
-    return { value, placed: (all) => placed(all).toSorted((a, b) => comparePositions(a.at, b.at)) };
+    const document = parseOnlyDocument(text);
+    const placed = (problems: readonly Problem[]): Problem[] =>
+      problems
+        .slice(0, limits.fileProblems.max)
+        .map((problem) => ({ problem, offset: findKeyOffset(document?.contents, parseKeyPath(problem.path)) }))
+        .toSorted((a, b) => a.offset - b.offset)
+        .map(({ problem, offset }) => ({ ...problem, at: findPosition(text, offset) }));
+    return { value: document && convertDocument(document, schema), placed };
   } catch (error) {
-    return { problems: [{ path: 'the file', given: String(error), expected: 'YAML' }] };
+    if (!(error instanceof YamlRefusal)) throw error;
+    const { given, expected } = error.fault;
+    return { problems: [{ path: formatKeyPath(error.path), given, expected, at: findPosition(text, error.offset) }] };
   }
 }
 
-const comparePositions = (a: FilePosition, b: FilePosition): number => a.line - b.line || a.column - b.column;
-
-/** Returns the offset of a key in the text. For a missing key, returns the offset of the enclosing key. */
-function findKeyOffset(node: unknown, path: KeyPath): number {
-  const here = isNode(node) ? node.range?.[0] : undefined;
-  return (path.length === 0 ? here : findOffsetWithin(node, path)) ?? here ?? 0;
+/** Returns the validated content of a YAML text, or its problems. `findConflicts` checks what involves several keys. */
+export function parseConfigText<S>(
+  text: string,
+  schema: z.ZodType<S>,
+  findConflicts: (spec: S) => readonly Problem[] = () => [],
+): { spec: S } | { problems: readonly Problem[] } {
+  const parsed = parseYaml(text, schema);
+  if ('problems' in parsed) return parsed;
+  const result = schema.safeParse(parsed.value);
+  const problems = result.success ? findConflicts(result.data) : listSchemaProblems(result, parsed.value);
+  return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
-function findOffsetWithin(node: unknown, path: KeyPath): number | undefined {
-  if (isMap(node)) return findOffsetInMapping(node, path);
-  const item = isSeq(node) ? node.items[Number(path[0])] : undefined;
-  return item === undefined ? undefined : findKeyOffset(item, path.slice(1));
+/** Returns the problems that a schema has found in `value`. */
+export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value: unknown): Problem[] {
+  const issues = result.error?.issues.slice(0, limits.fileProblems.max) ?? [];
+  return issues.flatMap((issue) => convertIssueToProblems(issue, value));
 }
 
-function findOffsetInMapping(node: YAMLMap, path: KeyPath): number | undefined {
-  // A key may contain dots, such as a host name. Such a key then covers several elements of the path.
-  for (let steps = 1; steps <= path.length; steps++) {
-    const name = path.slice(0, steps).join('.');
-    const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === name);
-    if (pair === undefined) continue;
-    const rest = path.slice(steps);
-    // A problem with a scalar gets the position of the value. A problem with a mapping or list gets the position of its key.
-    return rest.length === 0 && !isScalar(pair.value) ? findKeyOffset(pair.key, []) : findKeyOffset(pair.value, rest);
-  }
-  return undefined;
+function convertIssueToProblems(issue: z.core.$ZodIssue, file: unknown): Problem[] {
+  const buildProblem = (path: readonly PropertyKey[], expected: string): Problem => ({
+    path: formatKeyPath(path),
+    given: describeGivenValue(findValueAt(file, path), path),
+    expected,
+  });
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys.map((key) => buildProblem([...issue.path, key], issue.message));
+  if (issue.code === 'invalid_key') return [buildProblem(issue.path, (issue.issues[0] ?? issue).message)];
+  const hint = issue.code === 'invalid_type' ? adviseOnQuotes(findValueAt(file, issue.path), issue.expected) : '';
+  return [buildProblem(issue.path, issue.message + hint)];
 }
 
-/** Splits a path such as `postgres.clients[0]` into its keys and list indexes. */
-function parseKeyPath(text: string): KeyPath {
-  if (text === 'the file') return [];
-  return [...text.matchAll(/\[(\d+)\]|([^.[\]]+)/g)].map(([, index, key]) => key ?? Number(index));
-}
-
-/** Converts a Zod issue to problems. Each problem includes the value that the file has at that key. */
-export function convertIssueToProblems(issue: z.core.$ZodIssue, value: unknown): Problem[] {
-  if (issue.code === 'unrecognized_keys') {
-    return issue.keys.map((key) => ({
-      path: formatKeyPath([...issue.path, key]),
-      given: describeGivenValue(findValueAt(value, [...issue.path, key]), [key]),
-      expected: issue.message,
-    }));
-  }
-  const message = issue.code === 'invalid_key' ? (issue.issues[0]?.message ?? issue.message) : issue.message;
-  return [
-    {
-      path: formatKeyPath(issue.path),
-      given: describeGivenValue(findValueAt(value, issue.path), issue.path),
-      expected: message,
-    },
-  ];
+function adviseOnQuotes(value: unknown, expectedType: string): string {
+  if (expectedType === 'string') return typeof value === 'boolean' ? '; true and false are texts only in quotes' : '';
+  const isQuoted = typeof value === 'string' && typeof parseJson(value) === expectedType;
+  return isQuoted ? ', without quotes' : '';
 }
 
 /** Returns the value at a path of keys; undefined if there is none. */
@@ -119,17 +107,4 @@ export function formatKeyPath(path: readonly PropertyKey[]): string {
   return path
     .map((key, i) => (typeof key === 'number' ? `[${String(key)}]` : (i === 0 ? '' : '.') + String(key)))
     .join('');
-}
-
-// Error messages do not show the values of keys that match this pattern. An administrator may have written the password itself where a file
-// name belongs.
-const secretKeyPattern = /pass(word|wd|phrase)?$|secret|token/i;
-
-function describeGivenValue(value: unknown, path: readonly PropertyKey[] = []): string {
-  if (value === undefined) return 'nothing';
-  if (Array.isArray(value)) return `a list of ${String(value.length)}`;
-  if (typeof value === 'object' && value !== null) return 'a mapping';
-  if (secretKeyPattern.test(String(path.at(-1)))) return '(not shown)';
-  const json = JSON.stringify(value);
-  return json.length > 60 ? `${json.slice(0, 57)}...` : json;
 }

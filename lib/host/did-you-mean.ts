@@ -4,6 +4,7 @@
 export function findClosestWord(given: string, known: readonly string[]): string | undefined {
   const most = Math.max(1, Math.floor(given.length / 3));
   const measured = known
+    .filter((word) => Math.abs(word.length - given.length) <= most)
     .map((word) => ({ word, apart: calculateEditDistance(given.toLowerCase(), word.toLowerCase()) }))
     .filter(({ apart }) => apart <= most)
     .toSorted((a, b) => a.apart - b.apart);

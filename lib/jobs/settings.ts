@@ -1,7 +1,7 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
-import { convertIssueToProblems, formatProblem } from '../config-file/yaml-file.ts';
+import { formatFileProblems, listSchemaProblems } from '../config-file/yaml-file.ts';
 import { isMissing, readText } from '../host/files/disk.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { parseJson } from '../json.ts';
@@ -108,12 +108,7 @@ function describeUnreadableSettings(file: string): string {
 export function readJobSettings(file: string): JobSettings {
   const value = parseJson(readText(file));
   if (value === undefined) throw new OperationalError(describeUnreadableSettings(file));
-  const { data, error } = jobSettingsSchema.safeParse(value);
-  if (data !== undefined) return data;
-  throw new OperationalError(
-    `${file}: ${error.issues
-      .flatMap((issue) => convertIssueToProblems(issue, value))
-      .map(formatProblem)
-      .join('; ')}`,
-  );
+  const result = jobSettingsSchema.safeParse(value);
+  if (result.success) return result.data;
+  throw new OperationalError(formatFileProblems(file, listSchemaProblems(result, value)));
 }

@@ -2,7 +2,7 @@
 // from a fleet file, which lists the hosts of several regions.
 import { dirname } from 'node:path';
 import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
-import { convertIssueToProblems, formatProblem, parseYaml } from '../../lib/config-file/yaml-file.ts';
+import { formatProblem, parseConfigText } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isAddress, formatUrlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
@@ -25,14 +25,10 @@ const fleetSchema = mapping({
 
 /** Returns the regions of a fleet file. Throws `OperationalError` if the file is unreadable or invalid. */
 export function readFleetFile(file: string): readonly RemoteRegion[] {
-  const parsed = parseYaml(readFile(file));
-  if ('problems' in parsed) throw new OperationalError(`${file}: ${parsed.problems.map(formatProblem).join('\n')}`);
-  const result = fleetSchema.safeParse(parsed.value);
-  if (!result.success) {
-    const problems = parsed.placed(result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value)));
-    throw new OperationalError(problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
-  }
-  const { regions, tls: files } = result.data;
+  const parsed = parseConfigText(readFile(file), fleetSchema);
+  if ('problems' in parsed)
+    throw new OperationalError(parsed.problems.map((problem) => `${file}: ${formatProblem(problem)}`).join('\n'));
+  const { regions, tls: files } = parsed.spec;
   if (Object.keys(regions).length === 0)
     throw new OperationalError(`${file}: regions is empty. Example: regions: { dc1: [db1, db2] }`);
   const read = (path: string | undefined) => path && readFile(resolveConfiguredPath(dirname(file), path));

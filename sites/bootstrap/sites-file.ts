@@ -1,15 +1,15 @@
 // Parses a sites file, and derives from it the two descriptions that a run needs: global.yaml, and a region of two servers. The region is
 // the input for the code that is shared with `cfha bootstrap`.
 import { join } from 'node:path';
-import { stringify } from 'yaml';
+import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 import { authorityFilePath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { addApplicationKeys } from '../../bootstrap/region-file/application-keys.ts';
 import { toMapping } from '../../bootstrap/region-file/consistency/untyped-values.ts';
-import { completeRegionFile, listSchemaProblems, type RegionFile } from '../../bootstrap/region-file/region-file.ts';
+import { completeRegionFile, type RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { regionFileSchema, usesTls, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import { fencingSchema } from '../../bootstrap/region-file/schema/fencing.ts';
-import { parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { listSchemaProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
 import { findKeyConflicts, readVoterSecret } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -26,7 +26,7 @@ type Problems = { readonly problems: readonly Problem[] };
 
 /** Parses a sites file and reads its secrets. Returns all problems if there are any. Relative paths start at `folder`. */
 export function parseSitesFile(text: string, folder: string, here: SecretInput = secretInput): SitesFile | Problems {
-  const parsed = parseYaml(text);
+  const parsed = parseYaml(text, sitesFileSchema);
   if ('problems' in parsed) return parsed;
   const result = sitesFileSchema.transform(deriveRegionSpec).safeParse(addApplicationKeys(parsed.value));
   const unsupported = findUnsupportedKeys(parsed.value);
@@ -120,5 +120,5 @@ export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): stri
     witnesses: witnesses && { ...witnesses, secret: { file: voterSecretPath } },
     ...{ failover, archive, gate, failback },
   };
-  return formatConfigHeader(spec.keys) + stringify(config);
+  return formatConfigHeader(spec.keys) + formatYaml(config);
 }

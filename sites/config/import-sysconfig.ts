@@ -1,5 +1,5 @@
 // Translates /etc/sysconfig/pgsql-replication, the configuration of Red Hat's `pgsql-*` failover scripts, into a global.yaml.
-import { stringify } from 'yaml';
+import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
 
 /** The variables in /etc/sysconfig/pgsql-replication that cfha understands. */
 const sysconfigNames = [
@@ -97,7 +97,7 @@ export function formatImportedConfig({ values }: Sysconfig, found: HostValues): 
     host: host?.toLowerCase() ?? '?',
     address: address ?? '?',
   });
-  return stringify({
+  return formatYaml({
     first: site(values.PRIMARY_HOST, found.addresses.first),
     second: site(values.STANDBY_HOST, found.addresses.second),
     database: {

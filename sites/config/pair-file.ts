@@ -1,19 +1,16 @@
 // Parses global.yaml, the configuration of a pair of sites, and reads the secret file that global.yaml names.
 import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/transfer.ts';
-import type { Problem } from '../../lib/config-file/yaml-file.ts';
-import { parseYaml, convertIssueToProblems } from '../../lib/config-file/yaml-file.ts';
+import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { pairSchema, type PairSpec } from './schema.ts';
 import { hasRegion } from './site-hosts.ts';
 import { siteNames } from './site-name.ts';
 
 export function parsePairSpec(text: string): { spec: PairSpec } | { problems: readonly Problem[] } {
-  const parsed = parseYaml(text);
-  if ('problems' in parsed) return parsed;
-  const result = pairSchema.safeParse(parsed.value);
-  const problems = result.success
-    ? [...findKeyConflicts(result.data), ...findFencingConflicts(result.data), ...findRegionConflicts(result.data)]
-    : result.error.issues.flatMap((issue) => convertIssueToProblems(issue, parsed.value));
-  return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
+  return parseConfigText(text, pairSchema, (spec) => [
+    ...findKeyConflicts(spec),
+    ...findFencingConflicts(spec),
+    ...findRegionConflicts(spec),
+  ]);
 }
 
 /** The keys that can contradict each other. `postgres.data` is optional, because a sites file may rely on the distribution's default. */

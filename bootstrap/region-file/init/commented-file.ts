@@ -1,5 +1,5 @@
 // Formats a region file with a comment for every key. Keys without a value are commented out.
-import { stringify } from 'yaml';
+import { formatYaml } from '../../../lib/config-file/yaml/writer.ts';
 import { listRegionFileKeys, type RegionFileKey } from '../key-list.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -36,7 +36,7 @@ function formatKeyAndValue(name: string, value: unknown): string[] {
 }
 
 function formatValue(value: unknown): string {
-  return stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd();
+  return formatYaml(value, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd();
 }
 
 function formatComment({ is = '', must = '', without }: RegionFileKey): string {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
-import { formatSuggestion, integer, key, valueMap, mapping, scalar } from '../../../lib/config-file/values.ts';
+import { formatSuggestion, integer, key, valueMap, mapping, scalarWith } from '../../../lib/config-file/values.ts';
 
 /** The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is determined by …". */
 export const derivedParameters: Partial<Record<ParameterName, string>> = {
@@ -40,10 +40,14 @@ function checkParameterValues(given: Readonly<Record<string, string>>, context: 
   }
 }
 
+const numericAndBooleanNames = Object.entries(parameters)
+  .filter(([, { type }]) => parameterTypes[type].xml !== 'string')
+  .map(([name]) => name);
+
 /** A mapping from names of the agent's parameters to their values. The schema checks each value against the parameter's type. */
 export const agentParametersSchema = valueMap(
   parameterName,
-  scalar,
+  scalarWith({ isNumberOrBoolean: (name) => numericAndBooleanNames.includes(name) }),
   'a mapping of parameters of the agent',
 ).superRefine(checkParameterValues);
 

@@ -1,7 +1,7 @@
 // Declares the region-file key `postgres.settings`, and refuses settings that cfha or the resource agent determines. During the preflight,
 // the installed PostgreSQL checks the names and values of all other settings.
 import * as z from 'zod';
-import { valueMap, scalar } from '../../../lib/config-file/values.ts';
+import { valueMap, scalarWith } from '../../../lib/config-file/values.ts';
 
 /** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
 // prettier-ignore
@@ -54,4 +54,19 @@ const settingName = z
     },
   });
 
-export const settingsSchema = valueMap(settingName, scalar, 'a mapping of settings of PostgreSQL');
+/**
+ * Whether a value of one of PostgreSQL's own settings is a boolean, a fraction, or an octal number in a form that only YAML knows (0o640).
+ * cfha.conf has one spelling for these, so that `True` or `1.0` in the region file is no drift.
+ */
+function isNumberOrBoolean(name: string, typed: string): boolean {
+  return (
+    !name.includes('.') &&
+    (/^(true|false|0o)/i.test(typed) || /_(cost|factor|fraction|multiplier|rate)$|_completion_target$/.test(name))
+  );
+}
+
+export const settingsSchema = valueMap(
+  settingName,
+  scalarWith({ isNumberOrBoolean }),
+  'a mapping of settings of PostgreSQL',
+);

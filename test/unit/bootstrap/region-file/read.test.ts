@@ -52,7 +52,7 @@ describe('a bad region file', () => {
     ['region', undefined, 'region'],
     ['region', 'debian', 'region'],
     ['region', 'two words', 'region'],
-    ['region', 7, 'region'],
+    ['region', true, 'region'],
     ['bogus', 1, 'bogus'],
     ['nodes', undefined, 'nodes'],
     ['nodes', 'db1', 'nodes'],

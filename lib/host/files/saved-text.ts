@@ -1,0 +1,50 @@
+// Decodes text files as editors save them, and names the characters in them that a reader cannot see.
+import { isUtf8 } from 'node:buffer';
+
+/** Stands for bytes that are not UTF-8. No valid text has it, because it is half of a surrogate pair. */
+const undecodable = '\uDCFF';
+
+/**
+ * Returns the text of a file in UTF-8 or UTF-16, without a byte order mark. If all lines end with a bare CR, they get LF instead. Other
+ * encodings, such as Latin-1, are not guessed: their letters outside ASCII are marked for `findEncodingFault`.
+ */
+export function decodeSavedText(bytes: Buffer): string {
+  const text = decodeUnicode(bytes).replace(/^\uFEFF+/, '');
+  return text.includes('\n') ? text : text.replaceAll('\r', '\n');
+}
+
+function decodeUnicode(bytes: Buffer): string {
+  // UTF-16 starts with a byte order mark, or else with a character of which one byte is zero.
+  const start = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
+  if (/^(fffe|..00)$/.test(start)) return bytes.toString('utf16le');
+  if (/^(feff|00..)$/.test(start)) return Buffer.from(bytes).swap16().toString('utf16le');
+  return isUtf8(bytes) ? bytes.toString() : bytes.toString().replaceAll('\uFFFD', undecodable);
+}
+
+/** Returns why a result of `decodeSavedText` is not the text that was typed; undefined if it is. */
+export function findEncodingFault(text: string): string | undefined {
+  const index = text.search(/[\0\p{Cs}]/u);
+  if (index < 0) return undefined;
+  return `is not UTF-8 text (line ${text.slice(0, index).split('\n').length})`;
+}
+
+/** Matches a character that is invisible, or that only looks like a blank. */
+export const hiddenCharacter = /(?![ \t\r\n])[\p{Cc}\p{Cs}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
+
+/** Returns the name of a blank or a hidden character for a message, such as `a no-break space (U+00A0)`. */
+export function describeCharacter(character: string): string {
+  if (character === ' ') return 'a blank';
+  if (character === '\t') return 'a tab';
+  if (/[\0\p{Cs}]/u.test(character)) return 'a byte that is not UTF-8 text';
+  const kind = /[\u00A0\u2007\u202F]/.test(character) ? 'a no-break space' : 'an invisible character';
+  return `${kind} (${formatCodePoint(character)})`;
+}
+
+/** Returns the text with the code of each hidden character in its place, such as `<U+200B>`. */
+export function revealHiddenCharacters(text: string): string {
+  return text.replaceAll(new RegExp(hiddenCharacter, 'gu'), (character) => `<${formatCodePoint(character)}>`);
+}
+
+function formatCodePoint(character: string): string {
+  return `U+${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
+}
