@@ -3,8 +3,9 @@ import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts'
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { clusterStackCases } from './cluster-stack.ts';
 
-const cases: readonly Case<Server>[] = [];
+const cases: readonly Case<Server>[] = [...clusterStackCases];
 
 await runSuite({
   cases,

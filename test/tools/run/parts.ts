@@ -185,6 +185,10 @@ export const parts: readonly Part[] = [
     testbed: 'own',
     fullOnly: true,
   }),
+  suite('outside-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
+    testbed: 'own',
+    fullOnly: true,
+  }),
   suite('feed-regions', 'cfha feed on the testbed: nine role changes, cuts, conflicts, the limit of WAL', {
     testbed: 'own',
     fullOnly: true,
