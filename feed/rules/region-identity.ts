@@ -1,6 +1,6 @@
 // Checks that the server in the feed file really is the region's primary. `cfha feed repair` deletes from the global database the region's
 // rows that this server lacks. So with a wrong address, a repair would delete valid rows.
-import { parseConninfo, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
+import { parseConninfoOrEmpty, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
 import type { InspectedRegion } from './findings.ts';
 import { findRegionOfId } from './region-ids.ts';
@@ -10,21 +10,14 @@ import { findRegionOfId } from './region-ids.ts';
  * the host is reported as unknown.
  */
 export function parseConnectionTarget(conninfo: string): RegionConnection {
-  const pairs: Conninfo = { host: 'an unknown host', port: '5432', dbname: 'unknown', ...parseConninfoOrUri(conninfo) };
+  const pairs: Conninfo = {
+    host: 'an unknown host',
+    port: '5432',
+    dbname: 'unknown',
+    ...parseConninfoOrEmpty(conninfo),
+  };
   const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
-}
-
-function parseConninfoOrUri(conninfo: string): Conninfo {
-  const [, location] = /^postgres(?:ql)?:\/\/(?:[^@/]*@)?(.*)/s.exec(conninfo) ?? [];
-  try {
-    if (location === undefined) return parseConninfo(conninfo);
-    const { hostname, port, pathname, searchParams } = new URL(`postgresql://${location}`);
-    const parts = { host: hostname.replace(/^\[|\]$/g, ''), port, dbname: pathname.slice(1) };
-    return Object.fromEntries([...Object.entries(parts), ...searchParams].filter(([, value]) => value !== ''));
-  } catch {
-    return {};
-  }
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */

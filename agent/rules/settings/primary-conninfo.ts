@@ -1,6 +1,11 @@
 // Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
 import { requireAuthByMethod, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
-import { quoteConninfoValue, parseConninfo, type Conninfo } from '../../../lib/postgres/client/conninfo.ts';
+import {
+  quoteConninfoValue,
+  parseConninfo,
+  parseConninfoOrEmpty,
+  type Conninfo,
+} from '../../../lib/postgres/client/conninfo.ts';
 import { isReplicated, type AgentCall } from '../../invocation.ts';
 
 /** From this major version on, libpq has target_session_attrs=primary. */
@@ -19,7 +24,9 @@ export function formatReceiverConninfo(call: AgentCall): string {
 function formatTargetSessionAttrs(call: AgentCall): string {
   const { parameters: p, serverMajor = 0 } = call;
   const isNeeded =
-    isReplicated(call) && p.demote_to === 'standby' && !/\btarget_session_attrs\s*=/.test(p.primary_conninfo_opt);
+    isReplicated(call) &&
+    p.demote_to === 'standby' &&
+    !('target_session_attrs' in parseConninfoOrEmpty(p.primary_conninfo_opt));
   return isNeeded && serverMajor >= firstVersionWithPrimaryTarget ? ' target_session_attrs=primary' : '';
 }
 
@@ -39,7 +46,7 @@ export function formatPrimaryConninfo(call: AgentCall): string {
 function formatRequireAuth({ parameters: p, serverMajor }: AgentCall): string {
   const value = requireAuthByMethod[p.password_auth];
   const isKnown = serverMajor !== undefined && serverMajor >= firstVersionWithRequireAuth;
-  if (value === undefined || !isKnown || /\brequire_auth\s*=/.test(p.primary_conninfo_opt)) return '';
+  if (value === undefined || !isKnown || 'require_auth' in parseConninfoOrEmpty(p.primary_conninfo_opt)) return '';
   return ` require_auth=${value}`;
 }
 

@@ -3,6 +3,7 @@ import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, ProblemCode, Warning } from '../../../meta/status-problems.ts';
 import type { FactsOutsideCib } from '../facts.ts';
 import type { LocalReplication } from '../local-server.ts';
+import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 
 type ProblemText = readonly [code: ProblemCode, says: string, todo: string];
 
@@ -58,7 +59,7 @@ const certificateWarningMs = 30 * 86_400_000;
  * connections stay. So an expiring certificate then counts as a failover problem, not only as a warning.
  */
 const verifiesCertificates = ({ parameters }: View): boolean =>
-  /sslmode=verify-(ca|full)/.test(parameters['primary_conninfo_opt'] ?? '');
+  parseConninfoOrEmpty(parameters['primary_conninfo_opt'])['sslmode']?.startsWith('verify-') === true;
 
 function findCertificateExpiryWarning({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
   const expiry = local?.certificateExpiry;

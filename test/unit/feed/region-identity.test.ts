@@ -9,8 +9,8 @@ it.each([
   ['host=db hostaddr=10.1.0.100 dbname=vmdb', '10.1.0.100 port 5432, database vmdb', false],
   ['postgresql://feed:1234#x@db/vmdb', 'db port 5432, database vmdb', false],
   ['postgresql://feed@/vmdb?host=db', 'db port 5432, database vmdb', false],
-  ['postgresql://a:5432,b:5432/vmdb', 'an unknown host port 5432, database unknown', false],
-  ["host=db password=it's", 'an unknown host port 5432, database unknown', false],
+  ['postgresql://a:5432,b:5432/vmdb', 'a,b port 5432,5432, database vmdb', false],
+  ["host=db password='open", 'an unknown host port 5432, database unknown', false],
 ])('the link of %s', (conninfo, address, isVerified) =>
   expect(parseConnectionTarget(conninfo)).toEqual({ address, isVerified }),
 );

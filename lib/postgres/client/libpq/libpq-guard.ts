@@ -8,9 +8,10 @@ import { isPrivateFile, replaceFile } from '../../../host/files/disk.ts';
 import type { User } from '../../../host/identity.ts';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
 import { formatAuthRefusal, requireAuthByMethod, type PasswordMethod } from '../authentication.ts';
-import { formatServiceFile, type Conninfo } from '../conninfo.ts';
+import type { Conninfo } from '../conninfo.ts';
 import { findPassword } from '../passfile.ts';
 import { openRelay, type Relay, type UpstreamServer } from './relay.ts';
+import { formatServiceFiles } from './service-text.ts';
 
 /**
  * Adds `require_auth` to connection parameters, unless the parameters contain it already. Only libpq 16 and later accept this parameter.
@@ -132,7 +133,8 @@ function writeServiceFile(
   { user }: AuthRestrictionOptions,
   services: AuthRestrictionOptions['services'],
 ): void {
-  asServiceUser(user, () => replaceFile(file, formatServiceFile(services), { ...user, mode: 0o600 }));
+  for (const [path, text] of formatServiceFiles(file, services))
+    asServiceUser(user, () => replaceFile(path, text, { ...user, mode: 0o600 }));
 }
 
 const selectAddress = ({ host = 'localhost', hostaddr = host }: Conninfo): string => hostaddr;
@@ -140,7 +142,8 @@ const selectPort = ({ port = '5432' }: Conninfo): string => port;
 
 /** Returns the password that libpq would use: from the connection parameters, from their `passfile`, or from ~/.pgpass. */
 function findServicePassword(pairs: Conninfo, user: User): string | undefined {
-  if (pairs['password'] !== undefined) return pairs['password'];
+  const { password = '' } = pairs;
+  if (password !== '') return password;
   const file = pairs['passfile'] ?? join(user.home, '.pgpass');
   const text = isPrivateFile(file, user.uid) ? readOptionalFile(file) : undefined;
   return text === undefined ? undefined : findPassword(text, buildPasswordQuery(pairs, user));

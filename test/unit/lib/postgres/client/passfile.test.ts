@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { findPassword } from '../../../../../lib/postgres/client/passfile.ts';
+import { findPassword, formatPassfileLine } from '../../../../../lib/postgres/client/passfile.ts';
 
 const wanted = { host: 'localhost', port: '5432', database: 'postgres', user: 'monitor' };
 
@@ -12,15 +12,21 @@ describe('the password file', () => {
     expect(findPassword('*:5433:*:*:x\n', wanted)).toBeUndefined();
   });
 
-  it('takes an escaped character as it is', () => {
-    const escape = (value: string) => value.replace(/[\\:]/g, '\\$&');
-    const word = fc.string({ minLength: 1 }).filter((value) => !/[\n]|^#/.test(value));
-    fc.assert(
-      fc.property(word, word, (user, password) => {
-        const line = `*:*:*:${escape(user)}:${escape(password)}\n`;
-        return user === '*' || findPassword(line, { ...wanted, user }) === password;
-      }),
+  it('reads back what is written, also after any comment and with CRLF', () => {
+    const word = fc.string({ unit: fc.constantFrom(...Array.from(' \t:\\*#aü\u2028')), minLength: 1 });
+    const property = fc.property(
+      fc.tuple(word, word, word),
+      fc.constantFrom('', '\n', '\r\n'),
+      ([comment, user, password], end) => {
+        const text = `#${comment}\n${formatPassfileLine({ user, password }).replace('\n', end)}`;
+        expect(findPassword(text, { ...wanted, user })).toBe(password);
+      },
     );
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+
+  it('is not written with a line break in a password', () => {
+    expect(() => formatPassfileLine({ password: 'a\nb' })).toThrow('line break');
   });
 
   it('returns undefined without a complete line', () => {
