@@ -33,10 +33,19 @@ export function formatRegionFilePage(): string {
 # The region file
 
 The region file is one YAML mapping. \`cfha init\` writes one with comments, and [bootstrap](bootstrap.md) explains how it is used.
-\`cfha bootstrap\` reports all errors of the file at once, with line, column and the probably intended key.
+\`cfha bootstrap\` reports all wrong values at once, with line, column and the probably intended key.
 
 \`cfha schema\` prints the JSON Schema for editors ([region.schema.json](region.schema.json)). Name it in the first line of the file:
 \`# yaml-language-server: $schema=PATH\`.
+
+## YAML
+
+These rules, and the [limits](limits.md), hold for every YAML file of cfha.
+
+- Save the file as UTF-8 or UTF-16, with any line ends. Only comments may have another encoding.
+- Where a text is expected, digits stay as typed: \`007\`, \`2.10\`. In a setting, PostgreSQL reads \`0640\` as octal.
+- Anchors, aliases and merge keys (\`<<\`) work. Tags such as \`!env\` and a second document are refused.
+- Invisible characters, and a typographic quote at the start of a value, are accepted only within straight quotes.
 
 ## Paths
 
@@ -47,6 +56,7 @@ A _safe path_ is ${safePathRule}.
 ## Password sources
 
 A password source is a mapping with exactly one of these keys, such as \`password: { file: fence.password }\`.
+Empty lines are ignored, and invisible characters are refused. Blanks belong to the password.
 
 ${formatTable(['key', 'meaning', 'value'], sourceRows)}
 ## Keys

@@ -2,7 +2,7 @@
 import { statfsSync } from 'node:fs';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
-import { readText } from '../lib/host/files/disk.ts';
+import { readSavedText } from '../lib/host/files/disk.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryServerWalState } from './server-query.ts';
@@ -138,7 +138,7 @@ export function walInitCommand(options: DirectoryOptions, output: Output): Promi
 
 /** Reads the settings, which the command's options override, and changes this process to the service user. */
 async function readSettingsAndSwitchUser({ directory, data }: DirectoryOptions): Promise<SettingsWithDirectory> {
-  const file = parseWalSettings(readText(settingsFile) ?? '');
+  const file = parseWalSettings(readSavedText(settingsFile) ?? '');
   const settings = { ...file, ...(data === undefined ? {} : { data }), directory: directory ?? file.directory };
   if (settings.directory === undefined)
     throw new ExpectedError(

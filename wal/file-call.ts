@@ -12,6 +12,7 @@ import { readRequestingServer, type RequestingServer } from './archive-contents/
 import { restoreFromEitherArchive } from './mirror.ts';
 import { restoreFile, type RestoreRequest } from './restore.ts';
 import { parseWalSettings, settingsFile } from './settings.ts';
+import { decodeSavedText } from '../lib/host/files/saved-text.ts';
 
 /** Runs the command and returns its exit code. Prints at most one line, which appears in PostgreSQL's log. */
 export function runWalFileCommand(call: WalFileCommand, disk: FileSystem = nodeFileSystem): number {
@@ -77,7 +78,7 @@ function readArchiveDirectory(disk: FileSystem): string {
 
 function readSettingsText(disk: FileSystem): string {
   try {
-    return disk.readFileSync(settingsFile, 'utf8');
+    return decodeSavedText(disk.readFileSync(settingsFile));
   } catch (error) {
     if (getErrorCode(error) === 'ENOENT') return '';
     throw error;

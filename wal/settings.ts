@@ -2,6 +2,7 @@
 // comment. Every archive_command reads the file, so the format must be fast to parse.
 import { getOwn } from '../lib/own-property.ts';
 import { ExpectedError } from './outcome.ts';
+import { hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
@@ -42,7 +43,7 @@ const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; ex
 
 /** Returns the settings in the text of the file. Throws `ExpectedError` with the number of an invalid line. */
 export function parseWalSettings(text: string): WalSettings {
-  const lines = text.split('\n').map((line) => line.replace(/(^|\s)#.*$/, '').trim());
+  const lines = text.split('\n').map((line) => line.replace(/(^|\s)#.*$/s, '').trim());
   const found = lines.flatMap((line, n) => (line === '' ? [] : [parseSettingLine(line, n + 1)]));
   return { ...defaultSettings, ...(Object.fromEntries(found) as Partial<WalSettings>) };
 }
@@ -50,9 +51,11 @@ export function parseWalSettings(text: string): WalSettings {
 function parseSettingLine(line: string, number: number): readonly [string, string | number] {
   const [, key = '', value = ''] = /^(\w+)\s*=\s*(.*)$/.exec(line) ?? [];
   const reader = getOwn(settingReaders, key);
-  const read = reader?.read(value);
+  const read = hiddenCharacter.test(value) ? undefined : reader?.read(value.replace(/^(['"])(.*)\1$/, '$2'));
   if (read !== undefined) return [key, read];
   const expected =
     reader === undefined ? `one of ${Object.keys(settingReaders).join(', ')}` : `${key} = ${reader.expects}`;
-  throw new ExpectedError(`${settingsFile}, line ${number}: "${line.slice(0, 60)}" is not ${expected}`);
+  throw new ExpectedError(
+    `${settingsFile}, line ${number}: "${revealHiddenCharacters(line.slice(0, 60))}" is not ${expected}`,
+  );
 }

@@ -18,7 +18,7 @@ export function readCertificates(spec: RegionSpec, folder: string): Certificates
   }
   const text = (file: string): string => {
     const read = readSmallFile(resolveConfiguredPath(folder, file));
-    return 'text' in read ? read.text : '';
+    return 'text' in read ? read.text.toWellFormed() : '';
   };
   return Object.fromEntries(
     spec.nodes.flatMap(({ name, tls }) =>

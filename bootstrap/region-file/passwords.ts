@@ -12,6 +12,8 @@ import {
   type KeyPath,
 } from './secret-paths.ts';
 import { isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
+import { describeCharacter } from '../../lib/host/files/saved-text.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
 
 export type Passwords = {
   /** Passwords of the fence devices, by the name of the device. */
@@ -105,7 +107,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       const text = parsePassword(here.ask(key) ?? '');
       if (typeof text !== 'string') {
         const expected = 'a password, typed at a terminal';
-        return { problem: { path: `${key}.prompt`, given: 'no usable password', expected } };
+        return { problem: { path: `${key}.prompt`, given: `an answer that ${text.problem}`, expected } };
       }
       found.set(key, text);
     }
@@ -166,10 +168,16 @@ function findUnreadableFileProblems(file: unknown, path: KeyPath, folder: string
   return [{ path: formatKeyPath(path), given: `"${named}", which ${read.problem}`, expected }];
 }
 
-/** Returns the password without its final line break, or the reason why the text cannot be a password. */
+/** What an editor or an arrow key has added. SCRAM drops some of these characters, so the login would fail. */
+const strayCharacter = /(?!\t)[\p{Cc}\p{Default_Ignorable_Code_Point}]/u;
+
+/** Returns the one line of a text that is not empty, or the reason why the text cannot be a password. */
 function parsePassword(text: string): string | { problem: string } {
-  const password = text.replace(/\r?\n$/, '');
-  if (password.trim() === '') return { problem: 'is empty' };
-  if (/[\n\r\0]/.test(password)) return { problem: 'has more than one line' };
-  return password.length > 500 ? { problem: 'has more than 500 characters' } : password;
+  const [password, ...more] = text.split(/[\r\n]/).filter((line) => line.trim() !== '');
+  if (password === undefined) return { problem: 'is empty' };
+  if (more.length > 0) return { problem: 'has more than one line' };
+  if (password.length > limits.password.max) return { problem: `has more than ${formatLimit(limits.password)}` };
+  if (password.includes('\uFFFD')) return { problem: 'is not UTF-8 text' };
+  const [stray] = strayCharacter.exec(password) ?? [];
+  return stray === undefined ? password : { problem: `has ${describeCharacter(stray)}` };
 }

@@ -1,7 +1,7 @@
 // cfha feed apply-ddl: runs DDL in each region, then in the global database. A region commits the DDL only after the global database has
 // received all rows with the old table definition. Once the DDL has run in the global database, rows with the old definition could not be
 // applied there. Rows with the new definition wait in the region's WAL until the global database has that definition too.
-import { readSmallFile } from '../../lib/host/files/transfer.ts';
+import { readExactFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
@@ -35,7 +35,7 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
     terminal.err(`cfha: ${problem}. Nothing was changed\n`);
     return 2;
   };
-  const read = readSmallFile(options.sql);
+  const read = readExactFile(options.sql);
   if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
   if (/\btruncate\b/i.test(read.text))
     return refuse(`${options.sql} contains TRUNCATE. Delete the rows in the regions instead`);

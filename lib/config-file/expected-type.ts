@@ -1,5 +1,6 @@
 // Finds what the schema of a configuration file expects at a key.
 import * as z from 'zod';
+import { readingRules } from './values.ts';
 
 /** The Zod types of which a value must have one, without wrappers such as `optional`. Empty for a key that the schema lacks. */
 export type ExpectedTypes = readonly z.core.$ZodType[];
@@ -25,4 +26,9 @@ function findInnerType(type: z.core.$ZodType, key: string | number): z.core.$Zod
 
 export function acceptsValue(types: ExpectedTypes, value: unknown): boolean {
   return types.some((type) => z.safeParse(type, value).success);
+}
+
+/** Returns the limit of the list among these types; undefined if there is none. */
+export function findMaxEntries(types: ExpectedTypes): number | undefined {
+  return types.flatMap((type) => readingRules.get(type)?.maxEntries ?? []).at(0);
 }

@@ -1,9 +1,10 @@
 // Lists all keys of a configuration file with their descriptions, for its reference page and its manual page.
 import * as z from 'zod';
 import { keyDescriptions, type KeyDescription } from './values.ts';
+import { findMaxEntries, listExpectedTypes } from './expected-type.ts';
 
-/** A key of a configuration file. `path`: the full name, such as `postgres.version`. */
-export type FileKey = KeyDescription & { readonly path: string };
+/** A key of a configuration file. `path`: the full name, such as `postgres.version`. `maxEntries`: the limit of a list. */
+export type FileKey = KeyDescription & { readonly path: string; readonly maxEntries?: number | undefined };
 
 /** Returns all keys of a file with this schema. A mapping comes before its inner keys. */
 export function listFileKeys(schema: z.ZodType): readonly FileKey[] {
@@ -19,7 +20,12 @@ function listInnerKeys(type: z.ZodType, path: string): readonly FileKey[] {
     const here = path === '' ? name : `${path}.${name}`;
     const must = keyDescriptions.get(unwrapType(inner))?.must ?? keyDescriptions.get(inner)?.must;
     return [
-      { ...keyDescriptions.get(inner), ...(must === undefined ? {} : { must }), path: here },
+      {
+        ...keyDescriptions.get(inner),
+        ...(must === undefined ? {} : { must }),
+        path: here,
+        maxEntries: findMaxEntries(listExpectedTypes(inner)),
+      },
       ...listInnerKeys(inner, here),
     ];
   });

@@ -21,7 +21,10 @@ function moveSecretFromEnvironment(name: string): string | undefined {
   return secretsFromEnvironment.get(name);
 }
 
-const interruptKey = '\u0003';
+/** Ctrl-C and Ctrl-D. */
+const interruptKeys = ['\u0003', '\u0004'];
+/** Ctrl-U. */
+const eraseLineKey = '\u0015';
 const eraseKeys = ['\u007f', '\b'];
 
 // Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing. Otherwise
@@ -59,9 +62,10 @@ export function readTypedLine(next: () => Buffer | undefined): string | undefine
   let line = Buffer.alloc(0);
   for (let byte = next(); byte !== undefined; byte = next()) {
     const key = byte.toString('latin1');
-    if (key === interruptKey) return undefined;
+    if (interruptKeys.includes(key)) return undefined;
     if (key === '\n' || key === '\r') return line.toString('utf8');
-    line = eraseKeys.includes(key) ? removeLastCharacter(line) : Buffer.concat([line, byte]);
+    if (key === eraseLineKey) line = Buffer.alloc(0);
+    else line = eraseKeys.includes(key) ? removeLastCharacter(line) : Buffer.concat([line, byte]);
   }
   return undefined;
 }

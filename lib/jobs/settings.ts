@@ -1,10 +1,9 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
-import { formatFileProblems, listSchemaProblems } from '../config-file/yaml-file.ts';
-import { isMissing, readText } from '../host/files/disk.ts';
+import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
+import { isMissing, readSavedText } from '../host/files/disk.ts';
 import { OperationalError } from '../host/processes/exec.ts';
-import { parseJson } from '../json.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
@@ -101,14 +100,17 @@ export type MaintenanceSettings = z.infer<typeof maintenanceSchema>;
 function describeUnreadableSettings(file: string): string {
   return isMissing(file)
     ? `this command runs on a node, and this host has no ${file}. From a workstation: ssh NODE cfha … If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
-    : `${file} cannot be read, or is not valid JSON. Run the command as root; cfha bootstrap REGION.yaml writes it again`;
+    : `${file} cannot be read. Run the command as root; cfha bootstrap REGION.yaml writes it again`;
 }
 
 /** Returns the settings in a file. Throws `OperationalError` if the file is missing or invalid. */
 export function readJobSettings(file: string): JobSettings {
-  const value = parseJson(readText(file));
-  if (value === undefined) throw new OperationalError(describeUnreadableSettings(file));
-  const result = jobSettingsSchema.safeParse(value);
-  if (result.success) return result.data;
-  throw new OperationalError(formatFileProblems(file, listSchemaProblems(result, value)));
+  const json = readSavedText(file);
+  if (json === undefined) throw new OperationalError(describeUnreadableSettings(file));
+  // JSON is YAML, whose reader names the line of each problem.
+  const read = parseConfigText(json, jobSettingsSchema);
+  if ('spec' in read) return read.spec;
+  throw new OperationalError(
+    `${formatFileProblems(file, read.problems)}. cfha bootstrap REGION.yaml writes the file again`,
+  );
 }

@@ -49,3 +49,18 @@ function formatKey({ path, is = '', must, without = 'required' }: FileKey): stri
   ];
   return formatEntry(formatBold(path), ...lines.map(formatProse));
 }
+
+/** Returns the rows of docs/limits.md for the lists in the files: one for each file and limit. */
+export function listEntryLimitRows(): readonly string[][] {
+  return fileFormats.flatMap(({ name, schema }) => {
+    const groups = Map.groupBy(listFileKeys(schema), ({ maxEntries }) => maxEntries ?? 0);
+    return [...groups]
+      .filter(([max]) => max > 0)
+      .toSorted(([a], [b]) => a - b)
+      .map(([max, keys]) => [
+        `${name}.yaml: ${keys.map(({ path }) => `\`${path}\``).join(', ')}`,
+        `${max} entries`,
+        'refused',
+      ]);
+  });
+}

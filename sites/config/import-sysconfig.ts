@@ -31,7 +31,7 @@ export function parseSysconfig(text: string, library = ''): Sysconfig {
   const [before = '', after = ''] = library.split(/^.*(?:\.|source)\s+"?\/etc\/sysconfig\/pgsql-replication\b.*$/m);
   const variables = new Map<string, string>();
   assignTopLevelVariables(before, variables);
-  const problems = text.split('\n').flatMap((line, index) => {
+  const problems = text.split(/\r?\n/).flatMap((line, index) => {
     const problem = /^\s*(#|$)/.test(line) ? undefined : assignVariable(line, variables);
     return problem === undefined ? [] : `line ${index + 1}${problem}`;
   });
@@ -44,7 +44,7 @@ export function parseSysconfig(text: string, library = ''): Sysconfig {
 
 /** Adds the variables that a script sets to `variables`, and returns them. Indented lines are skipped: they may belong to a function. */
 export function assignTopLevelVariables(script: string, variables = new Map<string, string>()): Map<string, string> {
-  for (const line of script.split('\n')) if (/^\w/.test(line)) assignVariable(line, variables);
+  for (const line of script.split(/\r?\n/)) if (/^\w/.test(line)) assignVariable(line, variables);
   return variables;
 }
 

@@ -16,8 +16,13 @@ import {
 } from 'yaml';
 import type * as z from 'zod';
 import { limits } from '../../limits.ts';
-import { acceptsValue, listExpectedTypes, listInnerTypes, type ExpectedTypes } from '../expected-type.ts';
-import { readingRules } from '../values.ts';
+import {
+  acceptsValue,
+  findMaxEntries,
+  listExpectedTypes,
+  listInnerTypes,
+  type ExpectedTypes,
+} from '../expected-type.ts';
 import { describeExcess, YamlRefusal, type Fault, type KeyPath } from './refusal.ts';
 import { readScalar } from './scalars.ts';
 
@@ -87,7 +92,7 @@ function convertNode(written: ParsedNode | null, place: Place): unknown {
 }
 
 function convertList(list: YAMLSeq.Parsed, place: Place): readonly unknown[] {
-  const [max = limits.yamlList.max] = place.types.flatMap((type) => readingRules.get(type)?.maxEntries ?? []);
+  const max = findMaxEntries(place.types) ?? limits.yamlList.max;
   const { length } = list.items;
   if (length > max) refuse(describeExcess(`a list of ${length}`, { ...limits.yamlList, max }), list, place);
   return list.items.map((item, index) => convertNode(item, enter(place, index)));

@@ -26,6 +26,7 @@ import { dirname } from 'node:path';
 import { withErrorPath } from '../system-error.ts';
 import { readBoundedText, withRegularFile } from './bounded-read.ts';
 import { encodeLosslessly } from './lossless-text.ts';
+import { decodeSavedText } from './saved-text.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
 
@@ -36,6 +37,12 @@ const maxTextBytes = 16 * 1024 * 1024;
 export function readText(file: string): string | undefined {
   const found = readBoundedText(file, maxTextBytes);
   return 'text' in found ? found.text : undefined;
+}
+
+/** Like `readText`, for a file of cfha that an administrator may have saved with an editor. */
+export function readSavedText(file: string): string | undefined {
+  const text = readText(file);
+  return text && decodeSavedText(encodeLosslessly(text));
 }
 
 /** Calls `work` with the open file `path`, and closes the file. */

@@ -1,12 +1,9 @@
 // Decodes text files as editors save them, and names the characters in them that a reader cannot see.
-import { isUtf8 } from 'node:buffer';
-
-/** Stands for bytes that are not UTF-8. No valid text has it, because it is half of a surrogate pair. */
-const undecodable = '\uDCFF';
+import { decodeLosslessly } from './lossless-text.ts';
 
 /**
  * Returns the text of a file in UTF-8 or UTF-16, without a byte order mark. If all lines end with a bare CR, they get LF instead. Other
- * encodings, such as Latin-1, are not guessed: their letters outside ASCII are marked for `findEncodingFault`.
+ * encodings, such as Latin-1, are not guessed: their letters outside ASCII stay bytes, which `findEncodingFault` finds.
  */
 export function decodeSavedText(bytes: Buffer): string {
   const text = decodeUnicode(bytes).replace(/^\uFEFF+/, '');
@@ -18,7 +15,7 @@ function decodeUnicode(bytes: Buffer): string {
   const start = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : '';
   if (/^(fffe|..00)$/.test(start)) return bytes.toString('utf16le');
   if (/^(feff|00..)$/.test(start)) return Buffer.from(bytes).swap16().toString('utf16le');
-  return isUtf8(bytes) ? bytes.toString() : bytes.toString().replaceAll('\uFFFD', undecodable);
+  return decodeLosslessly(bytes);
 }
 
 /** Returns why a result of `decodeSavedText` is not the text that was typed; undefined if it is. */

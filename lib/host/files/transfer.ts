@@ -7,6 +7,9 @@ import type { Argv } from '../processes/exec.ts';
 import { rootScriptArgv } from './owner-script.ts';
 import { quoted } from '../processes/shell.ts';
 import { encodeLosslessly } from './lossless-text.ts';
+import { decodeSavedText, findEncodingFault } from './saved-text.ts';
+import { limits } from '../../limits.ts';
+import { formatSize } from '../../units/size.ts';
 
 /** Returns the SHA-256 of a text in hexadecimal. */
 export function hashText(text: string): string {
@@ -32,16 +35,30 @@ export function resolveConfiguredPath(folder: string, path: string): string {
   return path === '~' || path.startsWith('~/') ? join(homedir(), path.slice(1)) : resolve(folder, path);
 }
 
-/** Returns the text of a small file, or the reason why it cannot be read. */
-export function readSmallFile(path: string, maxBytes = 1024 * 1024): { text: string } | { problem: string } {
+/**
+ * Returns the text of a file that an administrator has saved, or the reason why it cannot be read. Bytes that are not UTF-8 pass, because
+ * they do no harm in a comment. Where each character counts, use `readExactFile`.
+ */
+export function readSmallFile(
+  path: string,
+  maxBytes: number = limits.configFile.max,
+): { text: string } | { problem: string } {
   try {
     const stat = statSync(path);
     if (!stat.isFile()) return { problem: 'is not a file' };
-    if (stat.size > maxBytes) return { problem: `is larger than ${String(maxBytes)} bytes` };
-    return { text: new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(path)) };
+    if (stat.size > maxBytes) return { problem: `is larger than the limit of ${formatSize(maxBytes)}` };
+    const text = decodeSavedText(readFileSync(path));
+    return text.includes('\0') ? { problem: 'is not text in UTF-8 or UTF-16' } : { text };
   } catch (error) {
     return { problem: explainReadError(error) };
   }
+}
+
+/** Like `readSmallFile`, but refuses a file with a character that would have to be guessed. */
+export function readExactFile(path: string): { text: string } | { problem: string } {
+  const read = readSmallFile(path);
+  const problem = 'text' in read ? findEncodingFault(read.text) : undefined;
+  return problem === undefined ? read : { problem };
 }
 
 /**
@@ -49,7 +66,7 @@ export function readSmallFile(path: string, maxBytes = 1024 * 1024): { text: str
  * that corrects the mode.
  */
 export function readPrivateFile(path: string): { text: string } | { problem: string; expected?: string | undefined } {
-  const read = readSmallFile(path);
+  const read = readExactFile(path);
   if ('problem' in read) return read;
   const mode = statSync(path).mode & 0o777;
   if ((mode & 0o077) === 0) return read;
@@ -64,7 +81,7 @@ function explainReadError(error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') return 'does not exist';
   if (code === 'EACCES') return 'cannot be read by this user (permission denied)';
-  return code === 'ERR_ENCODING_INVALID_ENCODED_DATA' ? 'is not UTF-8 text' : `cannot be read (${String(code)})`;
+  return `cannot be read (${String(code)})`;
 }
 
 // A shell script that writes its standard input to a file atomically. The file gets its name only when it is complete, so a broken

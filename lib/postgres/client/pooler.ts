@@ -1,6 +1,6 @@
 // Connects to the admin console of PgBouncer. https://www.pgbouncer.org/usage.html#admin-console
 import * as z from 'zod';
-import { readText } from '../../host/files/disk.ts';
+import { readSavedText } from '../../host/files/disk.ts';
 import { getOwnIdentity } from '../../host/identity.ts';
 import { parseJson } from '../../json.ts';
 import { openSession, type Session } from './session.ts';
@@ -23,7 +23,8 @@ const poolersSchema = z.object({
 export type Poolers = z.infer<typeof poolersSchema>;
 
 /** Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. */
-export const readPoolers = (): Poolers | undefined => poolersSchema.safeParse(parseJson(readText(poolersFile))).data;
+export const readPoolers = (): Poolers | undefined =>
+  poolersSchema.safeParse(parseJson(readSavedText(poolersFile))).data;
 
 /** Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds (the key `poolers.wait`). */
 export async function withPoolerConsole<T>(

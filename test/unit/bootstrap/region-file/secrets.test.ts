@@ -50,6 +50,28 @@ describe('a password', () => {
     expect(read(password).problems?.map((problem) => problem.path)).toContain(path);
   });
 
+  it.each(['\uFEFFgrün\r\n', '\ngrün\n\n', 'grün\r', Buffer.from('\uFEFFgrün\r\n', 'utf16le')])(
+    'saved as %j is read',
+    (content) => {
+      writeFileSync(join(folder, 'saved'), content, { mode: 0o600 });
+      expect(read({ file: 'saved' }).owner).toBe('grün');
+    },
+  );
+
+  it.each([
+    ['canary\u200B', 'U+200B'],
+    ['canary\u001B[D', 'U+001B'],
+    ['canary\uFFFD', 'not UTF-8'],
+    ['canary'.repeat(84), '500 characters'],
+  ])('number %# is refused from each source with its cause', (text, cause) => {
+    writeFileSync(join(folder, 'saved'), text, { mode: 0o600 });
+    for (const source of [{ file: 'saved' }, { env: 'OWNER' }, { prompt: true }]) {
+      const problems = JSON.stringify(read(source, { env: { OWNER: text }, typing: text }).problems);
+      expect(problems).toContain(cause);
+      expect(problems).not.toContain('canary');
+    }
+  });
+
   it('is not asked for while anything else is wrong', () => {
     const result = read({ prompt: true, file: 'missing' }, { typing: 'x' });
     expect(result).toMatchObject({ asked: [] });
@@ -78,6 +100,7 @@ describe('what is typed', () => {
   it('is a line, as it was corrected', () => {
     expect(keys('geheim\n')).toBe('geheim');
     expect(keys('ü€x\u007f\u007fb\r')).toBe('üb');
+    expect(keys('wrong\u0015right\n')).toBe('right');
   });
   it('is nothing if it was broken off', () => {
     expect(keys('gehe\u0003im\n')).toBeUndefined();

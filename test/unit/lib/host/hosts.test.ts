@@ -186,7 +186,7 @@ describe('a file', () => {
   it('is read if it is small and text, or it is said why not', () => {
     writeFileSync(join(folder, 'a'), 'text');
     expect(readSmallFile(join(folder, 'a'))).toEqual({ text: 'text' });
-    expect(readSmallFile(join(folder, 'a'), 2)).toEqual({ problem: 'is larger than 2 bytes' });
+    expect(readSmallFile(join(folder, 'a'), 2)).toEqual({ problem: 'is larger than the limit of 2 bytes' });
     expect([readSmallFile(folder), readSmallFile('/no/such')]).toEqual([
       { problem: 'is not a file' },
       { problem: 'does not exist' },

@@ -1,0 +1,59 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from '@jest/globals';
+import { readSavedText } from '../../../../../lib/host/files/disk.ts';
+import { readExactFile } from '../../../../../lib/host/files/transfer.ts';
+import { readJobSettings } from '../../../../../lib/jobs/settings.ts';
+import { parseSysconfig } from '../../../../../sites/config/import-sysconfig.ts';
+import { parseWalSettings } from '../../../../../wal/settings.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'cfha-saved-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function save(content: string | Buffer): string {
+  const file = join(folder, 'file');
+  writeFileSync(file, content);
+  return file;
+}
+
+const editors: Readonly<Record<string, (text: string) => string | Buffer>> = {
+  'a byte order mark': (text) => `\uFEFF${text}`,
+  CRLF: (text) => text.replaceAll('\n', '\r\n'),
+  CR: (text) => text.replaceAll('\n', '\r'),
+  'UTF-16': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
+  'big-endian UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le').swap16(),
+  'Latin-1': (text) => Buffer.from(text, 'latin1'),
+};
+
+describe.each(Object.entries(editors))('saved with %s', (_, encode) => {
+  const reread = (text: string): string => readSavedText(save(encode(text))) ?? '';
+
+  it('wal.conf is read', () => {
+    const text = reread('# Zürich\ndirectory = "/wal" # NFS\nkeepDays = 9\n');
+    expect(parseWalSettings(text)).toMatchObject({ directory: '/wal', keepDays: 9 });
+  });
+
+  it('jobs.json is read', () => {
+    const settings = { data: '/data', programs: '/bin', standbys: 1 };
+    expect(readJobSettings(save(encode(JSON.stringify(settings, null, '\t'))))).toEqual(settings);
+  });
+
+  it('a sysconfig file is read', () => {
+    expect(parseSysconfig(reread('PRIMARY_HOST=a\n# Zürich\n')).values).toEqual({ PRIMARY_HOST: 'a' });
+  });
+});
+
+describe('a refusal names', () => {
+  it('the line of a letter in an unknown encoding', () => {
+    expect(readExactFile(save(Buffer.from('a\nü', 'latin1')))).toEqual({ problem: 'is not UTF-8 text (line 2)' });
+  });
+
+  it('an invisible character in wal.conf', () => {
+    expect(() => parseWalSettings('directory = /wal\u200B')).toThrow('line 1: "directory = /wal<U+200B>"');
+  });
+
+  it('the line of a missing comma in jobs.json', () => {
+    expect(() => readJobSettings(save('{\n  "data": "/a" "standbys": 1\n}'))).toThrow('line 2');
+  });
+});
