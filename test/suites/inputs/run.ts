@@ -3,8 +3,10 @@ import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts'
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { libpqCases } from './files/libpq.ts';
+import { regionFileCases } from './files/region-file.ts';
 
-const cases: readonly Case<Server>[] = [];
+const cases: readonly Case<Server>[] = [...libpqCases, ...regionFileCases];
 
 await runSuite({
   cases,
