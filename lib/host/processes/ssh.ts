@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { programPath, type Argv } from './exec.ts';
 import { localExec, type CommandWithInputFile, type ExecWithInputFile } from './local.ts';
 import { formatCommandLine, buildEnvArgv } from './shell.ts';
+import { formatSshPath, listVariableWords } from './ssh-paths.ts';
 
 export type SshTarget = {
   readonly address: string;
@@ -73,10 +74,15 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
     LogLevel: 'ERROR',
     ...noForwardingOptions,
     StrictHostKeyChecking: selectHostKeyChecking(target),
-    ...(target.knownHosts === undefined ? {} : { UserKnownHostsFile: target.knownHosts }),
-    ...(target.identity === undefined ? {} : { IdentityFile: target.identity, IdentitiesOnly: 'yes' }),
+    ...(target.knownHosts === undefined
+      ? {}
+      : { UserKnownHostsFile: formatSshPath('UserKnownHostsFile', target.knownHosts) }),
+    ...(target.identity === undefined
+      ? {}
+      : { IdentityFile: formatSshPath('IdentityFile', target.identity), IdentitiesOnly: 'yes' }),
   };
   return [
+    ...listVariableWords(Object.values(options)),
     'ssh',
     '-T',
     '-a',
@@ -135,12 +141,20 @@ export type SshConnection = {
   readonly argv: (argv: Argv) => Argv;
 };
 
+/**
+ * Returns the directory for the folder of the control sockets: TMPDIR, if ssh can use it as it is. The path of a socket has at most 107
+ * bytes, of which the folder and ssh's name for the socket take 70.
+ */
+function selectControlParent(): string {
+  return /^\/[\w/.-]{0,36}$/.test(tmpdir()) ? tmpdir() : '/tmp';
+}
+
 /** Returns a function that opens connections to hosts, and one that closes all of them. */
 export function openSshConnections(alive: Pick<SshTarget, 'aliveSeconds' | 'aliveCount'> = {}): {
   to: (target: SshTarget) => SshConnection;
   close: () => Promise<void>;
 } {
-  const folder = mkdtempSync(join(tmpdir(), 'cfha-'));
+  const folder = mkdtempSync(join(selectControlParent(), 'cfha-'));
   const controlPath = join(folder, '%C');
   const opened = new Map<string, SshTarget>();
   return {
