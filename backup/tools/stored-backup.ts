@@ -10,6 +10,7 @@ import type { Job } from '../../lib/jobs/job.ts';
 import { locateProgram, runProgram } from '../../lib/jobs/programs.ts';
 import { parseJson } from '../../lib/json.ts';
 import { verifyBackupArgv } from '../../lib/postgres/data/base-backup.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import { buildBackupsPath, type Backup } from '../../wal/archive-contents/backups.ts';
 import { expectFreeSpace, makePrivateDirectory, removeTree } from '../work-directory.ts';
 import type { TablespacePlacer } from './tool.ts';
@@ -19,7 +20,7 @@ const serverRecordSchema = z.object({
     z.object({ oid: z.string().regex(/^\d+$/), location: z.string().startsWith('/'), bytes: z.number() }),
   ),
   /** The settings from the server's configuration files, wherever those files are. */
-  settings: z.record(z.string(), z.string()),
+  settings: recordOf(z.string()),
   /** A sentence about a file that the server had lost before the backup. */
   loss: z.string().optional(),
 });

@@ -4,6 +4,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Row, Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import {
   compareRows,
   confirmDifferences,
@@ -45,8 +46,7 @@ export async function takeRepairLock(global: Session, region: number): Promise<v
 /** The row filter and the column list of a published table. Undefined means all rows, or all columns. */
 export type PublishedPart = { readonly filter: string | undefined; readonly columns: readonly string[] | undefined };
 
-const publishedPartsSchema = z.record(
-  z.string(),
+const publishedPartsSchema = recordOf(
   z.object({
     filter: optional(z.string()),
     columns: optional(z.array(z.string())),

@@ -1,6 +1,7 @@
 // Reads the progress of a region's initial copy.
 import * as z from 'zod';
 import type { Session } from '../../lib/postgres/client/session.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
 import { parseFactsRow } from './table-facts.ts';
 
@@ -19,8 +20,8 @@ const copyFactsSql = (version: number): string => `select json_build_object(
 )::text as facts`;
 
 const copyFactsSchema = z.object({
-  states: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
-  copiedBytes: z.record(z.string(), z.number()),
+  states: recordOf(z.enum(['i', 'd', 'f', 's', 'r'])),
+  copiedBytes: recordOf(z.number()),
   errors: z.number(),
 });
 

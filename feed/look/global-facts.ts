@@ -4,6 +4,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { GlobalFacts } from '../rules/facts.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
@@ -55,7 +56,7 @@ const subscriptionFactsSchema = z.object({
   synchronousCommit: z.string(),
   lacksKeepalives: z.boolean(),
   record: feedRecordSchema,
-  tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
+  tables: recordOf(z.enum(['i', 'd', 'f', 's', 'r'])),
 });
 
 const globalFactsSchema = z.object({
@@ -68,7 +69,7 @@ const globalFactsSchema = z.object({
   standbys: z.enum(['none', 'asynchronous', 'synchronous']),
   tables: z.array(tableFactsSchema),
   subscriptions: z.array(subscriptionFactsSchema),
-  uniqueWithoutId: z.record(z.string(), z.array(z.string())),
+  uniqueWithoutId: recordOf(z.array(z.string())),
 });
 
 export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { creationComment } from '../rules/steps/init-steps.ts';
 import { formatPublicationSql, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
@@ -69,7 +70,7 @@ export async function readRegionFacts(session: Session, options: RegionQueryOpti
   };
 }
 
-const idRangesSchema = z.record(z.string(), z.tuple([z.number().nullable(), z.number().nullable()]));
+const idRangesSchema = recordOf(z.tuple([z.number().nullable(), z.number().nullable()]));
 
 /** Reads the lowest and the highest ID of each table. The index of the primary key makes this query fast. */
 async function readIdRanges(session: Session, tables: readonly string[]): Promise<Readonly<Record<string, IdRange>>> {

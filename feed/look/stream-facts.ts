@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import type { PublisherFacts, StandbyFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
@@ -32,8 +33,8 @@ const subscriberFactsSchema = z.object({
   hasWorker: z.boolean(),
   record: feedRecordSchema,
   timeline: z.int(),
-  tables: z.record(z.string(), z.enum(['i', 'd', 'f', 's', 'r'])),
-  statistics: z.record(z.string(), z.unknown()).nullable(),
+  tables: recordOf(z.enum(['i', 'd', 'f', 's', 'r'])),
+  statistics: recordOf(z.unknown()).nullable(),
 });
 
 /** Reads the state of a subscription. Returns undefined if the subscription does not exist. */

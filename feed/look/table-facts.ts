@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 
 /** Returns a zod schema that converts SQL null to undefined. */
 export const optional = <T extends z.ZodType>(type: T) => type.nullable().transform((value) => value ?? undefined);
@@ -28,7 +29,7 @@ export const tableFactsSchema = z.object({
   isOwned: z.boolean(),
   bytes: z.number(),
   hasIdentity: z.boolean(),
-  columns: z.record(z.string(), z.string()),
+  columns: recordOf(z.string()),
   required: z.array(z.string()),
 });
 

@@ -1,5 +1,6 @@
 // What a node publishes about fencing.
 import * as z from 'zod';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { Topic } from '../measurements/topic.ts';
 
 const testSchema = z.object({
@@ -12,7 +13,7 @@ const testSchema = z.object({
 });
 
 /** `unit`: the service whose restart repeats the tests. */
-const testsSchema = z.object({ unit: z.string().regex(/^[\w-]+$/), devices: z.record(z.string(), testSchema) });
+const testsSchema = z.object({ unit: z.string().regex(/^[\w-]+$/), devices: recordOf(testSchema) });
 
 export type DeviceTest = z.infer<typeof testSchema>;
 export type DeviceTests = z.infer<typeof testsSchema>;

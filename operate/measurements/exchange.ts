@@ -5,10 +5,10 @@ import type { Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { measurementAttribute } from '../../lib/pacemaker/measurement-attribute.ts';
 import { readPrivateAttribute } from '../../lib/pacemaker/private-attributes.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { Measurements } from './topic.ts';
 
-const entriesSchema = z.record(
-  z.string(),
+const entriesSchema = recordOf(
   z.object({ value: z.unknown().optional(), failure: z.string().optional(), role: z.string().optional() }),
 );
 

@@ -6,13 +6,14 @@ import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/c
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
+import { recordOf } from '../../lib/record-schema.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import { readTopic, type Measurements, type Topic } from '../measurements/topic.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import { compareWithPrimary } from './server/problems.ts';
 
 /** `silent`: the socket's error for each node that does not answer. */
-const schema = z.object({ port: z.number(), silent: z.record(z.string(), z.string()) });
+const schema = z.object({ port: z.number(), silent: recordOf(z.string()) });
 type Reach = z.infer<typeof schema>;
 const topic: Topic<Reach> = { name: 'reach', subject: 'the ports of the other nodes', schema };
 

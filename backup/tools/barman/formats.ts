@@ -1,6 +1,7 @@
 // Parses the JSON of Barman 2.12 and later. Source: Barman barman/output.py, JsonOutputWriter.
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
 import type { ToolBackup } from '../external/wal-check.ts';
@@ -17,7 +18,7 @@ export const directoriesSchema = z.object({
 });
 export type Directories = z.infer<typeof directoriesSchema>;
 
-export const checksSchema = z.record(z.string(), z.object({ status: z.string(), hint: z.string() }));
+export const checksSchema = recordOf(z.object({ status: z.string(), hint: z.string() }));
 
 /** Of all forms in which Barman prints a time, only this one has a time zone in every version. */
 const timeSchema = z

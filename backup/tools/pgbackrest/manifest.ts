@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { parseJson } from '../../../lib/json.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { lsnSchema } from '../../../wal/archive-contents/backups.ts';
 import { ToolError } from '../external/program.ts';
 import type { BackupTablespace } from '../tool.ts';
@@ -15,8 +16,8 @@ export type Manifest = {
 };
 
 const backupSchema = z.object({ 'backup-lsn-start': lsnSchema, 'backup-lsn-stop': lsnSchema });
-const targetsSchema = z.record(z.string(), z.object({ path: z.string(), 'tablespace-id': z.string().optional() }));
-const filesSchema = z.record(z.string(), z.object({ size: z.number(), 'checksum-page': z.boolean().optional() }));
+const targetsSchema = recordOf(z.object({ path: z.string(), 'tablespace-id': z.string().optional() }));
+const filesSchema = recordOf(z.object({ size: z.number(), 'checksum-page': z.boolean().optional() }));
 
 /** Throws `ToolError` if the text is not the manifest of a backup of a running server. */
 export function parseManifest(text: string): Manifest {

@@ -8,6 +8,7 @@ import { parseJson } from '../../json.ts';
 import { formatSize } from '../../units/size.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
 import { formatPgOptionsAssignment } from '../client/session-settings.ts';
+import { recordOf } from '../../record-schema.ts';
 
 /** `path`: the table's file in the data directory. `bytes`: null on a standby, which does not have that file. */
 const tableSchema = z.object({ name: z.string(), path: z.string(), bytes: z.number().nullable() });
@@ -45,7 +46,7 @@ export async function surveyUnloggedTables(ask: AskDatabase): Promise<UnloggedSu
       return undefined;
     }
   };
-  const databases = await read('postgres', databasesSql, z.record(z.string(), z.boolean()));
+  const databases = await read('postgres', databasesSql, recordOf(z.boolean()));
   for (const [database, isOpen] of Object.entries(databases ?? {})) {
     if (isOpen) tables.push(...((await read(database, tablesSql, z.array(tableSchema))) ?? []));
     else failures.push(`${database}: it allows no connections`);

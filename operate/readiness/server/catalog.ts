@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { ConnectionTarget, Row } from '../../../lib/postgres/client/session.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { queryRows } from '../service-access.ts';
 import { localReplicationSql } from '../../status/local-server.ts';
 
@@ -40,7 +41,7 @@ const names = z.array(z.string());
 const fileSettingsSchema = z.array(z.object({ name: text, setting: text, error: text, place: text }));
 
 const serverSchema = z.object({
-  settings: z.record(z.string(), z.string()),
+  settings: recordOf(z.string()),
   /** `moot`: a restart would change nothing. */
   pending: z.array(z.object({ name: z.string(), moot: z.boolean() })),
   libraries: z.string(),

@@ -1,5 +1,6 @@
 // What a node publishes about its server's fitness to be the primary. Pure.
 import * as z from 'zod';
+import { recordOf } from '../../../lib/record-schema.ts';
 import type { Topic } from '../../measurements/topic.ts';
 
 export const defectSchema = z.object({
@@ -16,7 +17,7 @@ export type Defect = z.infer<typeof defectSchema>;
 const schema = z.object({
   defects: z.array(defectSchema),
   /** The versions of the libraries by which the databases sort text. */
-  sorting: z.record(z.string(), z.string()),
+  sorting: recordOf(z.string()),
   /** The rules of pg_hba.conf for clients on other hosts, in their order. */
   rules: z.array(z.tuple([z.number(), z.string()])),
   /** True if pg_hba.conf has changed since the server has loaded it. */

@@ -9,6 +9,7 @@ import {
   type NodeView,
   type View,
 } from '../../../lib/pacemaker/cib/region-view.ts';
+import { recordOf } from '../../../lib/record-schema.ts';
 import { readTopic, type Measurements, type Topic } from '../../measurements/topic.ts';
 import { isRecordedEligible } from '../../status/promotion-loss.ts';
 
@@ -29,7 +30,7 @@ export type StepTimes = Readonly<Record<string, StepTime>>;
 export const stepsTopic: Topic<StepTimes> = {
   name: 'steps',
   subject: 'the steps under way',
-  schema: z.record(z.string(), timeSchema),
+  schema: recordOf(timeSchema),
 };
 
 /** `progress`: a text that changes when the step advances. */
