@@ -36,6 +36,12 @@ export function listRolePasswords({ postgres }: RegionSpec, passwords: Passwords
   return { ...passwords.roles, [replication.user]: passwords.replication, [database.owner]: passwords.owner };
 }
 
+/** The passwords that earlier releases gave to roles of these names, if the region file had none for them. Everybody can know them. */
+export const publicPasswords: ReadonlyMap<string, string> = new Map([
+  ['constructor', 'function Object() { [native code] }'],
+  ['__proto__', '[object Object]'],
+]);
+
 const rolePrivileges = ['createdb', 'createrole', 'replication'] as const;
 
 /**

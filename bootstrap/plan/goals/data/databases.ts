@@ -3,13 +3,15 @@ import { getOwn } from '../../../../lib/own-property.ts';
 import { healthRole } from '../../../../lib/postgres/server/health-role.ts';
 import type { RegionContext } from '../../../context.ts';
 import {
-  listDatabases,
   findRoleDifferences,
+  formatRolesAndDatabasesSql,
+  listDatabases,
   listRolePasswords,
   listRoles,
-  formatRolesAndDatabasesSql,
+  publicPasswords,
 } from '../../../files/roles.ts';
 import { matchesVerifier } from '../../../../lib/postgres/sql/password-verifier.ts';
+import { quoteIdentifier } from '../../../../lib/postgres/sql/quoting.ts';
 import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../../../look/facts.ts';
 import { listAgentParameters } from '../../../region-file/schema.ts';
 import type { Goal } from '../../goal.ts';
@@ -41,6 +43,20 @@ function findRoleMismatches(
   ];
 }
 
+/** Returns the roles that have a publicly known password, also those that the region file no longer names. */
+function listExposedRoles(server: ServerFacts): readonly string[] {
+  if (server.state !== 'primary') return [];
+  return [...publicPasswords]
+    .filter(([role, password]) => matchesVerifier(getOwn(server.roles, role) ?? '', password))
+    .map(([role]) => role);
+}
+
+function formatPasswordRemovalSql({ server }: HostFacts): string {
+  return listExposedRoles(server)
+    .map((role) => `ALTER ROLE ${quoteIdentifier(role)} PASSWORD NULL;\n`)
+    .join('');
+}
+
 function findDatabaseMismatches(
   server: PrimaryFacts,
   { extensions = {} }: HostFacts,
@@ -58,7 +74,7 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
   const { port, databases: more } = spec.postgres;
   const { socketdir } = listAgentParameters(spec);
   const primary = (facts: Facts) =>
-    listNodeNames(context).find((name) => getHostFacts(facts, name).server.state === 'primary');
+    listNodeNames(context).find((name) => getHostFacts(facts, name).server.state === 'primary') ?? layout.first.name;
   const socket = socketdir === undefined ? [] : ['-h', socketdir];
   const psql = [
     `${layout.bindir}/psql`,
@@ -80,17 +96,22 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
         ? `the database ${spec.postgres.database.name} and its roles exist`
         : 'the databases and roles of the region file exist',
     lacks: (facts) => {
-      const host = getHostFacts(facts, primary(facts) ?? layout.first.name);
+      const host = getHostFacts(facts, primary(facts));
       // Without a primary nothing is compared: a new instance gets its roles and databases when it is created.
       if (host.server.state !== 'primary') return [];
-      return [...findRoleMismatches(host.server, context), ...findDatabaseMismatches(host.server, host, context)];
+      return [
+        ...listExposedRoles(host.server).map((role) => `role ${role} has a publicly known password`),
+        ...findRoleMismatches(host.server, context),
+        ...findDatabaseMismatches(host.server, host, context),
+      ];
     },
     commands: (facts) => [
       {
-        on: primary(facts) ?? layout.first.name,
+        on: primary(facts),
         summary: 'create roles and databases',
         run: psqlAsServiceUserArgv(...psql),
-        input: formatRolesAndDatabasesSql(spec, verifiers),
+        input:
+          formatPasswordRemovalSql(getHostFacts(facts, primary(facts))) + formatRolesAndDatabasesSql(spec, verifiers),
       },
     ],
   };
