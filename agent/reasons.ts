@@ -1,5 +1,6 @@
 // Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md lists the messages,
 // and remedies.ts has the remedy for each.
+import { quoted } from '../lib/host/processes/shell.ts';
 
 export const reasons = {
   // Messages about parameters and about this node
@@ -30,7 +31,7 @@ export const reasons = {
   SLOT_NAME_WRONG: (r: { name: string }) =>
     `replication_slot_name="${r.name}" may contain only lower-case letters, digits and _`,
   TMPDIR_TAKEN: (r: { tmpdir: string; owner: string; file: string }) =>
-    `tmpdir=${r.tmpdir} is the directory of resource "${r.owner}": set another tmpdir for this resource. If "${r.owner}" was renamed or removed: rm ${r.file}`,
+    `tmpdir=${r.tmpdir} is the directory of resource "${r.owner}": set another tmpdir for this resource. If "${r.owner}" was renamed or removed: rm ${quoted(r.file)}`,
   SLOT_NAMES_WRONG: (r: { name: string; node: string; why: string }) =>
     `replication_slot_name gives ${r.node} no valid slot: ${r.why} (replication_slot_name="${r.name}")`,
   DIRECTORY_NOT_MADE: (r: { directory: string; cause: string }) => `${r.directory} cannot be created: ${r.cause}`,
@@ -167,7 +168,7 @@ export const reasons = {
   RECOVERY_REPEATS: (r: { cause: string }) =>
     `recovery keeps crashing: ${r.cause === '' ? 'the log has no error' : r.cause}`,
   TABLESPACE_MISSING: (r: { directory: string; user: string }) =>
-    `install -d -o ${r.user} -m 700 ${r.directory}; then cfha cleanup. This tablespace is not on this node, so WAL of the primary cannot be replayed, and the server did not start`,
+    `install -d -o ${r.user} -m 700 ${quoted(r.directory)}; then cfha cleanup. This tablespace is not on this node, so WAL of the primary cannot be replayed, and the server did not start`,
   FOREIGN_HISTORY: (r: { what: string }) =>
     `move this file out of the archive, then cfha cleanup: ${r.what}. The server did not start, because restore_command returned the history of a timeline that this node's data do not belong to. Another copy of this database has archived the file. The file in pg_wal is renamed to .history.foreign`,
   HISTORY_ASIDE: (r: { what: string }) =>

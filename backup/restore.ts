@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
+import { quoted } from '../lib/host/processes/shell.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { findLostRelations } from '../lib/jobs/lost-files/relations.ts';
 import { locateProgram } from '../lib/jobs/programs.ts';
@@ -68,7 +69,7 @@ export async function restoreIntoDirectory(
       `the restore is incomplete, and is kept as ${incomplete}: ${restored.problems.join('; ')}. --from names another backup than ${restored.backup}`,
     );
   job.print(
-    `${into} has ${restored.says}\nTo read it, as postgres: ${locateProgram(job, 'pg_ctl')} -D ${into} start; psql -p ${restoredServerPort}`,
+    `${into} has ${restored.says}\nTo read it, as postgres: ${quoted(locateProgram(job, 'pg_ctl'))} -D ${quoted(into)} start; psql -p ${restoredServerPort}`,
     { ...restored, directory: into },
   );
   return 0;

@@ -10,7 +10,7 @@ export function escapeXml(text: string): string {
 }
 
 function formatParameter([name, p]: [string, ParameterDeclaration], pgdata: string): string {
-  const value = escapeXml(p.default.replaceAll('$pgdata', pgdata));
+  const value = escapeXml(p.default.replaceAll('$pgdata', () => pgdata));
   return `
     <parameter name="${name}" unique="0" required="0">
       <longdesc lang="en">${escapeXml(p.long)}</longdesc>

@@ -39,8 +39,8 @@ function buildServerOptions(step: NamedStep<'start server'>, { call }: ActionCon
   const { config, pghost, start_opt: own } = call.parameters;
   const ours = (step.overrides ?? []).map(({ name, value }) => `-c ${quoted(`${name}=${value}`)}`);
   return [
-    `-c config_file=${config}`,
-    pghost === '' ? '' : `-h ${pghost}`,
+    `-c config_file=${quoted(config)}`,
+    pghost === '' ? '' : `-h ${quoted(pghost)}`,
     own,
     ...ours,
     ...buildRecoverySourceOptions(step),

@@ -2,6 +2,7 @@
 import { makeDirectory } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { asTargetOwner } from '../../lib/host/files/as-owner.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import type { ActionContext } from '../context.ts';
 
 /**
@@ -22,7 +23,7 @@ function createServiceUserDirectory(path: string, user: ActionContext['user']): 
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error;
     throw new OperationalError(
-      `tmpdir ${path} does not belong to ${user.name}, and cannot be used: chown ${user.name} ${path}`,
+      `tmpdir ${path} does not belong to ${user.name}, and cannot be used: chown ${user.name} ${quoted(path)}`,
     );
   }
 }

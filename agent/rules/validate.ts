@@ -66,6 +66,15 @@ const checkDataWritable: NodeCheck = ({ parameters, probe }, facts) =>
     ? undefined
     : buildFailure('permission', { code: 'DATA_NOT_WRITABLE', directory: parameters.pgdata, user: parameters.pgdba });
 
+/** pg_ctl puts the data directory into a shell command, in double quotes and without escapes. */
+const checkDataPath: NodeCheck = ({ parameters }) =>
+  /["`]|\$[\w{(]/.test(parameters.pgdata)
+    ? buildFailure('configured', {
+        code: 'PARAMETERS_WRONG',
+        problems: 'pgdata has ", ` or $, with which pg_ctl cannot start a server',
+      })
+    : undefined;
+
 const isStreamingMode = (call: AgentCall): boolean => isReplicated(call) || call.parameters.rep_mode === 'slave';
 
 /**
@@ -168,6 +177,7 @@ const thoroughChecks: readonly NodeCheck[] = [
   checkSlotNames,
   checkLogicalSlots,
   checkPassfile,
+  checkDataPath,
 ];
 
 /** A change that can only keep the agent from logging in is no reason to stop a running server. */

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { replaceWithSymlink } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Job } from '../../lib/jobs/job.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { readBackupCatalog, type Backup } from '../../wal/archive-contents/backups.ts';
@@ -92,7 +93,7 @@ function readOwnSystemId({ settings: { data } }: Job, directory: string): string
     return readArchiveMark(nodeFileSystem, directory).systemId;
   } catch (error) {
     throw new OperationalError(
-      `${formatError(error)}. The mirror alone may lack the latest commits, so mount this site’s archive. If that archive is lost, run cfha wal init --directory ${directory} --data ${data}`,
+      `${formatError(error)}. The mirror alone may lack the latest commits, so mount this site’s archive. If that archive is lost, run cfha wal init --directory ${quoted(directory)} --data ${quoted(data)}`,
     );
   }
 }

@@ -1,6 +1,7 @@
 // cfha certificates FILE: prints when the certificates of a region expire, and issues new ones.
 import { dirname, resolve } from 'node:path';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
@@ -36,7 +37,7 @@ async function renewAllCertificates(
   if (spec.tls === undefined)
     return printRefusal(
       output,
-      `cfha did not issue these certificates: replace the files of nodes[].tls, then run cfha bootstrap ${file}`,
+      `cfha did not issue these certificates: replace the files of nodes[].tls, then run cfha bootstrap ${quoted(file)}`,
     );
   const folder = authorityFolderPath(spec, getFileFolder(file));
   const hasAuthority = Object.keys(readIssuedCertificates(spec, getFileFolder(file))).length > 0;
@@ -54,7 +55,7 @@ async function renewAllCertificates(
   }
   output.out(formatExpiryDates(spec, issued.certificates));
   output.out(
-    `\nTo install the certificates, run cfha bootstrap ${file}. Clients verify the certificates with ${folder}/ca.crt.\n`,
+    `\nTo install the certificates, run cfha bootstrap ${quoted(file)}. Clients verify the certificates with ${folder}/ca.crt.\n`,
   );
   return 0;
 }

@@ -66,11 +66,11 @@ const labelFunctions = `type_of() { timeout 10 stat -c %C -- "$1" 2>/dev/null | 
 print_label() {
   labelled=$1
   [ -e "$1" ] || [ ! -e "\${1%/*}/PG_VERSION" ] || labelled=\${1%/*}
-  echo "label $1 $(matchpathcon -n "$1" | cut -d : -f 3) $(type_of "$labelled")"
+  printf '%s\\n' "label $(printf '%s' "$1" | sed 's/ /\\\\040/g') $(matchpathcon -n "$1" | cut -d : -f 3) $(type_of "$labelled")"
 }
 print_denied() {
   target=$(timeout 10 realpath -e -- "$1" 2>/dev/null) || return 0
-  case $target in *[!A-Za-z0-9/._+@-]*) return 0 ;; esac
+  case $target in *[[:cntrl:]]* | *\\\\*) return 0 ;; esac
   [ "$(timeout 10 stat -c %U -- "$target")" = ${serviceUser} ] || return 0
   case $(type_of "$target") in postgresql_* | var_log_t | nfs_t | cifs_t | fusefs_t) ;; *) print_label "$target" ;; esac
 }
@@ -103,9 +103,18 @@ fi
 `;
 }
 
+/**
+ * A pattern may contain neither blanks nor bytes outside ASCII, so those are written as numbers. Without the brackets, libselinux would
+ * take the first component of the path literally.
+ */
+function escapeLabelCharacter(character: string): string {
+  if ('.+'.includes(character)) return `\\${character}`;
+  return Buffer.from(character).toString('hex').replaceAll(/../g, '[\\x$&]');
+}
+
 /** Returns the SELinux path pattern for a data directory, its content, and the copies that bootstrap and the agent create next to it. */
 export function formatLabelPattern(folder: string): string {
-  return `${folder.replaceAll(/[.+]/g, '\\$&')}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
+  return `${folder.replaceAll(/[^\w/@-]/gu, escapeLabelCharacter)}(\\.cfha-new|\\.cfpgsql-[a-z]+)?(/.*)?`;
 }
 
 const requireSemanage = `command -v semanage >/dev/null || { echo 'semanage is missing: install policycoreutils-python-utils' >&2; exit 1; }`;

@@ -1,4 +1,5 @@
 // The WAL archive of a region: PostgreSQL's archive settings, and the files of `cfha wal` on the nodes. See docs/wal.md.
+import { splitCommandLine } from '../../lib/host/processes/shell.ts';
 import { buildUnprivilegedSandbox } from '../../lib/host/unit-sandbox.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
@@ -54,7 +55,13 @@ restore_command = ${quoteConfigValue(commands.restore)}
 export function listArchivePrograms(spec: RegionSpec): readonly string[] {
   const archive = findWalArchive(spec);
   if (archive?.by !== 'own') return [];
-  return [...new Set([archive.archiveCommand, archive.restoreCommand].map((command) => command.split(' ')[0] ?? ''))];
+  return [
+    ...new Set(
+      [archive.archiveCommand, archive.restoreCommand].map(
+        (command) => splitCommandLine(command)[0]?.replaceAll('%%', '%') ?? '',
+      ),
+    ),
+  ];
 }
 
 export const pruneTimerUnit = 'cfha-wal-prune.timer';

@@ -6,7 +6,7 @@ import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimer
 import { serviceUser } from '../files/data-directory.ts';
 import { formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
-import { listDatabases, listRoles } from '../files/roles.ts';
+import { listDatabases, listRoles, publicPasswords } from '../files/roles.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
@@ -66,7 +66,7 @@ fi
 
 ${logDirectoryScript}${dataAndServerFactsScript}[ -n "$archive" ] && echo "archive $(as_user "$user" timeout 20 head -c 65536 "$archive/cfha-archive.json" 2>/dev/null | base64 -w0)"
 [ -n "$archive" ] && as_user "$user" timeout 20 sh -c 'set -- "$1"/backups/[0-9]*/backup.json; [ -f "$1" ]' backups "$archive" && echo 'backup yes'
-for program in $programs; do
+[ -z "$programs" ] || printf '%s\\n' "$programs" | while IFS= read -r program; do
   as_user "$user" test -x "$program" && echo "runs $program"
 done
 systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/dev/null | base64 -w0)"
@@ -87,7 +87,9 @@ systemctl -q is-active pacemaker && echo "cib $(timeout 20 cibadmin --query 2>/d
  * type and an error while `ssl` is off.
  */
 export function formatServerFactsSql(spec: RegionSpec): string {
-  const roles = [...listRoles(spec).map(({ name }) => name), healthRole].map((name) => `'${name}'`).join(', ');
+  const roles = [...listRoles(spec).map(({ name }) => name), healthRole, ...publicPasswords.keys()]
+    .map((name) => `'${name}'`)
+    .join(', ');
   const options = parseServerOptions(listAgentParameters(spec)['start_opt'] ?? '', 'start_opt');
   const limits = standbyLimitNames.filter((name) => options[name] === undefined).join(',');
   return `DO $$ BEGIN PERFORM FROM pg_file_settings; END $$;
@@ -130,7 +132,7 @@ SELECT json_build_object(
 function listArchiveVariables(spec: RegionSpec) {
   const archive = findWalArchive(spec);
   const [directory, timer] = archive?.by === 'cfha' ? [archive.directory, pruneTimerUnit] : ['', ''];
-  return { archive: directory, timer, programs: listArchivePrograms(spec).join(' ') };
+  return { archive: directory, timer, programs: listArchivePrograms(spec).join('\n') };
 }
 
 function listExtensionVariables(spec: RegionSpec, { version }: NodeLayout) {

@@ -1,5 +1,6 @@
 // Keeps bootstrap, adopt and upgrade from acting against an unfinished update or restore. The lock of the nodes cannot do that, because
 // the lock ends with the process that holds it.
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { findConnectionError, findLastLine, type Hosts } from '../hosts/connections.ts';
 import { lockNodes, type NodesLock } from '../hosts/nodes-lock.ts';
 import type { Message } from '../messages/messages.ts';
@@ -29,7 +30,7 @@ function judgeRecord(host: string, text: string, request: GuardedRequest): Messa
     code: 'PROCEDURE_UNFINISHED',
     host,
     what: `the ${isRollback ? 'rollback of the ' : ''}${kind} of ${stamp}`,
-    command: [command, ...(isRollback ? ['--back'] : target)].join(' '),
+    command: [command, ...(isRollback ? ['--back'] : target.map(quoted))].join(' '),
   };
 }
 

@@ -29,10 +29,11 @@ open_place() {
       mount -n --rbind -- "$name" "$name" || return
     fi
     mount -n -o remount,bind,ro -- "$archive" || return
-    place="\\"archive\\": { \\"directory\\": \\"$archive\\", \\"keepDays\\": 3650 }, \\"backup\\": {}"
+    escaped=$(printf '%s' "$archive" | sed 's/"/\\\\"/g')
+    place="\\"archive\\": { \\"directory\\": \\"$escaped\\", \\"keepDays\\": 3650 }, \\"backup\\": {}"
   else place="\\"backup\\": { \\"$tool\\": \\"$name\\" }"
   fi
-  echo "{ \\"data\\": \\"$data\\", \\"programs\\": \\"$bindir\\", \\"standbys\\": 0, $place }" >"$work/jobs.json"
+  printf '%s\\n' "{ \\"data\\": \\"$data\\", \\"programs\\": \\"$bindir\\", \\"standbys\\": 0, $place }" >"$work/jobs.json"
 }
 `;
 

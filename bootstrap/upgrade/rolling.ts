@@ -1,5 +1,6 @@
 // cfha upgrade: installs this cfha executable on one node after the other. After each node, the command checks for some seconds that the
 // region stays healthy.
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
 import { findUnreachedGoals, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
@@ -121,7 +122,7 @@ function reportUpgrade(
   const next =
     unreached.length === 0
       ? ''
-      : `. Other goals are not reached (${unreached.join(', ')}): run cfha bootstrap ${request.file.name} --plan`;
+      : `. Other goals are not reached (${unreached.join(', ')}): run cfha bootstrap ${quoted(request.file.name)} --plan`;
   request.printer.end('done', `region ${context.spec.region}: ${result}${next}`, { executed, unreached });
   return 0;
 }

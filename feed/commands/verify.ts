@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
@@ -195,7 +196,9 @@ function requirePublishedTables({ number, name, publication, facts }: InspectedR
   const subscribed = findSubscription(global, name)?.tables;
   const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
   if (table !== undefined)
-    throw new OperationalError(`region ${number}: ${table} is not subscribed. Run cfha feed add-table ${table} first`);
+    throw new OperationalError(
+      `region ${number}: ${table} is not subscribed. Run cfha feed add-table ${quoted(table)} first`,
+    );
 }
 
 /** Returns why the global database may lack rows of the region; undefined if no reason is known. */

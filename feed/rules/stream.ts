@@ -1,4 +1,5 @@
 // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { findUnsubscribedTable, type TableState } from './facts.ts';
 import {
@@ -238,7 +239,7 @@ function judgeTableStates({ tables }: SubscriberFacts, publisher: PublisherFacts
     return {
       state: 'schema',
       reason: `${ignored} is published but not subscribed`,
-      todo: `cfha feed add-table ${ignored}`,
+      todo: `cfha feed add-table ${quoted(ignored)}`,
     };
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
   if (copying === 0) return { state: 'streaming' };

@@ -1,4 +1,5 @@
 // Finds, step by step, what is wrong with a region, from the facts that `cfha verify` has collected. No function here does I/O.
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { readAnswer, readCause } from '../../operate/status/answer.ts';
@@ -118,5 +119,5 @@ function findRecommendedCommand(found: readonly DiagnosedProblem[]): string | un
 
 /** Replaces the placeholders REGION, CLONE and NODE in a command. A placeholder whose value is unknown stays. */
 function fillPlaceholders(command: string, names: Readonly<Record<string, string | undefined>>): string {
-  return command.replaceAll(/\b[A-Z]{4,}\b/g, (word) => getOwn(names, word) ?? word);
+  return command.replaceAll(/\b[A-Z]{4,}\b/g, (word) => quoted(getOwn(names, word) ?? word));
 }

@@ -57,8 +57,9 @@ export function findFailoverPhases({
 }: FailoverEvidence): readonly FailoverPhase[] {
   const until = (firstWriteMs ?? Infinity) + 500;
   const within = lines.filter(({ atMs }) => atMs >= brokenMs - 50 && atMs <= until).toSorted((a, b) => a.atMs - b.atMs);
+  const vipPattern = vip === undefined ? '\\S+' : RegExp.escape(vip);
   const found = signs.flatMap(([phase, sign]) => {
-    const pattern = phase === 'VIP moved' ? new RegExp(sign.source.replace('VIP', vip ?? '\\S+')) : sign;
+    const pattern = phase === 'VIP moved' ? new RegExp(sign.source.replace('VIP', vipPattern)) : sign;
     const line = within.find(({ text }) => pattern.test(text));
     return line === undefined ? [] : [{ phase, atMs: line.atMs, evidence: `${line.node}: ${line.text}` }];
   });

@@ -7,7 +7,7 @@ import { assembleTarProgram, inspectTarProgram } from './physical/tar-contents.t
 
 // Opens the tar file, and tests that it is a regular file owned by root or the service user. Then starts tar with the file as standard
 // input. The program passes the compression type as an option, because tar cannot detect the type on standard input.
-const openTarProgram = `import os, pwd, stat, sys
+const openTarProgram = `import os, pwd, shlex, stat, sys
 path, user, *argv = sys.argv[1:]
 try:
     fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
@@ -19,7 +19,7 @@ found = os.fstat(fd)
 if not stat.S_ISREG(found.st_mode):
     sys.exit(f"{path} is not a regular file")
 if found.st_uid not in (0, pwd.getpwnam(user).pw_uid):
-    sys.exit(f"{path} belongs to uid {found.st_uid}, neither to root nor to {user}. If it is the right file, run chown root {path}")
+    sys.exit(f"{path} belongs to uid {found.st_uid}, neither to root nor to {user}. If it is the right file, run chown root {shlex.quote(path)}")
 head = os.pread(fd, 6, 0)
 kinds = {b"\\x1f\\x8b": "--gzip", b"BZh": "--bzip2", b"\\xfd7zXZ\\0": "--xz", b"\\x28\\xb5\\x2f\\xfd": "--zstd", b"LZIP": "--lzip"}
 kind = next((option for magic, option in kinds.items() if head.startswith(magic)), "--no-auto-compress")

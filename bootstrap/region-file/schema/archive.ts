@@ -24,12 +24,12 @@ export const archiveSchema = mapping({
   keep_days: key(integer(1, 3650).optional(), 'minimum number of days for which WAL is retained', '3'),
   keepDays: key(integer(1, 3650).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
   archive_command: key(
-    buildCommandSchema('%p', /^\/[^\n\r\0]*%p[^\n\r\0]*$/).optional(),
+    buildCommandSchema('%p', /^["']?\/[^\n\r\0]*%p[^\n\r\0]*$/).optional(),
     'instead of a directory: PostgreSQL’s archive_command, for example of pgBackRest, WAL-G or Barman',
     'cfha uses `cfha wal`',
   ),
   restore_command: key(
-    buildCommandSchema('%f and %p', /^\/[^\n\r\0]*(%f[^\n\r\0]*%p|%p[^\n\r\0]*%f)[^\n\r\0]*$/).optional(),
+    buildCommandSchema('%f and %p', /^["']?\/[^\n\r\0]*(%f[^\n\r\0]*%p|%p[^\n\r\0]*%f)[^\n\r\0]*$/).optional(),
     'PostgreSQL’s restore_command; required with `archive_command`',
     'cfha uses `cfha wal`',
   ),

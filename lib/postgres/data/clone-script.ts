@@ -1,6 +1,7 @@
 // Shell programs that copy a primary together with its tablespaces, for the agent, a pair of sites and bootstrap. The programs run as the
 // service user. A copy is detached until it replaces the data (volumes.ts), so it never writes where a server reads. docs/decisions/0010.
 import type { Argv } from '../../host/processes/exec.ts';
+import { quotedFunction } from '../../host/processes/shell.ts';
 import {
   cloneArgv,
   formatSourceSize,
@@ -15,7 +16,7 @@ import { volumeFunctions } from './volumes.ts';
 // The functions read the variables `data`, `copy` and `source` (the answer to `sourceSizeSql`). `each_tablespace FUNCTION` sets `oid`,
 // `bytes`, `theirs` and `location`. A tablespace that this node has already stays where it is, even if the primary has it elsewhere.
 // `demand DIRECTORY KB` prints a line for `require_room`, which adds up the lines of each file system.
-const sourceFunctions = `${volumeFunctions}umask 077
+const sourceFunctions = `${volumeFunctions}${quotedFunction}umask 077
 each_tablespace() {
   for word in \${source#*|}; do
     oid=\${word%%:*} bytes=\${word#*:}; bytes=\${bytes%:*}
@@ -29,7 +30,7 @@ used_kb() { if [ -d "$1" ]; then du -sk -- "$1/" | cut -f 1; else echo 0; fi; }
 can_keep() { if [ -e "$1" ]; then [ -d "$1" ] && [ -O "$1" ] && [ -w "$1" ]; else [ -w "$(nearest "$1")" ]; fi; }
 require_location() {
   case $location/ in "$data"/* | [!/]*) fail "the tablespace $oid is in $location, inside the data directory. Move its tables to a tablespace outside, and drop it" ;; esac
-  can_keep "$location" || fail "install -d -o $(id -un) -m 700 '$location': the primary has a tablespace there, and this node has no such directory of that user"
+  can_keep "$location" || fail "install -d -o $(id -un) -m 700 $(quoted "$location"): the primary has a tablespace there, and this node has no such directory of that user"
   for files in "$location"/PG_*; do require_unused "$files" "$data"; done
 }
 demand() (at=$(nearest "$1"); printf '%s\\t' "$(stat -Lc %d -- "$at")" "$2" "$(free_kb "$at")"; printf '%s\\n' "\${3:-in $1}")

@@ -3,6 +3,7 @@
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
+import { splitCommandLine } from '../../host/processes/shell.ts';
 import { getOwn } from '../../own-property.ts';
 import { parseConfigText, type ConfigLine } from './config-text.ts';
 
@@ -88,9 +89,8 @@ const shortOptions: Readonly<Record<string, string>> = {
  * come from.
  */
 export function parseServerOptions(options: string, file: string): Settings {
-  const args = [...options.matchAll(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s'"\\])+/gs)].map(([arg]) => unquote(arg));
   return Object.fromEntries(
-    listAssignments(args).map((text) => {
+    listAssignments(splitCommandLine(options)).map((text) => {
       const [, name = '', value = ''] = /^([^=]+)=?(.*)$/s.exec(text) ?? [];
       return [name.replaceAll('-', '_').toLowerCase(), { value, file, line: undefined }];
     }),
@@ -106,13 +106,5 @@ function listAssignments(args: readonly string[]): readonly string[] {
     const value = rest === '' ? args[n + 1] : rest;
     if (value === undefined) return [];
     return [letter === 'c' ? value : `${getOwn(shortOptions, letter) ?? ''}=${value}`];
-  });
-}
-
-/** Removes shell quoting from an argument. */
-function unquote(arg: string): string {
-  return arg.replaceAll(/"(?:\\.|[^"\\])*"|'[^']*'|\\./gs, (part) => {
-    if (part.startsWith("'")) return part.slice(1, -1);
-    return part.startsWith('"') ? part.slice(1, -1).replaceAll(/\\(["\\$`])/g, '$1') : part.slice(1);
   });
 }

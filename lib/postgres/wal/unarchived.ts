@@ -54,6 +54,8 @@ export const archiveScripts = {
 
   /** Archives and removes the files of the directory whose path follows. Fails if a file remains; gives up after three failures in a row. */
   queue: `${archiveFunctions}exec 9<"$1"; flock -n 9 || { echo "another process archives $1" >&2; exit 1; }
+# A command may use %p without quotes, because PostgreSQL gives it a plain path.
+case $1 in *[!A-Za-z0-9/._+@-]*) set -- "/proc/$$/fd/9" ;; esac
 failures=0 code=0
 for mark in "$1"/archive_status/*; do
   [ -e "$mark" ] || continue

@@ -1,5 +1,6 @@
 // Lists the files and locales that a server needs to start and to serve its databases, and has the script that looks for them. Pure.
 import { basename, dirname, resolve } from 'node:path';
+import { quoted } from '../../../lib/host/processes/shell.ts';
 import type { ParameterValues } from '../../../meta/parameters.ts';
 import { readNextValue, type DatabaseNeed, type ServerCatalog } from './catalog.ts';
 import type { Defect } from './topic.ts';
@@ -37,7 +38,7 @@ function needLibrary(catalog: ServerCatalog, name: string, relative: boolean): N
   // From version 18 on, the path is also searched for a name that begins with $libdir.
   const plain = name.replace(/^\$libdir\//, '');
   const paths = [name, ...directories.map((one) => `${one}/${plain}`)].map((one) =>
-    one.replace(/^\$libdir/, catalog.libraries),
+    one.replace(/^\$libdir/, () => catalog.libraries),
   );
   const candidates = [...new Set(paths)].filter((one) => one.startsWith('/')).flatMap((one) => [one, `${one}.so`]);
   const defect = describeMissing(`the ${relative ? '' : 'preloaded '}library ${basename(name)}`, relative);
@@ -129,12 +130,12 @@ export function listStartNeeds(
     ...directories.map((one) =>
       needPath('writable', one, [
         `${one} is missing, or its permissions keep ${pgdba} from writing`,
-        `chown ${pgdba} ${one} && chmod u+rwx ${one}`,
+        `chown ${pgdba} ${quoted(one)} && chmod u+rwx ${quoted(one)}`,
       ]),
     ),
     needPath('private', pgdata, [
       `the owner or the permissions of ${pgdata} prevent a start`,
-      `chown ${pgdba} ${pgdata} && chmod 700 ${pgdata}`,
+      `chown ${pgdba} ${quoted(pgdata)} && chmod 700 ${quoted(pgdata)}`,
     ]),
   ];
 }

@@ -32,7 +32,7 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     source: 'SUSE’s cluster test suite SAPHanaSR-tester (kill instance); fault 6 in docs/faults.md',
     faults: [6],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${s.place.bindir}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
+      { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${quoted(s.place.bindir)}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
       buildWriteWaitStep(),
     ],
     undo: () => [],

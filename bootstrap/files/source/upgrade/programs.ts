@@ -9,7 +9,7 @@ import { originLimitFunction, serverFunctions } from './servers.ts';
 const oldServerFunctions = `prepare_old_options() {
   echo 'local all all peer' >"$work/hba.conf"; : >"$work/ident.conf"
   limits=$(print_limits); origins=$(origin_limit)
-  options="-c 'config_file=$config' -c 'data_directory=$old' -c hba_file=$work/hba.conf -c ident_file=$work/ident.conf$(isolation "$major")"
+  options="$(locating_options) -c hba_file=$work/hba.conf -c ident_file=$work/ident.conf$(isolation "$major")"
   for setting in $limits $(printf '%s' "$added" | sed -nE "/^shared_preload_libraries /d; s/^([a-z0-9_]+) = '([[:alnum:]_.]+)'$/\\\\1=\\\\2/p"); do
     if configured "\${setting%%=*}" >/dev/null 2>&1; then options="$options -c $setting"; fi
   done
@@ -127,7 +127,7 @@ rm -rf -- "$new/cfha-upgrade" "$new/pg_upgrade_output.d"; sync -f -- "$new"`,
    */
   settle: `${oldDataScript}${comparisonFunctions}${serverFunctions}begin_work; watch_servers "$old"
 [ "$(origin_limit)" != 10 ] || print_origins "$major" "$1" >>"$old/postgresql.auto.conf"
-start_server "$at" "$old" "-c 'config_file=$config' -c 'data_directory=$old'$(isolation "$major")"
+start_server "$at" "$old" "$(locating_options)$(isolation "$major")"
 run_sql "$here" postgres 'SELECT 1' >/dev/null; stop_server "$at" "$old"`,
 
   /** Prints the limit of replication origins. */

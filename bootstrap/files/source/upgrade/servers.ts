@@ -1,5 +1,5 @@
 // Shell functions that run the second servers of an upgrade, by the rules of lib/postgres/second-server/settings.ts.
-import { quoted } from '../../../../lib/host/processes/shell.ts';
+import { quoted, quotedFunction } from '../../../../lib/host/processes/shell.ts';
 import { inheritedNames, leastSlots } from '../../../../lib/postgres/second-server/settings.ts';
 
 // A server outlives a killed program, because pg_ctl gives it a session of its own. So does this watcher, which then stops the servers whose
@@ -30,7 +30,7 @@ export const originLimitFunction = `origin_limit() {
  * - `print_inherited CONNECTION` and `print_limits` print settings for the new server.
  * - `print_origins MAJOR SLOTS` prints the setting that keeps room for the subscriptions of an old server with that max_replication_slots.
  */
-export const serverFunctions = `begin_work() {
+export const serverFunctions = `${quotedFunction}begin_work() {
   umask 077; work=$(mktemp -d /dev/shm/cfha-upgrade.XXXXXX)
   # shellcheck disable=SC2034
   here="host=$work port=50432"
@@ -43,6 +43,7 @@ watch_servers() {
   watcher=$!
   trap 'cd /; sh -c "$stopper" stop "$work" "$bindir" "$watched_a" "$watched_b"; kill "$watcher"; rm -rf -- "$work"' EXIT
 }
+locating_options() { printf '%s' "-c $(quoted "config_file=$config") -c $(quoted "data_directory=$old")"; }
 isolation() {
   printf ' -c %s' archive_mode=off synchronous_standby_names= autovacuum=off ssl=off external_pid_file= shared_buffers=128MB \\
     logging_collector=off log_destination=stderr lc_messages=C
