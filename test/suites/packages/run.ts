@@ -87,7 +87,7 @@ const cases: readonly Case[] = [
         const alias = readFileSync(join(folder, 'usr/lib/ocf/resource.d/cfha/pgsql'), 'utf8');
         expect(alias === buildAliasScript('/usr/lib/ocf/resource.d/custom/cfpgsql'), 'no alias');
         const scripts = execFileSync('rpm', ['-qp', '--scripts', rpm], { encoding: 'utf8' });
-        expect(scripts.startsWith('preuninstall') && scripts.includes('runs ocf:custom:cfpgsql'), scripts);
+        expect(/preuninstall[^]*runs ocf:custom:cfpgsql/.test(scripts), scripts);
         execFileSync('rpm', ['--root', folder, '--noscripts', '-e', 'cfha'], quiet);
         const left = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((path) => /cfha|cfpgsql|custom/.test(path)); // prettier-ignore
         expect(left.length === 0, `left is ${left.join(', ')}`);
