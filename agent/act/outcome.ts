@@ -1,5 +1,6 @@
 // The outcome of a step.
 import type { Result } from '../../lib/host/processes/exec.ts';
+import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import type { Reason } from '../reasons.ts';
 import { describeStep, type Step } from '../steps.ts';
 
@@ -12,7 +13,7 @@ export type NamedStep<D extends Step['do']> = Extract<Step, { do: D }>;
 /** Returns why a program could not run or was killed. Otherwise returns its last line on stderr or, without such a line, its exit code. */
 export function describeProgramExit(result: Result): string {
   const line = result.stderr.trim().split('\n').pop() ?? '';
-  return result.failure ?? (line === '' ? `exit code ${String(result.code)}` : line);
+  return result.failure ?? (line === '' ? `exit code ${String(result.code)}` : maskSecretForms(line));
 }
 
 /** Returns the outcome of a step that runs one program: the step has failed unless the exit code is 0. */

@@ -1,8 +1,9 @@
-// Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is opened. Only the secrets
-// that are passed to `openLogFile` are masked.
+// Writes the log file of cfha, and hides secrets in texts. The package winston is loaded only when a log file is opened.
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cleanLine, cleanLines } from './foreign-text.ts';
+import { maskSecretForms } from './secrets/forms.ts';
+import { isSecretName } from './secrets/names.ts';
 
 export type Log = {
   write: (message: string, details?: Readonly<Record<string, unknown>>) => void;
@@ -12,29 +13,21 @@ export type Log = {
 /** A log that discards its entries. */
 export const discardingLog: Log = { write: () => undefined, close: () => Promise.resolve() };
 
-/**
- * The source of a regular expression that matches the name of a setting with a secret, such as `passwd` and `AWS_SECRET_ACCESS_KEY`.
- * Settings that name a file or an authentication method do not match, because their values are not secret. Each repetition in the
- * expression has an upper limit, so that no input makes the match slow.
- */
-export const secretNamePattern = String.raw`[\w.-]{0,40}(?:passw|pass\b|passphrase|secret|token|credential|community|(?:api|access|private)[_-]?key)[\w-]{0,40}(?![\w-])(?<!file|script|path|_auth|_encryption|_method)`;
+export { isSecretName };
 
-export const isSecretName = (name: string): boolean => new RegExp(`${secretNamePattern}$`, 'i').test(name);
-
-/** Returns the value of a setting, with `(not shown)` instead of a secret. */
+/** Returns the value of a setting, with `(not shown)` instead of each secret. */
 export function hideSecretsInSetting(name: string, value: string): string {
   if (isSecretName(name)) return '(not shown)';
-  return value.replace(
-    new RegExp(String.raw`(${secretNamePattern})\s*=\s*('(\\[^]|[^'\\])*'|\S+)`, 'gi'),
-    '$1=(not shown)',
-  );
+  // The word in front tells the patterns that the value is not a line of a file.
+  const masked = maskSecretForms(`setting ${value}`).slice('setting '.length);
+  return masked === value ? value : masked.replaceAll('***', '(not shown)');
 }
 
-/** Returns a command's arguments, with `(not shown)` as the value of each `NAME=VALUE` whose name marks a secret. */
+/** Returns a command's arguments, with `(not shown)` instead of each secret in an argument of the form `NAME=VALUE`. */
 export function hideSecretArguments(argv: readonly string[]): readonly string[] {
   return argv.map((word) => {
-    const [, name] = /^([\w.-]+)=./s.exec(word) ?? [];
-    return name !== undefined && isSecretName(name) ? `${name}=(not shown)` : word;
+    const [, name, value = ''] = /^([\w.-]+)=(.+)/s.exec(word) ?? [];
+    return name === undefined ? word : `${name}=${hideSecretsInSetting(name, value)}`;
   });
 }
 
@@ -44,6 +37,13 @@ const minSecretLength = 4;
 /** Replaces the secrets in a text by ***, in every form in which programs print them. */
 export function maskSecrets(text: string, secrets: readonly string[]): string {
   return listEncodedSecrets(secrets).reduce((rest, form) => rest.replaceAll(form, '***'), text);
+}
+
+/** Returns the text without the `known` secrets, and without anything that has the form of a secret. */
+export function redactSecrets(text: string, known: readonly string[]): string {
+  // A known secret may be a word that announces another secret, such as `password`. Those are masked last.
+  const unlikeNames = known.filter((secret) => !/^\w+$/.test(secret));
+  return maskSecrets(maskSecretForms(maskSecrets(text, unlikeNames)), known);
 }
 
 /**
@@ -81,7 +81,7 @@ const secretEncodings: readonly SecretEncoding[] = [
  */
 function createMasker(secrets: readonly string[]): (value: unknown) => unknown {
   const copy = (value: unknown): unknown => {
-    if (typeof value === 'string') return cleanLines(maskSecrets(value, secrets));
+    if (typeof value === 'string') return cleanLines(redactSecrets(value, secrets));
     if (Array.isArray(value)) return value.map(copy);
     if (typeof value !== 'object' || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [maskSecrets(name, secrets), copy(one)]));

@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLines } from '../../lib/host/foreign-text.ts';
+import { redactSecrets } from '../../lib/host/log.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { formatSize } from '../../lib/units/size.ts';
@@ -16,7 +17,7 @@ import { writeNewReport } from '../report-files.ts';
 import { parseCibFacts } from '../static/cib-facts.ts';
 import { formatFirstPage, selectLogSpans } from './contents.ts';
 import { createBundleScript } from './node-script.ts';
-import { listConfiguredSecrets, parseSecretFile, redactSecrets } from './secrets.ts';
+import { listConfiguredSecrets, parseSecretFile } from './secrets.ts';
 import { formatTar, type BundleFile } from './tar.ts';
 import { savedOutputsFileName, collectCommandOutputs } from './answers.ts';
 

@@ -25,6 +25,13 @@ const selectLogLinesAwk = `{
   if (since <= until ? key >= since && key <= until : key >= since || key <= until) print
 }`;
 
+/** Filters the lines of ps. Only the cluster's own programs keep their arguments, because any other program may have secrets there. */
+const omitForeignArgumentsAwk = `{
+  program = $4; sub(".*/", "", program)
+  if (program ~ /^(cfha|cfpgsql|corosync(-[a-z]+)?|pacemaker(d|-[a-z]+)|postgres|postmaster|sbd):?$/) print $0
+  else print $1, $2, $3, $4
+}`;
+
 /** Prints the last 1 MB of PostgreSQL's newest log file. The script runs as the service user, who owns these files. */
 const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log ${groupLogDirectory}/*.log; do [ -f "$file" ] && echo "$file"; done |
   xargs -r -d '\\n' ls -t | head -n 1 | xargs -r -d '\\n' tail -c 1000000`;
@@ -52,7 +59,7 @@ versions() {
   cat /etc/os-release; uname -a; cfha --version; pacemakerd --version; corosync -v
   as_user "$user" "$bindir/postgres" --version
 }
-machine() { uptime; free -m; df -h; ip address; ip route; timeout 5 timedatectl; ps -eo pid,user,etime,args; }
+machine() { uptime; free -m; df -h; ip address; ip route; timeout 5 timedatectl; ps -eww -o pid,user,etime,args | awk "$processes"; }
 for file in /etc/cfha/*password* /etc/cfha/*secret* /root/.pgpass; do secret "$file"; done
 passfiles=$(printf '%s\\n' "$conninfo" | sed -n "s/.*passfile='\\{0,1\\}\\([^' ]*\\).*/\\1/p")
 for file in "$passfiles" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
@@ -91,6 +98,7 @@ export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   return `${formatAssignments({
     ...{ bindir, user, pgdata, config, conninfo, logfile },
     select: selectLogLinesAwk,
+    processes: omitForeignArgumentsAwk,
     log: tailServerLogScript,
     units: journalUnits.map((unit) => `--unit=${unit}`).join(' '),
     spans: Object.entries(spans)

@@ -3,6 +3,7 @@ import { findConnectionError } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { isSegmentName } from '../../lib/postgres/wal/wal-files.ts';
@@ -74,7 +75,7 @@ async function testRestoreCommand(
       const answer = parseScriptOutput(
         await runScript(hosts, node.node, { text: createWalRestoreTestScript(cib, command, last) }),
       );
-      return { ...node, restored: parseConnectionTest(answer.one('restored') ?? `${last} no answer`) };
+      return { ...node, restored: parseConnectionTest(maskSecretForms(answer.one('restored') ?? `${last} no answer`)) };
     }),
   );
 }

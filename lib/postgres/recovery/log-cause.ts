@@ -1,5 +1,6 @@
 // Selects the lines of a server's log that tell why it has ended, or why its recovery stands still. Pure.
 import { cleanLine } from '../../host/foreign-text.ts';
+import { maskSecretForms } from '../../host/secrets/forms.ts';
 
 /** Messages that a healthy start, shutdown or failover logs too. */
 const harmlessPattern =
@@ -58,7 +59,7 @@ export function describeStallInLog(all: readonly string[]): string {
 /** Pacemaker keeps 127 bytes of an exit reason. So an error of the operating system comes first, and times and pids are removed. */
 function formatLines(lines: readonly string[]): string {
   const text = lines
-    .map((line) => cleanLine(line.replace(/^.*?(?=\b(?:FATAL|PANI[CK]|ERROR|LOG|DETAIL): )/, ''), 300))
+    .map((line) => cleanLine(maskSecretForms(line).replace(/^.*?(?=\b(?:FATAL|PANI[CK]|ERROR|LOG|DETAIL): )/, ''), 300))
     .join(' | ');
   return [...(systemErrorPattern.exec(text) ?? []), text].join(': ');
 }

@@ -1,4 +1,5 @@
 // Checks of the PostgreSQL resource: its clone, its operations and its parameters.
+import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isPromotedRole } from '../../../lib/pacemaker/dialect.ts';
 import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
@@ -174,7 +175,7 @@ export const resourceChecks: readonly Check[] = [
       return failIfProblems([
         ...(monitor === undefined ? [] : ['monitor_password is set']),
         ...(/(^|\s)password\s*=/.test(conninfo) ? ['primary_conninfo_opt has password='] : []),
-        ...(/(?<![\w/.])[\w-]*(password|passwd|secret|token|access[_-]?key)(?![\w-]*file)[\w-]*[= ]\S/i.test(restore) ? ['restore_command seems to contain a secret, which is also visible in ps'] : []),
+        ...(maskSecretForms(restore) !== restore ? ['restore_command seems to contain a secret, which is also visible in ps'] : []),
       ], 'no password was found');
     },
     remedy: 'write passfile= into primary_conninfo_opt; let restore_command call a program that reads the secret from a file; both files need mode 0600',

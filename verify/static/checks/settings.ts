@@ -1,4 +1,5 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
+import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { readOperationTimeout } from '../cib-queries.ts';
 import type { NodeFacts, ServerFacts } from '../facts.ts';
@@ -157,7 +158,7 @@ export const settingChecks: readonly Check[] = [
       if (served.length < 2) return createUnknownVerdict('fewer than two servers answer');
       const different = settingsEqualOnAllNodes.flatMap((name) => {
         const judged = passIfEqual(name, served.map(({ node, server }) => [node, readSetting(server, name)]));
-        return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.join(', ')}`] : [];
+        return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.map(maskSecretForms).join(', ')}`] : [];
       });
       return failIfProblems(different, `${String(settingsEqualOnAllNodes.length)} settings`);
     },

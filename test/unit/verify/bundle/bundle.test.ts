@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
+import { redactSecrets } from '../../../../lib/host/log.ts';
 import type { HistoryEntry } from '../../../../operate/history/entries.ts';
 import { selectLogSpans } from '../../../../verify/bundle/contents.ts';
 import { createBundleScript } from '../../../../verify/bundle/node-script.ts';
-import { listConfiguredSecrets, parseSecretFile, redactSecrets } from '../../../../verify/bundle/secrets.ts';
+import { listConfiguredSecrets, parseSecretFile } from '../../../../verify/bundle/secrets.ts';
 import { formatTar } from '../../../../verify/bundle/tar.ts';
 import { facts } from '../pretend-nodes.ts';
 
@@ -32,10 +33,76 @@ const planted = [
   'witnesses: { secret: canary }',
   '-----BEGIN PRIVATE KEY-----\ncanary\ncanary\n-----END PRIVATE KEY-----',
   'rolpassword SCRAM-SHA-256$4096:canary==$canary=:canary=',
+  '<nvpair id="x" name="hexadecimal_kg" value="canary"/>',
+  '<nvpair value="my canary" name="snmp_priv_passwd" id="x"/>',
+  'crm_resource -r fencing --set-parameter password --parameter-value canary',
+  'host all all all ldap ldapbindpasswd="my canary" ldapport=389',
+  'host all all all ldap "ldapbindpasswd=my canary"',
+  'host all all all radius radiussecrets="""my canary"",""canary"""',
+  'Environment="PGPASSWORD=my canary"',
+  'repo1-cipher-pass=my canary',
+  '  key: canary',
+  'db1:5432:*:replicator:my canary',
+  'machine backup login app password canary',
+  '<password>my canary</password>',
+  "app.jwt_secret 'my canary'",
+  "ssl_passphrase_command = 'echo canary'",
+  'LOG:  parameter "app.signing_key" changed to "my canary"',
+  "ALTER DATABASE app SET app.secret TO 'my canary'",
+  "SET app.secret = E'my canary'",
+  "ALTER ROLE app PASSWORD\n\tU&'my\n\tcanary'",
+  "CREATE USER MAPPING FOR app SERVER s OPTIONS (user 'app', secret_key 'my canary')",
+  "SELECT set_config('app.token', 'my canary', false)",
+  "SELECT pgp_sym_encrypt(card, 'canary')",
+  'password="a line that was cut, canary',
+  "PGPASSWORD='it'\\''s my canary' psql",
+  '-----BEGIN PGP PRIVATE KEY BLOCK-----\ncanary\n-----END PGP PRIVATE KEY BLOCK-----',
+];
+
+const commands = [
+  'AZURE_STORAGE_KEY=canary wal-g wal-push %p',
+  "env WALG_LIBSODIUM_KEY='my canary' wal-g wal-push %p",
+  'env SSHPASS="my canary" MYSQL_PWD=canary SSE_KEY_BASE64=canary KEY=canary push',
+  'env PGPASSWORD=a<canary>canary push',
+  'az storage blob upload --connection-string "AccountName=a;AccountKey=canary=="',
+  'az storage blob upload --account-key canary',
+  'azcopy copy %p "https://store.example/wal/%f?sv=1&sig=canary"',
+  'psql -d "host=db1 password=\'my canary\'"',
+  "sshpass -p 'my canary' scp %p backup:",
+  'sshpass -pcanary scp %p backup:',
+  'curl -sSu app:canary -T %p ftp://backup/',
+  'curl --user "app:my canary" -H "X-Auth-Key: canary" -T %p ftp://backup/',
+  'curl -H "Authorization: AWS4-HMAC-SHA256 Scope=a, Proof=canary" https://store.example',
+  'curl -T %p ftp://app:canary/canary@canary@backup/',
+  'curl -T %p ftp://app@example.com:canary@backup/',
+  'curl https://canary@store.example/',
+  'curl https://hooks.example/services/T0/B0/canary',
+  'curl https://ping.example/0a1b2c3d-canary-4e5f-6a7b8c9d',
+  'ipmitool -H bmc -U admin -P canary -y canary power status',
+  'fence_ipmilan -a bmc -p canary --hexadecimal-kg=canary',
+  'snmpset -v3 -A canary -X canary pdu',
+  'openssl enc -aes256 -k canary -in %p',
+  'openssl enc -aes256 -pass pass:canary -in %p',
+  'gpg --batch --passphrase "my canary" -c %p',
+  'echo my canary | gpg --passphrase-fd 0 -c %p',
+  'lftp -u app,canary backup',
+  'smbclient //backup/wal -U app%canary',
+  '7z a -pcanary %f.7z %p',
+  'mc alias set store https://store.example app canary',
+  'pgbackrest --repo1-azure-key=canary archive-push %p',
+];
+
+/** Returns a command as it appears in a log, in postgresql.conf, in the CIB and in JSON. */
+const listAppearances = (command: string): readonly string[] => [
+  `DETAIL:  The failed archive command was: ${command}`,
+  `archive_command = '${command.replaceAll("'", "''")}'`,
+  `archive_command = '${command.replaceAll("'", "\\'")}'`,
+  `<nvpair name="restore_command" value="${command.replaceAll('&', '&amp;').replaceAll('"', '&quot;').replaceAll("'", '&apos;')}"/>`,
+  JSON.stringify({ command }),
 ];
 
 describe('a report', () => {
-  it.each(planted)('has no secret of the form %j', (line) => {
+  it.each([...planted, ...commands.flatMap(listAppearances)])('has no secret of the form %j', (line) => {
     const text = redactSecrets(`before\n${line}\nafter`, []);
     expect(text).toContain('***');
     expect(text).not.toContain('canary');
@@ -54,6 +121,13 @@ describe('a report', () => {
   it.each([
     'password_encryption = scram-sha-256',
     'token: 3000',
+    '    token_retransmits_before_loss_const: 10',
+    "#ssl_passphrase_command = ''",
+    "ssl_key_file = '/etc/ssl/private/db1.key'",
+    '<lrm_rsc_op operation_key="vip_start_0" transition-key="3:1:0:5c1d" op-digest="ab12"/>',
+    'Result of start operation for vip on db1: ok | call=5 key=vip_start_0 confirmed=true',
+    "archive_command = 'mkdir -p /srv/wal && scp -P 22 %p backup:/srv/wal/%f'",
+    'see https://www.postgresql.org/docs/current/runtime-config-replication.html',
     '<nvpair id="f" name="password_script" value="/etc/cfha/fencing-password"/>',
     'FATAL:  password authentication failed for user "replicator"',
     'host all all 10.0.0.0/8 scram-sha-256',
@@ -65,6 +139,15 @@ describe('a report', () => {
   it.each(['a.', '--', 'password '])('is not held up by a megabyte of %j in a log', (part) => {
     const text = part.repeat(1_000_000 / part.length);
     expect(redactSecrets(text, []) === text).toBe(true);
+  });
+
+  it.each([' ', '://a:', 'https://a/', 'a_key="\\', 'password $a', 'curl -', 'echo ', 'value="'])(
+    'keeps the line before a megabyte of %j',
+    (part) => expect(redactSecrets(`before\n${part.repeat(1_000_000 / part.length)}`, []).slice(0, 7)).toBe('before\n'),
+  );
+
+  it('has no secret after a word that is itself a known secret', () => {
+    expect(redactSecrets('login with password=canary', ['password'])).toBe('login with ***=***');
   });
 
   it('holds the files of a region and a node with the longest names', () => {
