@@ -26,7 +26,7 @@ export type MemberFacts = {
   readonly canArchive: boolean;
   /** The public ssh key with which this site logs in to the other site, in base64. */
   readonly loginKey: string | undefined;
-  /** The public keys that cfha has added to authorized_keys on this site, in base64. */
+  /** The lines that cfha has added to authorized_keys on this site. */
   readonly authorizedKeys: readonly string[];
 };
 

@@ -1,4 +1,6 @@
 // `site_login: create`: each site gets an ssh key, and accepts the other site's key from that site's address. A switchover needs this login.
+// The key has a forced command, so it gives no shell (sites/login/answer.ts).
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { findOtherSite, siteNames, type SiteName } from '../config/site-name.ts';
@@ -8,46 +10,62 @@ import { siteKeyPath } from './paths.ts';
 
 /** The comment by which cfha recognises its line in authorized_keys. */
 const keyComment = 'cfha-site-login';
+const ownLinePattern = `[[:space:]]${keyComment}[[:space:]]*$`;
 const findHomeCommand = 'getent passwd "$login" | cut -d : -f 6';
 
-/** Prints the site's public key, and the sites' keys in the authorized_keys file of the user `$login`. */
+/** Prints the site's public key, and cfha's lines in the authorized_keys file of the user `$login`. */
 export const loginFactsScript = `[ ! -e ${siteKeyPath} ] || echo "login $(cut -s -d ' ' -f 2 ${siteKeyPath}.pub 2>/dev/null)"
-as_user "$login" timeout 20 sed -n 's/.* ssh-ed25519 \\([^ ]*\\) ${keyComment}$/authorized \\1/p' "$(${findHomeCommand})/.ssh/authorized_keys" 2>/dev/null
+as_user "$login" timeout 20 sed -n '/${ownLinePattern}/s/^/authorized /p' "$(${findHomeCommand})/.ssh/authorized_keys" 2>/dev/null
 `;
 
+// OpenSSH refuses Ed25519 in FIPS mode. A key of that type from an earlier version stays in use.
 const createKeyProgram = `make_directory "\${1%/*}" root 0755
-[ -e "$1" ] || ssh-keygen -q -t ed25519 -N '' -f "$1" </dev/null
+[ -e "$1" ] || ssh-keygen -q -t ecdsa -b 384 -N '' -f "$1" </dev/null
 ssh-keygen -y -f "$1" >"$1.pub"`;
 
-// Runs as the user who logs in. The other lines of authorized_keys stay.
+// Runs as the user who logs in. The other lines of authorized_keys stay. cfha's line comes first, because sshd takes the first line
+// that fits. The word `restricted` makes the bootstrap of a version without the forced command replace the line.
 const authorizeProgram = `umask 077
 file=$1/.ssh/authorized_keys
 mkdir -p -- "$1/.ssh"
 : >>"$file"
 read -r type key _
-printf '%s %s\\n' "$type" "$key" | grep -Eqx 'ssh-ed25519 [A-Za-z0-9+/=]+' || { echo 'the other site has sent no valid key' >&2; exit 1; }
-{ awk '$NF != "${keyComment}"' "$file"; printf 'restrict,from="%s" ssh-ed25519 %s ${keyComment}\\n' "$2" "$key"; } >"$file.cfha-new"
+printf '%s %s\\n' "$type" "$key" | grep -Eqx '(ecdsa-sha2-nistp384|ssh-ed25519) [A-Za-z0-9+/=]+' || { echo 'the other site has sent no valid key' >&2; exit 1; }
+{ printf '%s %s %s restricted ${keyComment}\\n' "$2" "$type" "$key"; sed '/${ownLinePattern}/d' "$file"; } >"$file.cfha-new"
 sync -- "$file.cfha-new"
 mv -f -- "$file.cfha-new" "$(readlink -f -- "$file")"`;
 
 const asLoginUserProgram = `login=$1
 feed_user "$login" sh -euc "$3" authorize "$(${findHomeCommand})" "$2"`;
 
+/** Returns the options of authorized_keys that leave a key only `cfha sites answer`. sudo would drop the variable, so it is an argument. */
+function formatRestriction(user: string): string {
+  const program = user === 'root' ? executablePath : `sudo -n ${executablePath}`;
+  return `restrict,command="${program} sites answer --call=\\"$SSH_ORIGINAL_COMMAND\\""`;
+}
+
 export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
   if (keys.site_login !== 'create') return [];
-  const listLockedOut = (facts: PairFacts) =>
-    siteNames.filter((site) => {
-      const { loginKey = '' } = getMember(facts, keys[site].host);
-      return loginKey === '' || !getMember(facts, keys[findOtherSite(site)].host).authorizedKeys.includes(loginKey);
-    });
+  const restriction = formatRestriction(keys.ssh.user);
+  const listLacks = (facts: PairFacts, site: SiteName): string[] => {
+    const { host } = keys[site];
+    const { loginKey = '' } = getMember(facts, host);
+    const lines = getMember(facts, keys[findOtherSite(site)].host).authorizedKeys;
+    if (loginKey === '' || !lines.some((line) => line.includes(` ${loginKey} `)))
+      return [`${host}: the other site does not accept its ssh key`];
+    return lines.every((line) => line.startsWith(`${restriction},`))
+      ? []
+      : [`${host}: its ssh key is not restricted to the calls between the sites`];
+  };
   const listCommands = (site: SiteName): Command[] => {
     const { host, address } = keys[site];
+    const options = `${restriction},from="${address}"`;
     return [
       { on: host, summary: `create ${siteKeyPath}`, run: rootScriptArgv(createKeyProgram, ['keygen', siteKeyPath]) },
       {
         on: keys[findOtherSite(site)].host,
         summary: `let ${host} log in as ${keys.ssh.user}`,
-        run: rootScriptArgv(asLoginUserProgram, ['login', keys.ssh.user, address, authorizeProgram]),
+        run: rootScriptArgv(asLoginUserProgram, ['login', keys.ssh.user, options, authorizeProgram]),
         inputFrom: { on: host, run: ['cat', `${siteKeyPath}.pub`] },
       },
     ];
@@ -56,9 +74,8 @@ export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
     {
       id: 'pair/login',
       title: 'each site accepts the ssh key of the other site',
-      lacks: (facts) =>
-        listLockedOut(facts).map((site) => `${keys[site].host}: the other site does not accept its ssh key`),
-      commands: (facts) => listLockedOut(facts).flatMap(listCommands),
+      lacks: (facts) => siteNames.flatMap((site) => listLacks(facts, site)),
+      commands: (facts) => siteNames.filter((site) => listLacks(facts, site).length > 0).flatMap(listCommands),
     },
   ];
 }

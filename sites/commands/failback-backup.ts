@@ -8,7 +8,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths, hasVolumes } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
@@ -17,16 +17,16 @@ import { expectSuccess } from '../../lib/postgres/client/libpq/stderr.ts';
 import { createUnfinishedCopy, markCopyComplete } from '../../lib/postgres/data/replace-data.ts';
 import { readControlData, requireFreeBytes, buildDataReplacement } from './base-backup.ts';
 import { createUserDirectory } from './data-folders.ts';
-import { remoteCommand } from '../paths.ts';
+import { siteCallArgv, type BackupCall } from '../login/calls.ts';
 import type { Site } from '../config/site.ts';
 import { removeStandbyFiles } from './standby-files.ts';
 
 const daySeconds = 86_400;
 
 /** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to send. */
-async function runReceiveBackup(site: Site, words: readonly string[], inputHandle?: number): Promise<void> {
+async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: number): Promise<void> {
   const target = buildSshTarget(site.spec.first.address, site.spec.ssh);
-  const remote = remoteProgramArgv(target.user, [...remoteCommand, 'receive-backup', ...words]);
+  const remote = siteCallArgv(target.user, call);
   const argv = sshArgv(target, 'none', remote);
   expectSuccess(
     `ssh ${target.user}@${site.spec.first.host}`,
@@ -54,7 +54,7 @@ export async function requireBackupSpace(site: Site): Promise<number> {
     throw new OperationalError(
       `${bytes} bytes are needed in ${parent} for the backup, but only ${bavail * bsize} are free`,
     );
-  await runReceiveBackup(site, ['--bytes', String(bytes)]);
+  await runReceiveBackup(site, ['receive-backup', '--bytes', String(bytes)]);
   return bytes;
 }
 
@@ -78,7 +78,7 @@ export async function sendBackup(site: Site, systemId: string): Promise<void> {
       const sha256 = await hashOpenFile(handle);
       await runReceiveBackup(
         site,
-        ['--about', JSON.stringify({ systemId, bytes, sha256 } satisfies FailbackBackup)],
+        ['receive-backup', '--about', JSON.stringify({ systemId, bytes, sha256 } satisfies FailbackBackup)],
         handle,
       );
     } finally {

@@ -5,7 +5,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
-import { remoteProgramArgv, sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -19,7 +19,7 @@ import { findGateOpeningObstacle, findSwitchoverObstacle } from '../rules/role-c
 import type { Facts, Step } from '../rules/facts.ts';
 import { planEpochAcquisition } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
-import { remoteCommand } from '../paths.ts';
+import { siteCallArgv, type SiteCall } from '../login/calls.ts';
 import { promoteOwnNode, readRegionLastCheckpoint, withoutTakeover } from '../region/switchover.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
@@ -39,19 +39,19 @@ async function findOtherSshAddress(site: Site): Promise<string> {
 }
 
 /** Runs a `cfha sites` command on the other site, over ssh. */
-export async function runOnOtherSite(site: Site, command: readonly string[], seconds: number): Promise<Result> {
+export async function runOnOtherSite(site: Site, command: SiteCall, seconds: number): Promise<Result> {
   const { ssh } = site.spec;
-  const remote = remoteProgramArgv(ssh.user, [...remoteCommand, ...command]);
+  const remote = siteCallArgv(ssh.user, command);
   const target = buildSshTarget(await findOtherSshAddress(site), ssh);
   return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
 }
 
-function describeRemoteError(site: Site, command: readonly string[], { code, stderr, failure }: Result): string {
+function describeRemoteError(site: Site, command: SiteCall, { code, stderr, failure }: Result): string {
   return `${getOtherSiteSpec(site).host}: cfha sites ${command.join(' ')}: ${failure ?? (findLastLine(stderr) || `exit code ${code}`)}`;
 }
 
 /** Runs a `cfha sites` command on the other site, and returns its output. Throws `OperationalError` if the command fails. */
-export async function runOnOtherSiteOrThrow(site: Site, command: readonly string[], seconds = 600): Promise<string> {
+export async function runOnOtherSiteOrThrow(site: Site, command: SiteCall, seconds = 600): Promise<string> {
   const result = await runOnOtherSite(site, command, seconds);
   if (result.code !== 0) throw new OperationalError(describeRemoteError(site, command, result));
   return result.stdout;

@@ -4,6 +4,7 @@
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { PairHost } from '../../sites/config/site.ts';
+import { refusedCallText } from '../../sites/login/answer.ts';
 import { readPairHost } from '../../sites/site-command.ts';
 import { withBothSites } from '../../sites/status/site-access.ts';
 import { hasRegion } from '../../sites/config/site-hosts.ts';
@@ -74,6 +75,7 @@ async function runVerification(
   terminal: DrillTerminal,
 ): Promise<number> {
   if (options.static) return printReport(await checkPair(hosts, spec), { options, spec, terminal });
+  await requireFullLogins(hosts);
   const found = findDatabaseTargets(spec, options.passfile);
   if ('problem' in found) return printRefusal(terminal, found.problem);
   const { targets } = found;
@@ -98,6 +100,17 @@ async function runVerification(
     progress: (result) => terminal.err(formatDrillResult(result)),
   });
   return printReport(findings, { options, spec, terminal });
+}
+
+/** Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to the checks. */
+async function requireFullLogins({ names, run }: ReachableHosts): Promise<void> {
+  for (const host of names) {
+    const { stderr } = await run(host, { argv: ['true'], timeoutMs: 20_000 });
+    if (stderr.includes(refusedCallText))
+      throw new OperationalError(
+        `drills need root on ${host}, but ${refusedCallText}. Run cfha on a third host, or add --static`,
+      );
+  }
 }
 
 function printRefusal({ err }: Pick<Terminal, 'err'>, text: string): 2 {

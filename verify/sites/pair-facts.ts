@@ -6,8 +6,10 @@ import type { HostStates } from '../drills/drill.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
+import type { PairHost } from '../../sites/config/site.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import { queryClock } from '../static/facts-collection.ts';
+import { clockScript } from '../static/node-script.ts';
 import type { ObservedSite, PairFacts, SiteAnswer } from './observation.ts';
 import { createSiteScript } from './site-script.ts';
 
@@ -15,6 +17,11 @@ const bootIdFile = '/proc/sys/kernel/random/boot_id';
 
 // prettier-ignore
 const siteScriptKeys = ['cfha', 'server', 'system', 'watch', 'cron', 'boot', 'passfile', 'archived', 'readable', 'bytes'] as const;
+
+/** Returns the scripts that `readPairFacts` runs on a site. */
+export function listFactScripts({ spec, site }: PairHost): readonly string[] {
+  return site === undefined ? [] : [clockScript, createSiteScript(spec, site)];
+}
 
 async function readSiteFacts(hosts: ReachableHosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
   try {

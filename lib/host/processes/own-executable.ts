@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
-import { OperationalError } from './exec.ts';
+import { OperationalError, programPath } from './exec.ts';
 
 /**
  * Returns the path by which this program was called, or the executable's own path if the call used no absolute path. The file name in this
@@ -23,14 +23,23 @@ export function findOwnExecutable(): string | undefined {
   return existsSync(built) ? built : undefined;
 }
 
+const addOwnScript = (args: readonly string[]): readonly string[] =>
+  isSea() ? args : [...process.argv.slice(1, 2), ...args];
+
+/** Replaces this process by another command of this program, which gets only PATH, LC_ALL and `env`. execve(2). */
+export function continueAsOwnCommand(args: readonly string[], env: Readonly<Record<string, string>>): never {
+  const argv = [process.argv0, ...addOwnScript(args)];
+  process.execve?.(process.execPath, argv, { PATH: programPath, LC_ALL: 'C', ...env });
+  throw new Error('this platform has no execve');
+}
+
 /**
  * Runs another command of this program with the same output, and ends it when the signal is aborted. Throws if the command fails. The
  * child has this very version, even if an upgrade has replaced the file.
  */
 export async function runOwnCommand(args: readonly string[], signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
-  const script = isSea() ? [] : process.argv.slice(1, 2);
-  const child = spawn('/proc/self/exe', [...script, ...args], { argv0: process.argv0, stdio: 'inherit' });
+  const child = spawn('/proc/self/exe', addOwnScript(args), { argv0: process.argv0, stdio: 'inherit' });
   // systemd and a terminal signal the child too, and a second signal would cut its clean-up short.
   const end = (): void => void setTimeout(() => child.kill(), 3000).unref();
   signal.addEventListener('abort', end);

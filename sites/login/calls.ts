@@ -1,0 +1,57 @@
+// The calls that one site makes on the other over ssh. A key of `site_login: create` permits these calls and nothing else.
+import { formatCommandLine } from '../../lib/host/processes/shell.ts';
+import { remoteArgv, remoteProgramArgv } from '../../lib/host/processes/ssh.ts';
+import { parseBackupDescription } from '../commands/failback-folder.ts';
+import { stepNames } from '../migration/plan.ts';
+import { ownStatusVariable, remoteCommand } from '../paths.ts';
+
+const fixedCalls = [
+  ['status', '--json'],
+  ['hand-over'],
+  ['take-back'],
+  ['rejoin', '--yes'],
+  ['migrate-step', '--step', 'survey'],
+  ...stepNames.map((step) => ['migrate-step', '--step', step] as const),
+] as const;
+
+export type BackupCall = readonly ['receive-backup', '--bytes' | '--about', string];
+
+/** The arguments of `cfha sites`. */
+export type SiteCall = (typeof fixedCalls)[number] | BackupCall;
+
+/** Returns the command that ssh sends for a call. */
+export function siteCallArgv(user: string, call: SiteCall): readonly string[] {
+  return remoteProgramArgv(user, [...remoteCommand, ...call]);
+}
+
+/** All users other than root send the same command lines, with sudo. */
+const callers = ['root', 'other'] as const;
+
+/** What precedes a call's arguments: in `siteCallArgv`, in a query of the status, and in the calls of version 1.0.0. */
+const callPrefixes: readonly string[] = callers
+  .flatMap((user) => [
+    remoteProgramArgv(user, remoteCommand),
+    remoteArgv(user, { argv: remoteCommand, env: { [ownStatusVariable]: '1' } }),
+    remoteArgv(user, { argv: remoteCommand }),
+  ])
+  .map((argv) => `${formatCommandLine(argv)} `);
+
+/** Returns the call that a command line of ssh requests; undefined for any other line. The result has none of the line's unchecked text. */
+export function parseSiteCall(line: string): SiteCall | undefined {
+  const prefix = callPrefixes.find((one) => line.startsWith(one));
+  if (prefix === undefined) return undefined;
+  const words = line.slice(prefix.length);
+  return fixedCalls.find((call) => formatCommandLine(call) === words) ?? parseBackupCall(words);
+}
+
+function parseBackupCall(words: string): BackupCall | undefined {
+  const [, bytes, about = ''] = /^receive-backup (?:--bytes (\d{1,16})|--about '([^']{1,1000})')$/.exec(words) ?? [];
+  if (bytes !== undefined) return ['receive-backup', '--bytes', bytes];
+  const backup = parseBackupDescription(about);
+  return backup && ['receive-backup', '--about', JSON.stringify(backup)];
+}
+
+/** Whether a command line of ssh asks to run the script on its standard input. */
+export function isScriptCall(line: string): boolean {
+  return callers.some((user) => line === formatCommandLine(remoteArgv(user, { argv: ['sh', '-s'] })));
+}
