@@ -14,6 +14,7 @@ import { reportWhileRunning, splitIntoLines } from './progress.ts';
 import { printedStateNames, type SideEffects } from './goal-loop.ts';
 import { parseHostFacts } from '../look/facts-reader.ts';
 import type { Message } from '../messages/messages.ts';
+import { moveSecretsToInput } from './secret-parameters.ts';
 
 export type SideEffectOptions = {
   readonly context: RegionContext;
@@ -121,7 +122,7 @@ async function runCommand(
   const follow = onErrorOutput === undefined ? {} : { onErrorOutput };
   if (inputFrom === undefined)
     return hosts.run(on, {
-      argv,
+      ...moveSecretsToInput(argv),
       ...(input === undefined ? {} : { input }),
       ...(inputFile === undefined ? {} : { inputFile }),
       ...follow,

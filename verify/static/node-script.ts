@@ -10,6 +10,7 @@ import { listSupportedPackagings } from '../../lib/postgres/packagings.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { CibFacts } from './facts.ts';
+import { createLoginVariables, loginShellFunction } from './login-test.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
 import { listFenceDevices, readBindir, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
@@ -56,7 +57,7 @@ const findEnvironmentFilesScript = `for file in "\${1%/*}/environment" /etc/post
   grep -D skip -qs '^[[:space:]]*[^#[:space:]]' "$file" && echo "environment $file"
 done`;
 
-const nodeFactsScript = `
+const nodeFactsScript = `${loginShellFunction}
 postgres() { as_user "$user" "$@"; }
 own=$(crm_node --name 2>/dev/null)
 echo "before $(date +%s%N)"
@@ -99,7 +100,7 @@ done
 for name in $nodes; do
   [ "$name" = "$own" ] && continue
   if timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$name" "$port" 2>/dev/null; then echo "port $name yes"; else echo "port $name no connection to TCP port $port"; fi
-  said=$(postgres env PGREQUIREAUTH='!password,!md5' PGCONNECT_TIMEOUT=5 timeout 8 "$bindir/psql" -XAtqw -d "$conninfo host=$name dbname=replication replication=true" -c 'IDENTIFY_SYSTEM' 2>&1) &&
+  said=$(try_login "$name") &&
     echo "login $name yes" || echo "login $name $(printf '%s' "$said" | tr '\\n' ' ')"
 done
 if command -v openssl >/dev/null; then
@@ -130,9 +131,10 @@ fence() {
 }
 `;
 
-// The service user, not root, creates and removes the temporary directory and runs restore_command.
+// The service user, not root, creates and removes the temporary directory and runs restore_command. The command may have
+// a secret, so it is not an argument.
 const walRestoreTestScript = `
-said=$(as_user "$user" timeout 60 sh -c "$restoring" restoring "$restore" 2>&1 | tail -n 1)
+said=$(printf '%s' "$restore" | feed_user "$user" timeout 60 sh -c "$restoring" restoring 2>&1 | tail -n 1)
 case $said in
 "restored") echo "restored $wal yes" ;;
 *) echo "restored $wal restore_command did not restore $wal: $said" ;;
@@ -141,7 +143,7 @@ echo end
 `;
 
 const restoreIntoTempDirScript = `place=$(mktemp -d) && cd "$place" || exit 1
-sh -c "$1"
+(eval "$(cat)")
 if [ -s "$place/restored" ]; then said=restored; else said=; fi
 cd / && rm -rf -- "$place"
 [ -z "$said" ] || echo "$said"`;
@@ -164,7 +166,9 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     port: read('pgport'),
     socket: socketdir ?? '',
     nodes: cib.view.nodes.map(({ name }) => name).join(' '),
-    conninfo: `user=${quoteConninfoValue(read('repuser'))} port=${read('pgport')} ${read('primary_conninfo_opt')}`,
+    ...createLoginVariables(
+      `user=${quoteConninfoValue(read('repuser'))} port=${read('pgport')} ${read('primary_conninfo_opt')}`,
+    ),
     options: formatPgOptionsAssignment({ default_transaction_read_only: undefined }), // not overridden: the query reads this setting
     certificate: certificatePathQuery,
     environment: findEnvironmentFilesScript,

@@ -45,10 +45,10 @@ function buildRestoredWalCheckScript(baseline: RegionBaseline): string {
   const row = buildPsqlCommand(baseline, "select wal || ' ' || hash from cfha_verify.archived");
   // shellcheck disable=SC2034 -- the restore command uses wal
   const program = `wal=$1; place=$(mktemp -d)
-( ${command} ) >&2
+( ${command} ) >&2 </dev/null
 sha256sum "$place/restored"; rm -rf -- "$place"`;
   return `row=$( ${row} ); wal=\${row%% *}; hash=\${row#* }
-said=$( ${wrapAsServiceUser(baseline, `timeout 25 sh -c ${quoted(program)} restore "$wal"`)} 2>&1 )
+said=$( printf '%s' ${quoted(program)} | ( ${wrapAsServiceUser(baseline, 'timeout 25 sh -s "$wal"')} ) 2>&1 )
 [ "$(printf '%s\\n' "$said" | sed -n 's/^\\([0-9a-f]\\{64\\}\\) .*/\\1/p' | tail -n 1)" = "$hash" ] && echo 'restored unchanged' || printf '%s\\n' "$said"`;
 }
 
