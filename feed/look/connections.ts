@@ -1,6 +1,7 @@
 // Opens sessions to the global database and to the regions, with passwords from the password file that the feed file names.
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findUser, getOwnIdentity } from '../../lib/host/identity.ts';
+import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
@@ -49,16 +50,10 @@ async function buildConnectionTarget({
     ...{ host, port, database, user, timeoutMs, maxBytes, connectMs: connectTimeoutMs, keepsAlive: true },
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
-    ca: ca === undefined ? undefined : readCertificate(ca),
+    ca: ca === undefined ? undefined : requireCa(ca, readSmallFile(ca)),
     // Peer authentication needs the operating system user that has the same name as the role.
     as: local ?? getOwnIdentity(),
   };
-}
-
-function readCertificate(path: string): string {
-  const read = readSmallFile(path);
-  if ('problem' in read) throw new OperationalError(`the certificate ${path} ${read.problem}`);
-  return read.text;
 }
 
 /**

@@ -6,6 +6,7 @@ import { formatProblem, parseConfigText } from '../../lib/config-file/yaml-file.
 import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isAddress, formatUrlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
+import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatRegion } from '../watch/screen.ts';
@@ -32,9 +33,15 @@ export function readFleetFile(file: string): readonly RemoteRegion[] {
   if (Object.keys(regions).length === 0)
     throw new OperationalError(`${file}: regions is empty. Example: regions: { dc1: [db1, db2] }`);
   const read = (path: string | undefined) => path && readFile(resolveConfiguredPath(dirname(file), path));
-  const tls = files && { ca: read(files.ca), cert: read(files.cert), key: read(files.key ?? files.cert) };
+  const tls = files && {
+    ca: readCa(resolveConfiguredPath(dirname(file), files.ca)),
+    cert: read(files.cert),
+    key: read(files.key ?? files.cert),
+  };
   return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, tls));
 }
+
+const readCa = (path: string): string => requireCa(path, readSmallFile(path));
 
 function readFile(path: string): string {
   const read = readSmallFile(path);

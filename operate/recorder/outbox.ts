@@ -3,9 +3,11 @@
 // node.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
-import { deleteFile, readText } from '../../lib/host/files/disk.ts';
+import { deleteFile } from '../../lib/host/files/disk.ts';
+import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import { sendRequest } from '../../lib/host/network/http.ts';
+import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
+import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
 import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
@@ -70,12 +72,18 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
   };
 }
 
-async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exec): Promise<void> {
+function readReceiverTls(url: string, ca: string | undefined): ClientTls {
+  if (ca === undefined || !url.startsWith('https:')) return {};
+  return { ca: requireCa(`${ca} (monitoring.events.ca)`, readSmallFile(ca)) };
+}
+
+/** Throws `OperationalError` unless the receiver has accepted the event. */
+export async function sendEvent(json: string, { command, url, ca }: Receiver, exec: Exec): Promise<void> {
   if (url !== undefined) {
     const answer = await sendRequest(url, {
       json,
       timeoutMs: deliveryTimeoutSeconds * 1000,
-      tls: { ca: ca && readText(ca) },
+      tls: readReceiverTls(url, ca),
     });
     if ('problem' in answer)
       throw new OperationalError(

@@ -2,6 +2,7 @@
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { User } from '../../lib/host/identity.ts';
+import { hasCertificate } from '../../lib/host/network/named-ca.ts';
 import type { Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import type { PairSpec } from './schema.ts';
@@ -16,7 +17,7 @@ const maxCertificateBytes = 1024 * 1024;
 /** Reads the certificate file of a CA as the service user. Returns the text; undefined if the file contains no certificate. */
 export function readCaCertificate(file: string, user: User): string | undefined {
   const text = asServiceUser(user, () => readTextIfSmall(file, maxCertificateBytes));
-  return text?.includes('BEGIN CERTIFICATE') === true ? text : undefined;
+  return hasCertificate(text ?? '') ? text : undefined;
 }
 
 /**
@@ -29,6 +30,6 @@ export function selectHealthCheckTls(
   user: User,
 ): Pick<ConnectionTarget, 'ca' | 'prefersTls'> {
   if (ca === undefined) return {};
-  // An empty `ca` would make Node.js trust the public CAs. With the text 'no certificate', no CA is trusted.
-  return witnesses === undefined ? { prefersTls: true } : { ca: readCaCertificate(ca, user) ?? 'no certificate' };
+  // With an empty `ca` the check fails, and names that cause.
+  return witnesses === undefined ? { prefersTls: true } : { ca: readCaCertificate(ca, user) ?? '' };
 }

@@ -4,6 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { formatLimit, limits } from '../../limits.ts';
 import { cleanLine } from '../foreign-text.ts';
+import { requireCa } from './named-ca.ts';
 
 /**
  * The CA that signed the server's certificate, and the client's certificate and key, in PEM form. Without `ca`, the built-in CAs of Node.js
@@ -37,6 +38,7 @@ export function sendRequest(url: string, { timeoutMs, connectMs, json, tls }: Ht
   const signal = AbortSignal.timeout(timeoutMs);
   const post = json === undefined ? {} : { method: 'POST', headers: { 'content-type': 'application/json' } };
   return new Promise<HttpAnswer>((resolve, reject) => {
+    if (tls?.ca !== undefined) requireCa('of the server', { text: tls.ca });
     const request = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
       ...post,
       ...tls,

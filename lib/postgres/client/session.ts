@@ -4,6 +4,7 @@
 import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
+import { requireCa } from '../../host/network/named-ca.ts';
 import type { PasswordMethod } from './authentication.ts';
 import { describeSessionFailure, readSqlState, type SessionFailure } from './failure.ts';
 import { GuardedSocket } from './guarded-socket.ts';
@@ -130,6 +131,7 @@ async function connectWithTlsFallback(
 }
 
 function selectTls(target: ConnectionTarget): NonNullable<pg.ClientConfig['ssl']> {
+  if (target.ca !== undefined) requireCa(`of ${target.host}`, { text: target.ca });
   if (target.requiresTlsOfAnyHost === true)
     return target.ca === undefined
       ? { rejectUnauthorized: false }
