@@ -104,7 +104,7 @@ async function startArchivingUnit(context: ActionContext): Promise<string> {
   const script = join(getQueue(context), 'archive.sh');
   const text = `exec ${formatCommandLine(archiveArgv(archiveScripts.queue, getQueue(context), context))}\n`;
   asServiceUser(user, () => replaceFile(script, text, { ...user, mode: 0o600 }));
-  const byHand = `Run: runuser -u ${user.name} -- sh ${script}`;
+  const byHand = `Run: runuser --pty -u ${user.name} -- sh ${script}`;
   if (!hasSystemd()) return byHand;
   const [unit, timeoutMs] = [`cfpgsql-archive-${call.resource}`, Math.min(10_000, timeLeftMs(context) / 4)];
   if (isUnitActive(await exec({ argv: isUnitActiveArgv(unit), timeoutMs }))) return '';

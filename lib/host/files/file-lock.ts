@@ -72,6 +72,7 @@ function runFlock(handle: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const argv = ['--exclusive', '--nonblock', '--conflict-exit-code', String(lockConflictCode), '3'];
     const child = spawn('flock', argv, {
+      detached: true,
       stdio: ['ignore', 'ignore', 'ignore', handle],
       cwd: '/',
       env: { PATH: programPath },

@@ -93,6 +93,11 @@ function listPids(): readonly number[] {
     .map(Number);
 }
 
+/** Whether this process can open /dev/tty. True if that is unknown. */
+export function hasControllingTerminal(): boolean {
+  return splitProcessStat(readOrUndefined(() => readFileSync('/proc/self/stat', 'utf8')) ?? '')[4] !== '0';
+}
+
 /** Returns the pid of this process. */
 export function getOwnPid(): number {
   return process.pid;

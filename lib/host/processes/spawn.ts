@@ -1,6 +1,8 @@
 // Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as much as all other
 // work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
+import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
+import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
 import { programPath, type Command, type Exec, type Result } from './exec.ts';
 import { watchProgress } from './progress.ts';
@@ -16,23 +18,23 @@ const defaultMaxOutputChars = 64 * 1024 * 1024;
  * program.
  */
 export function createSpawnExec(env: () => Readonly<Record<string, string>> = () => ({})): Exec {
-  return (command) => runCommand(command, env());
+  return (command) => runCommand(command, env(), startWithoutTerminal);
 }
 
 /**
  * Runs a long-running program that must not outlive this process. The program and its children get SIGINT when `signal` is aborted, or when
  * this process dies. The same happens when they have neither read nor written for `stallHours`; the result is then `timed out`. timeout(1),
  * which has no time limit here, passes the signal to the whole process group. That matters for pg_basebackup: if only its main process got
- * the signal, its child would stream WAL for ever. setsid(1) detaches the program from the administrator's terminal, so that the program
- * cannot inject input there.
+ * the signal, its child would stream WAL for ever. The program has its own session, without the administrator's terminal.
  */
 export async function runTiedToProcess(command: Command, signal: AbortSignal, stallHours: number): Promise<Result> {
   refuseServerProgramAsRoot(command);
   signal.throwIfAborted();
-  const tie = ['setsid', 'setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', '0'] as const;
+  const tie = ['setpriv', '--pdeathsig=INT', 'timeout', '--signal=INT', '--kill-after=1h', '0'] as const;
   const stalled = new AbortController();
-  const result = await runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (child) => {
-    if (child.pid === undefined) return;
+  const result = await runCommand({ ...command, argv: [...tie, ...command.argv] }, {}, (start) => {
+    const child = start(true);
+    if (child.pid === undefined) return child;
     const interrupt = () => void child.kill('SIGINT');
     const endWatch = watchProgress(child.pid, stallHours * 3_600_000, () => stalled.abort());
     for (const one of [signal, stalled.signal]) one.addEventListener('abort', interrupt);
@@ -40,17 +42,18 @@ export async function runTiedToProcess(command: Command, signal: AbortSignal, st
       endWatch();
       signal.removeEventListener('abort', interrupt);
     });
+    return child;
   });
   return stalled.signal.aborted ? { ...result, code: undefined, failure: 'timed out' } : result;
 }
 
-function runCommand(
-  command: Command,
-  env: Readonly<Record<string, string>>,
-  started: (child: ChildProcess) => void = () => undefined,
-): Promise<Result> {
+/** Starts a program by `start`, and decides whether it gets its own session. */
+type Launcher = <Child extends ChildProcess>(start: (detached: boolean) => Child) => Child;
+
+function runCommand(command: Command, env: Readonly<Record<string, string>>, launch: Launcher): Promise<Result> {
   refuseServerProgramAsRoot(command);
-  const [program, ...args] = command.argv;
+  const isPiped = needsPipes(command.argv);
+  const [program, ...args] = isPiped ? throughPipesArgv(command.argv) : command.argv;
   const options = {
     env: { PATH: programPath, LC_ALL: 'C', ...env, ...command.env },
     cwd: command.cwd ?? '/',
@@ -58,10 +61,11 @@ function runCommand(
   };
   return new Promise<Result>((resolve, reject) => {
     // If the command has no input, no pipe is created for stdin, which saves one millisecond in a monitor action.
-    const child =
+    const child = launch((detached) =>
       command.input === undefined
-        ? spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
-        : spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'pipe'] });
+        ? spawn(program, args, { ...options, detached, stdio: ['ignore', 'pipe', 'pipe'] })
+        : spawn(program, args, { ...options, detached, stdio: ['pipe', 'pipe', 'pipe'] }),
+    );
     child.on('error', reject);
     if (child.pid === undefined) return; // the error follows, and the pipes may be missing
     const out = { stdout: '', stderr: '' };
@@ -85,14 +89,13 @@ function runCommand(
     // failed.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(encodeLosslessly(command.input ?? ''));
-    started(child);
     const end = (rest: Pick<Result, 'code' | 'failure'>) => {
       clearTimeout(timer);
       resolve({ stdout: out.stdout, stderr: cleanOutputEnd(out.stderr), ...rest });
     };
     // The code waits for 'exit' and not for 'close', because a server that pg_ctl has started keeps the pipes open.
     child.on('exit', (code: number | null) => {
-      callAfterOutputIsRead(() => {
+      void waitForOutput(child, isPiped).then(() => {
         child.stdout.destroy();
         child.stderr.destroy();
         end(
@@ -119,12 +122,20 @@ function describeFailedStart(error: unknown): Result {
 const isOutputTooLong = ({ stdout, stderr }: { stdout: string; stderr: string }, most: number): boolean =>
   Math.max(stdout.length, stderr.length) >= most;
 
+/** How long output may take through `throughPipesArgv`. Only a server that keeps the pipes open uses up this time. */
+const maxPipeDelayMs = 2000;
+
 /**
- * Calls `call` after the present content of the pipes has been read. If several programs exit together, Node reports all exits in one turn
- * of the event loop, but reads only the first program's pipes. Node reads the other pipes in the next turn, so `call` must wait for two
+ * Waits until the output of an ended program has been read. If several programs exit together, Node reports all exits in one turn
+ * of the event loop, but reads only the first program's pipes. Node reads the other pipes in the next turn, so this function waits for two
  * setImmediate callbacks.
  * https://nodejs.org/en/learn/asynchronous-work/event-loop-timers-and-nexttick
  */
-function callAfterOutputIsRead(call: () => void): void {
-  setImmediate(() => setImmediate(call));
+function waitForOutput(child: ChildProcess, isPiped: boolean): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = (): void => void setImmediate(() => setImmediate(resolve));
+    if (!isPiped) return finish();
+    child.on('close', finish);
+    setTimeout(finish, maxPipeDelayMs).unref();
+  });
 }

@@ -2,6 +2,7 @@
 // of its own threads waits for a disk.
 import { spawn } from 'node:child_process';
 import type { User } from '../identity.ts';
+import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { programPath } from '../processes/exec.ts';
 import { findProcess, readProcessState } from '../processes/processes.ts';
 
@@ -25,12 +26,15 @@ export function isAnyDirectoryHanging(
   const check =
     unfinished.get(key) ??
     new Promise<boolean>((resolve) => {
-      const child = spawn(program, [...options, '--', ...paths], {
-        stdio: 'ignore',
-        cwd: '/',
-        env: { PATH: programPath },
-        ...(process.geteuid?.() === 0 && { uid, gid }),
-      });
+      const child = startWithoutTerminal((detached) =>
+        spawn(program, [...options, '--', ...paths], {
+          detached,
+          stdio: 'ignore',
+          cwd: '/',
+          env: { PATH: programPath },
+          ...(process.geteuid?.() === 0 && { uid, gid }),
+        }),
+      );
       const timer = setInterval(() => {
         if (!isBlocked(child.pid)) return;
         clearInterval(timer);

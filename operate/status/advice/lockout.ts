@@ -61,6 +61,6 @@ function describeLogin(view: View, { name }: NodeView): Login {
     node: name,
     role: quoteIdentifier(user === '' ? pgdba : user),
     database: quoteIdentifier(/^template[01]$/.test(pgdb) ? 'postgres' : pgdb),
-    reload: `runuser -u ${pgdba} -- ${pgctl} reload -D ${pgdata}`,
+    reload: `runuser --pty -u ${pgdba} -- ${pgctl} reload -D ${pgdata}`,
   };
 }

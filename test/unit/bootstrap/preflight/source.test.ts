@@ -47,7 +47,8 @@ describe('the collations of a physical copy', () => {
   }); // prettier-ignore
 
   it('get a command with quoted names, or one for the whole database if not all indexes are named', () => {
-    const start = "runuser -u postgres -- env 'PGDATABASE=$(id)' /usr/lib/postgresql/15/bin/reindexdb --port=5432";
+    const start =
+      "runuser --pty -u postgres -- env 'PGDATABASE=$(id)' /usr/lib/postgresql/15/bin/reindexdb --port=5432";
     expect(find(aDatabase({ datname: '$(id)' }))).toMatchObject([{ command: `${start} '--index=public."a b"'` }]);
     expect(find(aDatabase({ datname: '$(id)' }, { total: 31 }))).toMatchObject([
       { command: start, indexes: 'public."a b" and 30 more' },

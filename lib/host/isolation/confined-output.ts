@@ -1,0 +1,19 @@
+// Lets cfha read the output of programs that SELinux confines. Node.js gives a child sockets as its output. The policy lets a daemon use
+// the pipes of Pacemaker's agents, but not their sockets, so the kernel replaces those by /dev/null (selinux-policy, init.te).
+import { existsSync } from 'node:fs';
+import type { Argv } from '../processes/exec.ts';
+
+/** The programs that enter the domain postgresql_t. A monitor runs none of them. */
+const confinedProgram = /^\/.*\/(?:pg_ctl|postgres|postmaster|initdb)$/;
+
+export function needsPipes(argv: Argv): boolean {
+  return argv.some((word) => confinedProgram.test(word)) && existsSync('/sys/fs/selinux/enforce');
+}
+
+// shellcheck disable=SC3001 -- bash runs it
+const throughPipesScript = 'exec 2> >(exec cat >&2); exec > >(exec cat); exec "$@"';
+
+/** Returns a command line whose program writes to pipes. The program keeps its pid and its exit code; its output may arrive after its end. */
+export function throughPipesArgv(argv: Argv): Argv {
+  return ['bash', '--norc', '-c', throughPipesScript, 'cfha-pipes', ...argv];
+}
