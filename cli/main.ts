@@ -7,7 +7,7 @@ import { findJobByScriptName } from '../sites/paths.ts';
 import { declareCommandLine } from './command-line.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
-import { formatUsageError } from './usage-error.ts';
+import { UsageError, formatUsageError } from './usage-error.ts';
 
 /** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
 export async function main(): Promise<number> {
@@ -15,18 +15,20 @@ export async function main(): Promise<number> {
   const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
   const context = { terminal: openTerminal, exitWith, output: standardOutput, environment: process.env };
-  await declareCommandLine(yargs(args).version(formatVersionLine(process.version)), context)
-    .fail((message: string | null, error: Error | undefined) => {
-      if (message === null) throw error ?? new Error('no reason given');
-      process.stderr.write(cleanLines(formatUsageError(message, args)));
-      process.exit(2);
-    })
-    .parseAsync()
-    .catch((error: unknown) => {
-      process.stderr.write(cleanLines(`cfha: ${formatUnhandledError(error)}`));
-      exitWith(1);
-    });
-  return end;
+  try {
+    await declareCommandLine(yargs(args).version(formatVersionLine(process.version)), args, context)
+      .fail((message: string | null, error: Error | undefined) => {
+        throw message === null ? (error ?? new Error('no reason given')) : new UsageError(message);
+      })
+      .parseAsync();
+    return end;
+  } catch (error) {
+    const isUsageError = error instanceof UsageError;
+    process.stderr.write(
+      cleanLines(isUsageError ? formatUsageError(error.message, args) : `cfha: ${formatUnhandledError(error)}`),
+    );
+    return isUsageError ? 2 : 1;
+  }
 }
 
 /**

@@ -1,5 +1,8 @@
 // The message for an invalid command line.
 
+/** The command line is invalid, so no command has run. */
+export class UsageError extends Error {}
+
 /** Commands that have subcommands, such as `cfha wal`. */
 const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
 

@@ -12,12 +12,14 @@ export function addCheckCommand(program: Argv, { output, exitWith }: CommandCont
         .positional('name', { type: 'string', describe: 'Check to run (a Nagios service); --list prints the names' })
         .option('warning', {
           alias: 'w',
+          defaultDescription: 'that of the check',
           type: 'string',
           requiresArg: true,
           describe: 'Warn outside this Nagios range: 16MB, 80%, 30:',
         })
         .option('critical', {
           alias: 'c',
+          defaultDescription: 'that of the check',
           type: 'string',
           requiresArg: true,
           describe: 'Report critical outside this Nagios range',

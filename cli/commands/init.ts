@@ -1,8 +1,9 @@
 // cfha init
-import type { Argv } from 'yargs';
-import { questions, type Answers } from '../../bootstrap/region-file/init/questions.ts';
+import type { Argv, Options } from 'yargs';
+import { questions, type Answers, type Question } from '../../bootstrap/region-file/init/questions.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
+import { commaListOption } from '../option-values.ts';
 
 export function addInitCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
   return program.command(
@@ -10,11 +11,7 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
     'Write a commented region file from flags, from questions, or from a running cluster',
     (command) =>
       Object.values(questions)
-        .reduce<Argv>(
-          (all, { flag, asks, example }) =>
-            all.option(flag, { type: 'string', requiresArg: true, describe: `${asks}, such as "${example}"` }),
-          command,
-        )
+        .reduce<Argv>((all, question) => all.option(question.flag, declareAnswerOption(question)), command)
         .option('ssh-user', {
           type: 'string',
           requiresArg: true,
@@ -58,4 +55,12 @@ export function addInitCommand(program: Argv, { terminal, exitWith }: CommandCon
       exitWith(await initCommand(wanted, terminal()));
     },
   );
+}
+
+function declareAnswerOption({ asks, example, usual, isList = false }: Question): Options {
+  return {
+    ...(isList ? commaListOption : { type: 'string', requiresArg: true }),
+    defaultDescription: usual,
+    describe: `${asks}, such as "${example}"`,
+  };
 }

@@ -2,6 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
+import { commaListOption } from '../option-values.ts';
 
 /**
  * Adds `cfha serve`. The command does not call `terminal()`, whose signal handlers would end the service with exit code 130 instead of 0.
@@ -64,8 +65,7 @@ function addEndpointOptions<T>(command: Argv<T>) {
     })
     .option('port', { type: 'number', default: 8008, describe: 'Port to listen on' })
     .option('allow', {
-      type: 'string',
-      requiresArg: true,
+      ...commaListOption,
       default: '',
       defaultDescription: 'all',
       describe: 'Networks whose requests are answered, besides this host: 10.0.0.0/24,fd00::5',

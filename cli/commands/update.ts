@@ -13,6 +13,7 @@ export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandC
         .option('command', {
           type: 'string',
           requiresArg: true,
+          defaultDescription: 'none',
           describe: 'Shell command that root runs on each node while that node is out of the cluster',
         })
         .option('reboot', { type: 'boolean', describe: 'Reboot each node after the command' })

@@ -8,26 +8,30 @@ export type Question = {
   readonly example: string;
   /** The answer that is used if nothing is typed. */
   readonly usual?: string;
+  /** Whether the answer has several values, so that the flag may be repeated. */
+  readonly isList?: boolean;
 };
 
 export const questions = {
   region: { flag: 'region', asks: 'Name of the region', example: 'dc1', usual: 'dc1' },
-  nodes: { flag: 'nodes', asks: 'Nodes, as host name=address', example: 'db1=10.77.0.11 db2=10.77.0.12' },
+  nodes: { flag: 'nodes', isList: true, asks: 'Nodes, as host name=address', example: 'db1=10.77.0.11 db2=10.77.0.12' },
   vip: { flag: 'vip', asks: 'Virtual IP and network prefix', example: '10.77.0.100/24' },
   agent: { flag: 'fence-agent', asks: 'Fence agent', example: 'fence_vmware_soap', usual: 'fence_vmware_soap' },
   options: {
     flag: 'fence-options',
+    isList: true,
     asks: 'Options of the fence agent, without password',
     example: 'ip=10.77.0.1 username=cfha ssl=1',
   },
   machines: {
     flag: 'machines',
+    isList: true,
     asks: 'Names of the nodes’ machines in the fence device',
     example: 'db1=vm-17 db2=vm-18',
   },
   database: { flag: 'database', asks: 'Name of the database', example: 'vmdb_production', usual: 'vmdb_production' },
   owner: { flag: 'owner', asks: 'Owner of the database', example: 'cloudforms', usual: 'cloudforms' },
-  clients: { flag: 'clients', asks: 'Client networks', example: '10.77.0.0/24' },
+  clients: { flag: 'clients', isList: true, asks: 'Client networks', example: '10.77.0.0/24' },
 } as const satisfies Record<string, Question>;
 
 export type Answers = Readonly<Record<keyof typeof questions, string>>;

@@ -1,10 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import yargs, { type Argv } from 'yargs';
-import type { CommandContext } from '../../../cli/context.ts';
-import { declareCommandLine } from '../../../cli/command-line.ts';
 import { root } from '../../harness/checkout.ts';
+import { parseWithoutHandlers } from '../cli/dry-parser.ts';
 
 const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)].filter((name) =>
   name.endsWith('.md'),
@@ -13,18 +11,12 @@ const pages = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `do
 /** Many pages have the same calls, and each call needs a new parser. */
 const objectionsByCall = new Map<string, readonly string[]>();
 
-/** Returns the objections of cfha's parser to the arguments. The commands are declared without their handlers, so none runs. */
+/** Returns the objections of cfha's parser to the arguments. */
 function listObjections(args: readonly string[]): readonly string[] {
   const call = JSON.stringify(args);
   const known = objectionsByCall.get(call);
   if (known !== undefined) return known;
-  const objections: string[] = [];
-  const parser = yargs().locale('en').exitProcess(false);
-  const declare = parser.command.bind(parser);
-  parser.command = ((words: string, summary: string, build: () => Argv) => declare(words, summary, build)) as never;
-  void declareCommandLine(parser, {} as CommandContext)
-    .fail((message) => objections.push(message))
-    .parse(args, {}, () => undefined);
+  const { objections } = parseWithoutHandlers(args);
   objectionsByCall.set(call, objections);
   return objections;
 }
@@ -40,9 +32,9 @@ function listCalls(code: string): readonly (readonly string[])[] {
 
 const fencedBlock = /^ *```\w*\n([^]*?)^ *```/gm;
 
-/** A sentence may name a command without the arguments that a call needs. */
+/** A sentence may name a command without the arguments that a call needs, or with a placeholder in capitals. */
 const omission =
-  /^(Not enough (non-option )?arguments|Missing required argument|a command is missing|the destination|add --to)/;
+  /^(Not enough non-option arguments|\S+ needs a value|\S+ given "[A-Z]+"|Missing required argument|a command is missing|the destination|add --to)/;
 
 /** Returns the calls in a page that the parser refuses, each with the reason. */
 function findRefusedCalls(text: string): readonly string[] {
