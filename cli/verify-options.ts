@@ -1,5 +1,6 @@
 // Options of `cfha verify`, for a region and for a pair of sites.
 import type { Argv } from 'yargs';
+import { commaListOption, declareDuration } from './option-values.ts';
 
 export function addStaticAndReportOptions<T>(command: Argv<T>) {
   return command
@@ -18,16 +19,15 @@ export function addDrillOptions<T>(command: Argv<T>) {
       describe: 'List the drills: the failure that each causes, and how long clients wait',
     })
     .option('only', {
-      type: 'string',
-      requiresArg: true,
+      ...commaListOption,
       default: '',
+      defaultDescription: 'all',
       describe: 'Run only these drills: names, separated by commas',
     })
     .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation before the drills' })
     .option('undo', { type: 'boolean', default: false, describe: 'Undo the changes of an interrupted run' })
     .option('max-gap', {
-      type: 'string',
-      requiresArg: true,
+      ...declareDuration('max-gap', 'seconds'),
       describe: 'Fail a drill if clients wait longer than this, such as 30s',
     })
     .option('loss', {
@@ -35,10 +35,4 @@ export function addDrillOptions<T>(command: Argv<T>) {
       default: true,
       describe: '--no-loss: fail a drill that loses an acknowledged write, even in asynchronous mode',
     });
-}
-
-/** Returns the seconds of a text such as 30s or 2min; NaN if the text is not a duration. */
-export function parseSeconds(text: string): number {
-  const [, number, unit] = /^(\d+(?:\.\d+)?)(s|min)?$/.exec(text) ?? [];
-  return Number(number ?? NaN) * (unit === 'min' ? 60 : 1);
 }

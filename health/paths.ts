@@ -1,5 +1,7 @@
 // Parses the URL of a request to the health endpoint. The endpoint has Patroni's paths, with the same meaning, and a few of its own.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
+import { parseDuration } from '../lib/units/duration.ts';
+import { parseSize } from '../lib/units/size.ts';
 
 export type MaximumLag = { readonly unit: 'bytes' | 'seconds'; readonly atMost: number };
 
@@ -120,27 +122,25 @@ const fixedValueParameters: Readonly<Record<string, StandbyCondition>> = {
   'mode=apply': {},
 };
 
+const invalidParameterText = `invalid parameter: use lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(fixedValueParameters).join(', ')}`;
+
 function parseParameter(name: string, value: string): StandbyCondition | string {
   if (name.startsWith('tag_')) return { tag: name.slice('tag_'.length) };
-  const lag = name === 'lag' ? parseLag(value) : undefined;
-  if (lag !== undefined) return { lag };
+  if (name === 'lag') return parseLag(value);
   const word = `${name}=${value}`;
   const known = Object.hasOwn(fixedValueParameters, word) ? fixedValueParameters[word] : undefined;
-  return (
-    known ??
-    `invalid parameter: use lag=BYTES (16MB, 65536), lag=SECONDSs (10s), ${Object.keys(fixedValueParameters).join(', ')}`
-  );
+  return known ?? invalidParameterText;
 }
 
 export function buildBadRequestAnswer(status: number, says: string): HealthAnswer {
   return { status, body: { ok: false, reason: 'BAD_REQUEST', says } };
 }
 
-const bytesByUnit: Readonly<Record<string, number>> = { B: 1, kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3, TB: 1024 ** 4 };
-
-function parseLag(text: string): MaximumLag | undefined {
-  const [, digits = '', unit = 'B'] = /^(\d{1,12})(s|B|kB|MB|GB|TB)?$/.exec(text) ?? [];
-  if (digits === '') return undefined;
-  if (unit === 's') return { unit: 'seconds', atMost: Number(digits) };
-  return { unit: 'bytes', atMost: Number(digits) * (bytesByUnit[unit] ?? 1) };
+/** Returns the lag, or an error message. */
+function parseLag(text: string): { readonly lag: MaximumLag } | string {
+  const [bytes, ms] = [parseSize(text, 1), parseDuration(text)];
+  if (ms === undefined) return bytes === undefined ? invalidParameterText : { lag: { unit: 'bytes', atMost: bytes } };
+  return bytes === undefined
+    ? { lag: { unit: 'seconds', atMost: ms / 1000 } }
+    : 'the unit m of lag is ambiguous: use MB or min';
 }

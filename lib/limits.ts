@@ -23,6 +23,15 @@ export const limits = {
   fileProblems: { of: 'the report on a YAML file', max: 100, unit: 'problems', beyond: 'the others are not shown' },
   password: { of: 'a password', max: 500, unit: 'characters' },
 
+  // The command line
+  pause: { of: 'the length of a pause', max: 7, unit: 'days' },
+  pauseReason: { of: 'the reason of a pause', max: 200, unit: 'characters' },
+  scheduleAhead: { of: 'the time until a scheduled switchover', max: 30, unit: 'days' },
+  restorePointName: { of: 'the name of a restore point', max: 63, unit: 'bytes' },
+  reportArchive: { of: 'an archive of `cfha report`', max: 256 * megabyte, unit: 'bytes' },
+  reportOutput: { of: 'the saved output of commands in that archive', max: 16 * megabyte, unit: 'bytes' },
+  reportUnpacking: { of: 'the time to unpack that archive', max: 60, unit: 'seconds' },
+
   // Answers of other hosts and programs
   httpAnswer: { of: 'an answer of a health endpoint or a webhook', max: megabyte, unit: 'bytes' },
 } as const satisfies Readonly<Record<string, Limit>>;

@@ -1,45 +1,42 @@
-// Parses the duration and the reason of `cfha pause`, and the time of `cfha switchover --at`.
-import { formatLocalTime } from './status/pause-text.ts';
+// Checks the duration and the reason of `cfha pause`, and the times of `cfha switchover --at` and `cfha history --since`.
+import { describeCharacter } from '../lib/host/files/saved-text.ts';
+import { formatLimit, limits } from '../lib/limits.ts';
+import { parseDuration, unitMs } from '../lib/units/duration.ts';
+import { parseTime, type ParsedTime } from '../lib/units/time.ts';
 
-const unitMs: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-const minPauseMs = 10_000;
-const maxPauseMs = 7 * 86_400_000;
+const minPauseSeconds = 10;
 
-/** Returns a duration in milliseconds; undefined if the text is not a duration from 10 s to 7 d. */
+export const expectedPauseText = `a duration with its unit, from ${minPauseSeconds} seconds to ${formatLimit(limits.pause)}, such as 90s, 30min, 2h or 1d`;
+
+/** Returns the length of a pause in milliseconds; undefined unless the text is what `expectedPauseText` says. */
 export function parsePauseDuration(text: string): number | undefined {
-  const [, count, unit = ''] = /^(\d{1,6})(s|m|h|d)$/.exec(text) ?? [];
-  const ms = Number(count) * (unitMs[unit] ?? NaN);
-  return ms >= minPauseMs && ms <= maxPauseMs ? ms : undefined;
+  const ms = parseDuration(text) ?? 0;
+  return ms >= minPauseSeconds * unitMs.seconds && ms <= limits.pause.max * unitMs.days ? Math.round(ms) : undefined;
 }
 
-const maxReasonChars = 200;
-
-/** True for one line of printable text with at most 200 characters. */
-export function isValidReason(text: string): boolean {
-  return text.trim() !== '' && text.length <= maxReasonChars && !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text);
+/** Returns why a text cannot be the reason of a pause; undefined for one short line of visible characters. */
+export function findReasonProblem(text: string): string | undefined {
+  const characters = Array.from(text);
+  if (characters.length > limits.pauseReason.max)
+    return `has ${characters.length} characters, and the limit is ${formatLimit(limits.pauseReason)}`;
+  if (/[\n\r]/.test(text)) return 'has a line break, and must be one line';
+  const index = characters.findIndex((character) => /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(character));
+  const hidden = characters[index];
+  return hidden === undefined ? undefined : `has ${describeCharacter(hidden)} at position ${index + 1}: remove it`;
 }
 
-const dayMs = 86_400_000;
-const maxScheduleAheadMs = 30 * dayMs;
-const startTimePattern = /^(?:(\d{4}-\d\d-\d\d)[ T])?((?:[01]\d|2[0-3]):[0-5]\d(?::[0-5]\d)?)( UTC|Z)?$/;
-
-/**
- * Parses `02:00` (its next occurrence), `2026-12-19 02:00` or `2026-12-19 02:00:30 UTC`. Without UTC, the time zone is this host's. Returns
- * milliseconds since 1970; undefined if the text is not a time within the next 30 days.
- */
-export function parseStartTime(text: string, now: number): number | undefined {
-  const [, date, time = '', utc] = startTimePattern.exec(text) ?? [];
-  const dayAt = (at: number) => (utc === undefined ? formatLocalTime(at) : new Date(at).toISOString()).slice(0, 10);
-  // Without a date, today and tomorrow are tried. The steps are half a day, because a step of 24 hours could skip or repeat a date when
-  // daylight saving time changes.
-  const days =
-    date === undefined ? [0, 0.5, 1, 1.5].map((later) => dayAt(now + later * dayMs)) : [date].filter(isCalendarDate);
-  const times = days.map((day) => Date.parse(`${day}T${time}${utc === undefined ? '' : 'Z'}`));
-  return times.find((at) => at > now && at <= now + maxScheduleAheadMs);
+/** Returns the time of a scheduled switchover. It is rounded up to a whole second, because the CIB and the timer store no less. */
+export function parseStartTime(text: string, nowMs: number): ParsedTime {
+  const time = parseTime(text, { nowMs, toward: 'future' });
+  if ('problem' in time) return time;
+  if (time.atMs <= nowMs) return { problem: 'that time is not in the future. To switch over now, leave out --at' };
+  if (time.atMs > nowMs + limits.scheduleAhead.max * unitMs.days)
+    return { problem: `expected a time within the next ${formatLimit(limits.scheduleAhead)}` };
+  return { atMs: Math.ceil(time.atMs / unitMs.seconds) * unitMs.seconds, micros: 0 };
 }
 
-/** False for a date that does not exist, such as 30 February. */
-function isCalendarDate(day: string): boolean {
-  const at = Date.parse(`${day}T00:00Z`);
-  return !Number.isNaN(at) && new Date(at).toISOString().startsWith(day);
+/** Returns the start of a period that lasts until now. */
+export function parseSince(text: string, nowMs: number): ParsedTime {
+  const time = parseTime(text, { nowMs, toward: 'past' });
+  return 'atMs' in time && time.atMs > nowMs ? { problem: 'that time is in the future' } : time;
 }

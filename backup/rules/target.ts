@@ -1,6 +1,8 @@
 // Parses the recovery target of a restore, and selects the backup from which the restore starts.
+import { formatLimit, limits } from '../../lib/limits.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
 import type { TimelineHistory } from '../../lib/postgres/wal/timeline-history.ts';
+import { parseTime } from '../../lib/units/time.ts';
 import type { Backup } from '../../wal/archive-contents/backups.ts';
 
 export type RestoreTarget =
@@ -17,26 +19,33 @@ export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
 export const targetFormsText =
   'latest, a time such as "2026-12-19 14:30:05+01", an LSN such as 3/A1000060, or the name of a restore point';
 
-const timePattern = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(?::\d\d(?:\.\d{1,6})?)?) ?(Z|UTC|[+-]\d\d(?::\d\d)?)?$/;
+type ParsedTarget = RestoreTarget | { readonly problem: string };
 
-/**
- * Parses a recovery target; returns undefined unless the text has one of the forms that `targetFormsText` lists. A time without a time zone
- * is read in the time zone of this host.
- */
-export function parseTarget(text: string): RestoreTarget | undefined {
+const namePrefix = 'name:';
+const plainName = /^[A-Za-z_][\w.-]*$/;
+/** Words that may mean a time as well as a restore point. */
+const ambiguousName = /^(latest|now|today|yesterday|tomorrow)$/i;
+
+/** Returns the recovery target that a text names, or why it names none. After `name:`, any text is the name of a restore point. */
+export function parseTarget(text: string, nowMs: number): ParsedTarget {
   const at = parseLsn(text);
   if (at !== undefined) return { kind: 'lsn', at };
   if (text === 'latest') return { kind: 'latest' };
-  return /^[A-Za-z_][\w.-]{0,62}$/.test(text) ? { kind: 'name', name: text } : parseTime(text);
+  if (text.startsWith(namePrefix)) return parseName(text.slice(namePrefix.length));
+  const nameHint = `For a restore point, write "${namePrefix}${text}"`;
+  if (ambiguousName.test(text))
+    return {
+      problem: `that word is ambiguous. Write latest for all WAL, or a time such as "yesterday 14:30". ${nameHint}`,
+    };
+  if (plainName.test(text)) return parseName(text);
+  const time = parseTime(text, { nowMs, toward: 'past' });
+  return 'problem' in time ? { problem: `${time.problem}. ${nameHint}` } : { kind: 'time', ...time };
 }
 
-function parseTime(text: string): RestoreTarget | undefined {
-  const [, day = '', time = '', zone = ''] = timePattern.exec(text) ?? [];
-  const atMs = Date.parse(`${day}T${time}${zone.replace('UTC', 'Z').replace(/^[+-]\d\d$/, '$&:00')}`);
-  // The day is checked separately, because JavaScript accepts 30 February and reads it as a day in March.
-  if (Number.isNaN(atMs) || !new Date(day).toISOString().startsWith(day)) return undefined;
-  const micros = Number(time.slice('00:00:00.000'.length).padEnd(3, '0'));
-  return { kind: 'time', atMs, ...(micros === 0 ? {} : { micros }) };
+function parseName(name: string): ParsedTarget {
+  return /^\P{Cc}+$/u.test(name) && Buffer.byteLength(name) <= limits.restorePointName.max
+    ? { kind: 'name', name }
+    : { problem: `the name of a restore point is one line of 1 to ${formatLimit(limits.restorePointName)}` };
 }
 
 /** Returns a time in UTC, in a form that PostgreSQL and `parseTarget` read. */
@@ -63,7 +72,10 @@ export function buildTargetSetting(target: RestoreTarget): Readonly<Record<strin
 }
 
 /** Returns a target as text. A time is written in UTC, so that the text has the same meaning on every host. */
-export const formatTarget = (target: RestoreTarget): string => Object.values(buildTargetSetting(target))[0] ?? 'latest';
+export function formatTarget(target: RestoreTarget): string {
+  const text = Object.values(buildTargetSetting(target))[0] ?? 'latest';
+  return target.kind === 'name' && (ambiguousName.test(text) || !plainName.test(text)) ? namePrefix + text : text;
+}
 
 /**
  * Returns true if a recovery from the backup can reach this timeline. Returns false if the backup contains WAL that a failover or a

@@ -1,10 +1,16 @@
 // cfha history
 import type { Argv } from 'yargs';
+import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { Output } from '../../lib/host/terminal.ts';
+import { unitMs } from '../../lib/units/duration.ts';
+import { parseSince } from '../../operate/time-input.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
+import { refuseValue } from '../option-values.ts';
 import { openRegionNodes } from '../region-nodes.ts';
 import { printFromReportArchive } from '../report-file.ts';
+
+const defaultDays = 30;
 
 export function addHistoryCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -20,7 +26,8 @@ export function addHistoryCommand(program: Argv, { output, exitWith }: CommandCo
         .option('since', {
           type: 'string',
           requiresArg: true,
-          default: '30d',
+          defaultDescription: `${defaultDays}d; all events of a report`,
+          coerce: parseSinceOption,
           describe: 'Start of the period: 90min, 24h, 7d, 2w, or a date such as 2026-12-24 or "2026-12-24 13:00"',
         })
         .option('resource', resourceOption)
@@ -33,24 +40,21 @@ export function addHistoryCommand(program: Argv, { output, exitWith }: CommandCo
   );
 }
 
+function parseSinceOption(text: string): number {
+  const time = parseSince(text, timeOfDayMs());
+  return 'problem' in time ? refuseValue('since', text, time.problem) : time.atMs;
+}
+
 type HistoryArguments = {
   readonly file: string | undefined;
-  readonly since: string;
+  readonly since: number | undefined;
   readonly resource: string | undefined;
   readonly last: boolean;
   readonly json: boolean;
 };
 
 async function showHistory({ file, since, ...options }: HistoryArguments, output: Output): Promise<number> {
-  const { parseSince } = await import('../../operate/history/since.ts');
-  const { timeOfDayMs } = await import('../../lib/host/clock.ts');
-  const sinceMs = parseSince(since, timeOfDayMs());
-  if (sinceMs === undefined) {
-    output.err(
-      `cfha: --since ${since} is not a time in the past. Examples: 90min, 24h, 7d, 2026-12-24, "2026-12-24 13:00"\n`,
-    );
-    return 2;
-  }
+  const sinceMs = since ?? timeOfDayMs() - defaultDays * unitMs.days;
   const nodes = await openRegionNodes(file, output);
   if (nodes === undefined) return 2;
   const { historyCommand } = await import('../../operate/history/command.ts');

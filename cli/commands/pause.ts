@@ -25,14 +25,13 @@ export function addPauseCommand(program: Argv, { terminal, environment, exitWith
         .example('$0 pause --for 30m --why "new switch"', 'show the plan, and ask for confirmation')
         .example('$0 resume', 'end the pause before the scheduled time'),
     async ({ for: length, why, ...options }) => {
-      const { isValidReason, parsePauseDuration } = await import('../../operate/time-input.ts');
+      const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
       const { formatCaller } = await import('../../lib/host/identity.ts');
       const ms = parsePauseDuration(length);
+      const reasonProblem = findReasonProblem(why);
       const problems = [
-        ...(ms === undefined
-          ? [`--for: given "${length}"; expected a duration from 10s to 7d, such as 90s, 30m, 2h, 1d`]
-          : []),
-        ...(isValidReason(why) ? [] : ['--why: expected one line of at most 200 characters']),
+        ...(ms === undefined ? [`--for: given "${length}"; expected ${expectedPauseText}`] : []),
+        ...(reasonProblem === undefined ? [] : [`--why ${reasonProblem}`]),
       ];
       if (ms === undefined || problems.length > 0) {
         terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);

@@ -3,7 +3,7 @@ import type { Argv } from 'yargs';
 import type { DrillTerminal } from '../../verify/drills/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes, resourceOption } from '../help.ts';
-import { addDrillOptions, parseSeconds, addStaticAndReportOptions } from '../verify-options.ts';
+import { addDrillOptions, addStaticAndReportOptions } from '../verify-options.ts';
 import { printFromReportArchive } from '../report-file.ts';
 
 export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
@@ -40,7 +40,7 @@ type VerifyOptions = {
   readonly cib: string | undefined;
   readonly resource: string | undefined;
   readonly only: string;
-  readonly maxGap: string | undefined;
+  readonly maxGap: number | undefined;
   readonly junit: string | undefined;
   readonly html: string | undefined;
   readonly loss: boolean;
@@ -57,18 +57,13 @@ async function runVerify(options: VerifyOptions, terminal: DrillTerminal): Promi
 }
 
 async function runDrills({ maxGap, file, ...options }: VerifyOptions, terminal: DrillTerminal): Promise<number> {
-  const maxGapSeconds = maxGap === undefined ? undefined : parseSeconds(maxGap);
   if (file === undefined) {
     terminal.err(
       'cfha: drills need the region file: cfha verify FILE. For checks without a region file: cfha verify --static\n',
     );
     return 2;
   }
-  if (Number.isNaN(maxGapSeconds)) {
-    terminal.err(`cfha: --max-gap ${maxGap ?? ''} is not a time, such as 30s or 2min\n`);
-    return 2;
-  }
   const { runDrillsCommand } = await import('../../verify/region/command.ts');
   const only = options.only.split(',').filter((name) => name !== '');
-  return runDrillsCommand({ ...options, file, only, maxGapSeconds, noLoss: !options.loss }, terminal);
+  return runDrillsCommand({ ...options, file, only, maxGapSeconds: maxGap, noLoss: !options.loss }, terminal);
 }

@@ -3,6 +3,7 @@ import type { Argv } from 'yargs';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
+import { declareDuration } from '../option-values.ts';
 
 export function addWatcherCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
   return program.command(
@@ -28,8 +29,7 @@ export function addWatcherCommand(program: Argv, { output, exitWith }: CommandCo
           describe: 'Switch a machine on after its fencing, for fence devices with pcmk_reboot_action=off',
         })
         .option('storage-limit', {
-          type: 'number',
-          requiresArg: true,
+          ...declareDuration('storage-limit', 'seconds'),
           describe: 'Fence a primary whose storage makes no progress for this many seconds; 0: never',
           defaultDescription: `${defaultStorageLimitSeconds}; 0 with --report-only`,
         })

@@ -1,4 +1,5 @@
 // Thresholds and performance data in the format of the Monitoring Plugins. https://www.monitoring-plugins.org/doc/guidelines.html
+import { parseSize } from '../../lib/units/size.ts';
 
 /** A range of a Nagios threshold. A value outside the range raises the alert. If `inside` is true, a value inside the range raises it. */
 export type Threshold = {
@@ -9,9 +10,7 @@ export type Threshold = {
   readonly text: string;
 };
 
-const bytesPerUnit: Readonly<Record<string, number>> = { kB: 1024, MB: 1024 ** 2, GB: 1024 ** 3 };
-
-/** Parses `10`, `10:`, `~:10`, `10:20` and `@10:20`. A number may have the unit kB, MB, GB or %. Returns undefined for other text. */
+/** Parses `10`, `10:`, `~:10`, `10:20` and `@10:20`. A number may have the unit of a size, or %. Returns undefined for other text. */
 export function parseThreshold(text: string): Threshold | undefined {
   const inside = text.startsWith('@');
   const range = text.slice(inside ? 1 : 0);
@@ -30,8 +29,7 @@ function parseUpperBound(text: string): number {
 }
 
 function parseNumber(text: string): number {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([kMG]B|%)?$/.exec(text) ?? [];
-  return Number(number) * (bytesPerUnit[unit] ?? 1);
+  return parseSize(text.replace(/(?<=\d)%$/, ''), 1) ?? NaN;
 }
 
 function formatRange(from: number, to: number): string {

@@ -25,15 +25,13 @@ export async function scheduleSwitchoverCommand(
   terminal: Terminal,
 ): Promise<number> {
   if (text === undefined) return performRegionCommand(cancelScheduledSwitchover(timeOfDayMs()), options, terminal);
-  const at = parseStartTime(text, timeOfDayMs());
-  if (at === undefined) {
-    terminal.err(
-      `cfha: --at: given "${text}"; expected a time within the next 30 days, as 02:00, "2026-12-19 02:00" or "2026-12-19 02:00 UTC"\n`,
-    );
+  const start = parseStartTime(text, timeOfDayMs());
+  if ('problem' in start) {
+    terminal.err(`cfha: --at: given "${text}"; ${start.problem}\n`);
     return 2;
   }
   const by = formatCaller(sudoUser, userInfo().username, hostname());
-  const wanted = { at, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
+  const wanted = { at: start.atMs, to, by, node: await readLocalName(createSpawnExec()), result: undefined };
   return performRegionCommand(
     scheduleSwitchover(wanted, getInvokedPath(), await findCurrentSwitchoverObstacle(options.resource)),
     options,

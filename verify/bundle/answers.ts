@@ -2,9 +2,11 @@
 // print its saved output from that file.
 import { resolve } from 'node:path';
 import * as z from 'zod';
+import { readFileSize } from '../../lib/host/files/bounded-read.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
 import type { HistoryEntry } from '../../operate/history/entries.ts';
 import { buildEntryJson, formatHistory } from '../../operate/history/report.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
@@ -74,7 +76,13 @@ function selectWorstStatus(files: readonly BundleFile[]): SavedOutputs['status']
   return all.toSorted((a, b) => b.code - a.code)[0];
 }
 
-export type SavedOutputOptions = { readonly file: string; readonly json: boolean; readonly last?: boolean };
+export type SavedOutputOptions = {
+  readonly file: string;
+  readonly json: boolean;
+  readonly last?: boolean;
+  /** For `cfha history`: the start of the period, in ms since 1970. */
+  readonly since?: number | undefined;
+};
 
 /**
  * Prints a command's saved output from a report archive, and returns the saved exit code. Returns 2 if the file is not a report. Nothing is
@@ -82,21 +90,42 @@ export type SavedOutputOptions = { readonly file: string; readonly json: boolean
  */
 export async function printSavedOutput(
   command: ReportedCommand,
-  { file, json, last }: SavedOutputOptions,
+  { file, json, last, since }: SavedOutputOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const argv = ['tar', '--force-local', '-xzOf', resolve(file), '--wildcards', `*/${savedOutputsFileName}`] as const;
-  const { stdout, stderr } = await createSpawnExec()({ argv, timeoutMs: 60_000, maxOutputChars: 16_000_000 });
-  const answers = savedOutputsSchema.safeParse(parseJson(stdout)).data;
-  if (answers === undefined) {
-    err(
-      `cfha: ${file} is not an archive of cfha report${stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`}\n`,
-    );
+  const answers = await readSavedOutputs(file);
+  if ('problem' in answers) {
+    err(`cfha: ${file} ${answers.problem}\n`);
     return 2;
   }
   const { code, parts } = answers[command];
-  const shown = last === true ? parts.slice(-1) : parts;
+  const inPeriod = since === undefined ? parts : parts.filter((part) => !isEventBefore(part.json, since));
+  const shown = last === true ? inPeriod.slice(-1) : inPeriod;
   err(`cfha: saved output from the report of ${answers.at}\n`);
   out(json ? shown.map((part) => `${JSON.stringify(part.json)}\n`).join('') : shown.map(({ text }) => text).join('\n'));
   return code;
+}
+
+const savedEventSchema = z.object({ at: z.string() });
+
+function isEventBefore(event: unknown, ms: number): boolean {
+  return Date.parse(savedEventSchema.safeParse(event).data?.at ?? '') < ms;
+}
+
+async function readSavedOutputs(file: string): Promise<SavedOutputs | { readonly problem: string }> {
+  const { reportArchive, reportOutput, reportUnpacking } = limits;
+  if ((readFileSize(file) ?? 0) > reportArchive.max) return { problem: `is larger than ${formatLimit(reportArchive)}` };
+  const { stdout, stderr, failure } = await createSpawnExec()({
+    argv: ['tar', '--force-local', '-xOf', resolve(file), '--wildcards', `*/${savedOutputsFileName}`],
+    timeoutMs: reportUnpacking.max * 1000,
+    maxOutputChars: reportOutput.max,
+  });
+  if (stdout.length >= reportOutput.max)
+    return { problem: `has more than ${formatLimit(reportOutput)} of saved output` };
+  if (failure === 'timed out') return { problem: `was not unpacked within ${formatLimit(reportUnpacking)}` };
+  if (failure !== undefined) return { problem: `cannot be unpacked (tar: ${failure})` };
+  const cause = stderr === '' ? '' : ` (${stderr.trim().replace(/\n[^]*/, '')})`;
+  return (
+    savedOutputsSchema.safeParse(parseJson(stdout)).data ?? { problem: `is not an archive of cfha report${cause}` }
+  );
 }

@@ -3,9 +3,11 @@ import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
 import { parseAddedSettings } from '../../../backup/rules/added-settings.ts';
 import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
+import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import type { CommandContext } from '../../context.ts';
 import { addUpdateAndRestoreOptions, formatExitCodes } from '../../help.ts';
 import { jobExitCodes, jobOptions } from '../../job-options.ts';
+import { refuseValue } from '../../option-values.ts';
 import { runBackupCommand } from './job.ts';
 
 export function addRestoreCommand(backup: Argv, context: CommandContext): Argv {
@@ -109,19 +111,18 @@ export function addRestoreRegionCommand(backup: Argv, { terminal, exitWith }: Co
   );
 }
 
-function throwInvalidOption(option: string, value: string, expected: string): never {
-  throw new Error(`--${option} is "${value}", and must be ${expected}`);
+function parseTargetOption(text: string): RestoreTarget {
+  const target = parseTarget(text, timeOfDayMs());
+  return 'problem' in target ? refuseValue('to', text, target.problem) : target;
 }
 
-const parseTargetOption = (text: string): RestoreTarget =>
-  parseTarget(text) ?? throwInvalidOption('to', text, targetFormsText);
 const parseTimelineOption = (text: string): number =>
-  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : throwInvalidOption('timeline', text, 'a positive whole number');
+  /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'expected a positive whole number');
 /** Accepts only an absolute path without special characters, because the printed commands contain that path. */
 const parseDirectoryOption = (text: string): string =>
   /^\/[\w./-]+$/.test(text)
     ? resolve(text)
-    : throwInvalidOption('into', text, 'an absolute path of letters, digits and . _ - /');
+    : refuseValue('into', text, 'expected an absolute path of letters, digits and . _ - /');
 
 const addedSettingsOption = {
   set: {

@@ -2,6 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
+import { declareDuration } from '../../option-values.ts';
 import { addFeedOptions, findWatchIntervalProblem } from './options.ts';
 
 export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
@@ -11,8 +12,7 @@ export function addStatusCommand(feed: Argv, { output, exitWith }: CommandContex
     (command) =>
       addFeedOptions(command)
         .option('watch', {
-          type: 'number',
-          requiresArg: true,
+          ...declareDuration('watch', 'seconds'),
           describe: 'Print a line for each region at this interval in seconds, in the form of CloudForms’ evm.log',
         })
         .option('html', {

@@ -4,6 +4,7 @@ import type { VerifyOptions } from '../../../feed/commands/verify.ts';
 import type { Terminal } from '../../../lib/host/terminal.ts';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
+import { declareDuration } from '../../option-values.ts';
 import { addFeedOptions, findWatchIntervalProblem, yesOption } from './options.ts';
 
 const tableOption = {
@@ -97,8 +98,7 @@ export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandCont
         .option('table', tableOption)
         .option('load', loadPercentOption)
         .option('watch', {
-          type: 'number',
-          requiresArg: true,
+          ...declareDuration('watch', 'seconds'),
           describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
         })
         .option('plan', {

@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
-import { addDrillOptions, parseSeconds, addStaticAndReportOptions } from '../../verify-options.ts';
+import { addDrillOptions, addStaticAndReportOptions } from '../../verify-options.ts';
 import { getConfigOption } from './config-option.ts';
 
 export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -27,12 +27,7 @@ export function addVerifyCommand(sites: Argv, { terminal, exitWith }: CommandCon
             130: 'interrupted; the drill was undone',
           })}\n\nAll drills: docs/sites.md`,
         ),
-    async ({ only, maxGap, loss, ...options }) => {
-      const maxGapSeconds = maxGap === undefined ? undefined : parseSeconds(maxGap);
-      if (Number.isNaN(maxGapSeconds)) {
-        terminal().err(`cfha: --max-gap ${maxGap ?? ''} is not a time, such as 30s or 2min\n`);
-        return exitWith(2);
-      }
+    async ({ only, maxGap: maxGapSeconds, loss, ...options }) => {
       const { verifyPairCommand } = await import('../../../verify/sites/command.ts');
       const names = only.split(',').filter((name) => name !== '');
       const wanted = { ...options, config: getConfigOption(options), only: names, noLoss: !loss, maxGapSeconds };

@@ -2,6 +2,7 @@
 import type { Argv } from 'yargs';
 import type { CommandContext } from '../../context.ts';
 import { formatExitCodes } from '../../help.ts';
+import { declareDuration } from '../../option-values.ts';
 import { dataOption, directoryOption, jsonOption } from './options.ts';
 
 export function addPruneCommand(wal: Argv, { terminal, exitWith }: CommandContext): Argv {
@@ -11,7 +12,7 @@ export function addPruneCommand(wal: Argv, { terminal, exitWith }: CommandContex
     (command) =>
       command
         .option('keep-days', {
-          type: 'number',
+          ...declareDuration('keep-days', 'days'),
           describe: 'Minimum age in days of a file to remove; default: from /etc/cfha/wal.conf, otherwise 3',
         })
         .option('dry-run', { type: 'boolean', default: false, describe: 'Print the files and remove none' })

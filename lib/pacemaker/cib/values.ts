@@ -2,6 +2,7 @@
 // CIB as text; test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean
 // (booleans); utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options
 // `stonith-…` to `fencing-…`, and prefers the new names.
+import { parseDurationIn } from '../../units/duration.ts';
 import type { Values } from './element.ts';
 
 const trueWords = new Set(['true', 'on', 'yes', 'y', '1']);
@@ -19,28 +20,14 @@ export function isTrue(value: string | undefined, otherwise = false): boolean {
   return parseBoolean(value) ?? otherwise;
 }
 
-const unitSeconds: Readonly<Record<string, number>> = {
-  ...{ us: 1e-6, usec: 1e-6, ms: 1e-3, msec: 1e-3, s: 1, sec: 1, m: 60, min: 60, h: 3600, hr: 3600 },
-};
-
-/** Returns a duration in seconds, for texts such as `20`, `20s`, `1500ms`, `2min`, `1h` and `PT1M`; undefined for any other text. */
-export function parseDurationSeconds(value: string | undefined): number | undefined {
-  const [, number, unit = ''] = /^\s*\+?(\d+)\s*([a-z]*)\s*$/i.exec(value ?? '') ?? [];
-  if (number === undefined) return parseIsoDuration(value ?? '');
-  const factor = unitSeconds[unit === '' ? 's' : unit.toLowerCase()];
-  return factor === undefined ? undefined : Number(number) * factor;
-}
-
-const isoDurationPattern =
-  /^P(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)(?:[.,]\d+)?S)?)?$/i;
-// Pacemaker counts years and months from the present date, so their length varies. Fixed lengths are good enough here, because no timeout
-// lasts for months.
-const isoUnitSeconds = [31_536_000, 2_592_000, 604_800, 86_400, 3600, 60, 1] as const;
-
-function parseIsoDuration(text: string): number | undefined {
-  const parts: readonly (string | undefined)[] = isoDurationPattern.exec(text)?.slice(1) ?? [];
-  if (parts.every((part) => part === undefined)) return undefined;
-  return isoUnitSeconds.reduce((sum, factor, at) => sum + factor * Number(parts[at] ?? 0), 0);
+/**
+ * Returns a duration in seconds, for texts such as `20`, `1500ms`, `2min` and `PT1M`; undefined for any other text. Pacemaker drops
+ * decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. It has no unit for days.
+ */
+export function parseDurationSeconds(value = ''): number | undefined {
+  if (value.startsWith('P')) return parseDurationIn('seconds', value.replace(/[.,]\d+S$/, 'S'));
+  const [, count, unit = ''] = /^\s*\+?(\d+)(?:\.[\d.]*)?\s*(ms|us|[smh]|$)/i.exec(value) ?? [];
+  return count === undefined ? undefined : parseDurationIn('seconds', count + unit);
 }
 
 const infiniteScore = 1_000_000;

@@ -141,7 +141,7 @@ async function refuseAndInterrupt(world: World): Promise<void> {
   );
   const refusals = [
     [`--to latest --into ${primary.data}`, 1, /exists/],
-    ['--to 2026-02-30T10:00 --temporary', 2, /--to is "2026-02-30T10:00", and must be latest/],
+    ['--to 2026-02-30T10:00 --temporary', 2, /the date 2026-02-30 does not exist/],
     ['--to latest', 2, /add --into/],
     ['--to 2001-01-01T10:00 --temporary', 1, /no backup can be restored to that target/],
     ['--to 2999-01-01T10:00 --temporary', 1, /ends before the target; the last archived commit is from/],

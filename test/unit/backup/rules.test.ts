@@ -1,20 +1,5 @@
 import { expect, it } from '@jest/globals';
 import { findDueWork, type ScheduleFacts } from '../../../backup/rules/schedule.ts';
-import { formatTarget, parseTarget } from '../../../backup/rules/target.ts';
-
-it.each([
-  ['latest', 'latest'],
-  ['3/A1000060', '3/A1000060'],
-  ['before_upgrade', 'before_upgrade'],
-  ['2026-12-19 14:30+01', '2026-12-19 13:30:00+00'],
-  ['2026-12-19T14:30:05.123456 UTC', '2026-12-19 14:30:05.123456+00'],
-  ['2026-12-19 14:30:05.00001Z', '2026-12-19 14:30:05.000010+00'],
-  ['2026-12-19 14:30:05.5Z', '2026-12-19 14:30:05.500+00'],
-  ...['', '14:30', '2026-12-19', '2026-02-30 10:00', '2026-12-19 25:00', "x'y"].map((text) => [text, 'refused']),
-])('--to "%s" is %s', (text, expected) => {
-  const target = parseTarget(text);
-  expect(target === undefined ? 'refused' : formatTarget(target)).toBe(expected);
-});
 
 const nowMs = new Date(2026, 11, 19, 0, 0, 5).getTime();
 const ago = (hours: number, problem?: string) => ({

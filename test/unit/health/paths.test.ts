@@ -13,6 +13,8 @@ describe('what is asked', () => {
     ['/health', { asks: 'health' }],
     ['/standby', standby({})],
     ['/standby?lag=65536', standby(bytes(65536))],
+    ['/standby?lag=1.5+kb', standby(bytes(1536))],
+    ['/standby?lag=2min', standby({ lag: { unit: 'seconds', atMost: 120 } })],
     ['/standby?lag=16MB', standby(bytes(16777216))],
     ['/primary/', primary],
     ['/primary?', primary],

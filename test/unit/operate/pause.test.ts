@@ -9,7 +9,7 @@ import type { ServerStates } from '../../../operate/status/pause-end.ts';
 import { judgeRegion } from '../../../operate/status/region-status.ts';
 import { createSwitchoverCommand } from '../../../operate/switchover/switchover.ts';
 import { formatCaller } from '../../../lib/host/identity.ts';
-import { isValidReason, parsePauseDuration } from '../../../operate/time-input.ts';
+import { findReasonProblem, parsePauseDuration } from '../../../operate/time-input.ts';
 import { aNodeView, aView, play, primary, standby } from './pretend-view.ts';
 
 const since = Date.UTC(2026, 11, 18, 20);
@@ -214,13 +214,22 @@ describe('maintenance mode after an interrupted cfha migrate', () => {
   });
 }); // prettier-ignore
 
-it.each([['30m', 1_800_000], ['90s', 90_000], ['7d', 604_800_000], ['8d', undefined], ['9s', undefined], ['30', undefined], ['1.5h', undefined], ['-1h', undefined], ['', undefined]])(
+it.each([['30m', 1_800_000], ['90s', 90_000], ['7d', 604_800_000], ['8d', undefined], ['9s', undefined], ['30', undefined], ['1.5h', 5_400_000], ['30min', 1_800_000], ['-1h', undefined], ['', undefined]])(
   'the length %j is %j ms',
   (text, ms) => expect(parsePauseDuration(text)).toBe(ms),
 ); // prettier-ignore
 
-it('a reason is one printable line, and the caller is who called sudo', () => {
-  const texts = ['new switch, ü', '', ' ', 'a\nb', '\u001b[31m', 'a\u202eb', 'x'.repeat(201)];
-  expect(texts.map(isValidReason)).toEqual([true, false, false, false, false, false, false]);
+it.each([
+  ['new switch, ü', undefined],
+  ['🔌'.repeat(200), undefined],
+  ['a\nb', 'has a line break, and must be one line'],
+  ['\u001b[31m', 'has an invisible character (U+001B) at position 1: remove it'],
+  ['a\u200cb', 'has an invisible character (U+200C) at position 2: remove it'],
+  ['x'.repeat(201), 'has 201 characters, and the limit is 200 characters'],
+])('a reason is one short line of visible characters (%#)', (text, problem) => {
+  expect(findReasonProblem(text)).toBe(problem);
+});
+
+it('the caller is who called sudo', () => {
   expect([formatCaller('anna', 'root', 'db1'), formatCaller('a b', 'root', 'db1'), formatCaller(undefined, 'root', 'db1')]).toEqual(['anna on db1', 'root on db1', 'root on db1']);
 }); // prettier-ignore

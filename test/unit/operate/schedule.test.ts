@@ -143,20 +143,25 @@ it.each([
   ['2026-12-18 20:29 UTC', undefined],
   ['2027-02-30 02:00 UTC', undefined],
   ['2027-06-01 02:00 UTC', undefined],
-  ['24:00 UTC', undefined],
-  ['tomorrow', undefined],
-])('the time %j is read as %j', (text, expected) => expect(parseStartTime(text, now)).toBe(expected));
+  ['24:01 UTC', undefined],
+  ['now', undefined],
+  ['in 1500ms', now + 2000],
+])('the time %j is read as %j', (text, expected) =>
+  expect(parseStartTime(text, now)).toEqual(
+    expected === undefined ? { problem: expect.any(String) } : { atMs: expected, micros: 0 },
+  ),
+);
 
 it('a time without UTC is one of this host', () => {
-  expect(parseStartTime('2026-12-19 02:00', now)).toBe(new Date(2026, 11, 19, 2).getTime());
+  expect(parseStartTime('2026-12-19 02:00', now)).toMatchObject({ atMs: new Date(2026, 11, 19, 2).getTime() });
 });
 
 it.each([
-  ['the day before a day of 23 hours', '2026-03-28T23:30+01:00', '02:00', '2026-03-29T02:00+01:00'],
+  ['the day before a day of 23 hours', '2026-03-28T23:30+01:00', '03:00', '2026-03-29T03:00+02:00'],
   ['the first hour of a day of 25 hours', '2026-10-25T00:30+02:00', '00:15', '2026-10-26T00:15+01:00'],
 ])('a time without a date is the next one on %s', (...[, given, text, expected]) => {
   const module = join(import.meta.dirname, '../../../operate/time-input.ts');
-  const code = `import { parseStartTime } from ${JSON.stringify(module)}; console.log(parseStartTime('${text}', Date.parse('${given}')))`;
+  const code = `import { parseStartTime } from ${JSON.stringify(module)}; console.log(parseStartTime('${text}', Date.parse('${given}')).atMs)`;
   const options = { env: { ...process.env, TZ: 'Europe/Vienna' }, encoding: 'utf8' } as const;
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', code], options);
   expect(Number(printed)).toBe(Date.parse(expected));

@@ -48,7 +48,7 @@ describe('thresholds', () => {
     expect([isExceeded(threshold, good), isExceeded(threshold, bad)]).toEqual([false, true]);
   });
 
-  it.each(['', ':', 'many', '20:10', '5 MB', '@'])('"%s" is none', (text) => expect(parseThreshold(text)).toBeUndefined());
+  it.each(['', ':', 'many', '20:10', '5 MB%', '@'])('"%s" is none', (text) => expect(parseThreshold(text)).toBeUndefined());
 }); // prettier-ignore
 
 describe('a service', () => {

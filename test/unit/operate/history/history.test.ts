@@ -12,7 +12,7 @@ import { historyCommand } from '../../../../operate/history/command.ts';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
 import { buildHistoryScript, parseNodeRecords } from '../../../../operate/history/node-script.ts';
 import { parseLoggedEvents } from '../../../../operate/history/signs.ts';
-import { parseSince } from '../../../../operate/history/since.ts';
+import { parseSince } from '../../../../operate/time-input.ts';
 
 const record = (story: string, node: string): string =>
   readFileSync(join(import.meta.dirname, '../../../recordings/history', story, `${node}.txt`), 'utf8');
@@ -187,7 +187,12 @@ describe('--since', () => {
     ['90min', now - 5_400_000],
     ['2w', now - 1_209_600_000],
     ['2027-01-01', undefined],
-    ['yesterday', undefined],
+    ['30m', now - 1_800_000],
+    ['2026-12-24T11:00:00Z', now - 3_600_000],
     ['7', undefined],
-  ])('%s', (text, expected) => expect(parseSince(text, now)).toBe(expected));
+  ])('%s', (text, expected) =>
+    expect(parseSince(text, now)).toEqual(
+      expected === undefined ? { problem: expect.any(String) } : { atMs: expected, micros: 0 },
+    ),
+  );
 });
