@@ -69,12 +69,12 @@ async function runCorosync({ root, run, shell }: Release): Promise<void> {
   for (const [address, { ports }] of Object.entries(rings))
     assert.ok(bound.includes(`${address}:${String(ports.find(({ kind }) => kind === 'udp')?.port)} `), bound);
   const read = async (key: string): Promise<number> =>
-    Number((await shell(`corosync-cmapctl -g runtime.config.totem.${key}`)).split('=')[1]);
+    Number((await shell(`corosync-cmapctl -g ${key}`)).split('=')[1]);
   const tolerance = calculateStallTolerance({
-    token: await read('token'),
-    consensus: await read('consensus'),
-    pingInterval: await read('interface.0.knet_ping_interval'),
-    pongCount: await read('interface.0.knet_pong_count'),
+    token: await read('runtime.config.totem.token'),
+    consensus: await read('runtime.config.totem.consensus'),
+    pingInterval: await read('runtime.config.totem.interface.0.knet_ping_interval'),
+    pongCount: await read('totem.interface.0.knet_pong_count'),
   });
   assert.equal(tolerance, calculateStallTimes(spec).survived);
 }
