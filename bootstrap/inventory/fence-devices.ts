@@ -1,6 +1,7 @@
 // The fence devices of a region. The region file has either one device or a list of devices; `listFenceDevices` returns a list in both
 // cases.
 import { formatUrlHost } from '../../lib/host/network/address.ts';
+import type { Device } from '../../lib/pacemaker/fencing/device.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { calculateMessageWait, type SbdSpec } from '../region-file/schema/fencing.ts';
@@ -51,7 +52,11 @@ function buildSbdDevice(sbd: SbdSpec, nodes: RegionSpec['nodes']): FenceDevice {
   const [agentSeconds = '', pacemakerSeconds = ''] = [10, 60].map((more) => String(calculateMessageWait(sbd) + more));
   const timeouts = { pcmk_reboot_timeout: pacemakerSeconds, pcmk_off_timeout: pacemakerSeconds };
   return {
-    ...{ name: singleDeviceName, level: 1, agent: 'fence_sbd', hasPassword: false, machines: undefined },
+    name: singleDeviceName,
+    level: 1,
+    agent: 'fence_sbd',
+    hasPassword: false,
+    machines: undefined,
     options: { devices: sbd.disks.join(','), power_timeout: agentSeconds, ...timeouts },
     nodes: nodes.map(({ name }) => name),
   };
@@ -65,6 +70,11 @@ function bracketIpv6Host(options: FenceDevice['options']): FenceDevice['options'
   return Object.fromEntries(
     Object.entries(options).map(([name, value]) => [name, isHost(name) ? formatUrlHost(value) : value]),
   );
+}
+
+/** Returns the device as a resource with the options of the region file, without those that bootstrap adds. */
+export function toPacemakerDevice({ name, agent, options }: FenceDevice): Device {
+  return { id: name, agent: `stonith:${agent}`, attributes: options };
 }
 
 /** Returns the names of the fence agents that the region uses, without duplicates. */

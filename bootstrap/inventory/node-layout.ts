@@ -29,6 +29,7 @@ export type NodeLayout = {
   readonly serviceSettings: '/etc/default' | '/etc/sysconfig';
   /** Whether the installed IPaddr2 has the parameter `nodad`, with which an IPv6 virtual IP skips duplicate address detection. */
   readonly vipSupportsNodad: boolean;
+  readonly pacemakerVersion: string | undefined;
 };
 
 /**
@@ -65,5 +66,6 @@ export function findNodeLayout(spec: RegionSpec, survey: Survey, version: number
     unit,
     serviceSettings: survey.family === 'debian' ? '/etc/default' : '/etc/sysconfig',
     vipSupportsNodad: survey.vipSupportsNodad,
+    pacemakerVersion: survey.versions['pacemaker'],
   };
 }

@@ -2,12 +2,11 @@
 // tests cover virtual IPs, PostgreSQL's port, disk space, fence devices and `postgres.source`.
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
-import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
-import { getOwn } from '../../lib/own-property.ts';
-import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
+import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
-import { listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
+import { formatFenceProbe, parseFenceAnswers, type FenceAnswer } from './fencing/device-probe.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarInspectionFunction, tarInspectionVariables, tarVariables } from '../files/source/tar.ts';
 import { formatUpgradeProbe } from '../files/source/upgrade/probe.ts';
@@ -25,14 +24,11 @@ export type HostProbe = AutomaticUpdates & {
   readonly space: DiskSpace;
   /** Why `postgres.source` cannot be used; undefined if the source is usable or the key is not set. */
   readonly source: string | undefined;
-  /** What each fence device answered to this host: the names of the machines that the device controls, or an error. */
-  readonly fencing: Readonly<Record<string, FenceDeviceAnswer | undefined>>;
+  readonly fencing: readonly FenceAnswer[];
   /** The ports on the quorum device's host that the probed node cannot connect to. */
   readonly quorumClosed: readonly string[];
   readonly starters: readonly PostgresStarter[];
 };
-
-export type FenceDeviceAnswer = { readonly machines: readonly string[] } | { readonly failed: string };
 
 /** A file system. `free`: its free bytes. `kind`: its type, such as `ext4`. `at`: the directory at which it was measured. */
 export type DiskSpace = {
@@ -53,9 +49,7 @@ for vip in $vips; do
 done
 `;
 
-// Tests the virtual IPs, the quorum device's ports, PostgreSQL's port, the disk space and `postgres.source`. Also defines the shell
-// function `fence`, which queries a fence device. Fence agents read their options from standard input, so no command line contains a
-// password.
+// Tests the virtual IPs, the quorum device's ports, PostgreSQL's port, the disk space and `postgres.source`.
 const probeProgram = `
 ${virtualIpProgram}for port_ in $quorumports; do
   timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$quorum" "$port_" 2>/dev/null || echo "closed $port_"
@@ -92,28 +86,6 @@ fi
 if [ -n "$dumpfile" ]; then
   open_tar "$dumpfile" "$user" "$bindir/pg_restore" --list >/dev/null 2>"$errors" || echo "source $(tail -n 1 "$errors" | head -c 1000)"
 fi
-# fence NAME AGENT OPTIONS MACHINES: a device with machines lists them, or reports the status of each. One without machine names is monitored.
-fence() {
-  if [ -z "$4" ]; then asked "$1" "$2" "action=monitor
-$3" || return 0; echo "machines $1"
-  elif "$2" -o metadata 2>/dev/null </dev/null | grep -q 'action name="list"'; then asked "$1" "$2" "action=list
-$3" && echo "machines $1 $(printf '%s' "$list" | base64 -w0)"
-  else
-    answered=
-    for machine in $4; do asked "$1" "$2" "action=status
-plug=$machine
-$3" && answered="$answered$machine
-"; done
-    [ -z "$answered" ] || echo "machines $1 $(printf '%s' "$answered" | base64 -w0)"
-  fi
-}
-# Exit code 2 of a status means that the machine is off.
-asked() {
-  list=$(printf '%s' "$3" | timeout 90 "$2" 2>"$errors"); code=$?
-  case $code:$3 in 0:*|2:action=status*) return 0 ;; esac
-  echo "failed $1 $(tail -n 3 "$errors" | base64 -w0)"
-  return 1
-}
 `;
 
 /** Returns the probe script. The script contains the passwords of the fence devices: pass it on standard input only. */
@@ -142,10 +114,7 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
     tarInspectionFunction +
     probeProgram +
     formatUpgradeProbe({ spec, layout }) +
-    // The script does not test sbd, because fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
-    (spec.fencing.sbd === undefined ? listFenceDevices(spec) : [])
-      .map((device) => formatFenceCall(device, getOwn(passwords.fencing, device.name)))
-      .join('') +
+    formatFenceProbe({ spec, layout, passwords }) +
     `rm -f "$errors"\n${findStartersScript}\n${automaticUpdatesScript}echo end\n`
   );
 }
@@ -153,16 +122,6 @@ export function formatProbeScript({ spec, layout, passwords }: RegionContext): s
 /** Returns the part of the probe script that tests these virtual IPs. */
 export function formatVirtualIpScript(addresses: readonly string[]): string {
   return `${formatAssignments({ vips: addresses.join(' ') })}${virtualIpProgram}echo end\n`;
-}
-
-/**
- * Returns a call of the script's function `fence`, which queries one fence device. The password can be an argument, because the arguments
- * of a shell function appear in no process list.
- */
-function formatFenceCall({ name, agent, options, machines }: FenceDevice, password: string | undefined): string {
-  const all = { ...options, ...(password === undefined ? {} : { password }) };
-  const lines = Object.entries(all).map(([option, value]) => `${option}=${value}\n`);
-  return `fence ${[name, agent, lines.join(''), Object.values(machines ?? {}).join(' ')].map(quoted).join(' ')}\n`;
 }
 
 function listSourceVariables(
@@ -201,25 +160,11 @@ export function parseProbeOutput(result: Result): HostProbe {
     portUsed: answer.one('port') === 'used',
     space: parseDiskSpace(answer),
     source: answer.one('source'),
-    fencing: Object.fromEntries([
-      ...answer.all('machines').map(parseMachineList),
-      ...answer.all('failed').map(parseDeviceError),
-    ]),
+    fencing: parseFenceAnswers(answer),
     quorumClosed: answer.all('closed'),
     starters: parseStarters(answer),
     ...parseAutomaticUpdates(answer),
   };
-}
-
-function parseMachineList(line: string): [string, FenceDeviceAnswer] {
-  const [device = '', list] = line.split(' ');
-  const names = (decodeBase64(list) ?? '').split('\n').map((one) => one.split(',')[0]?.trim() ?? '');
-  return [device, { machines: names.filter((name) => name !== '') }];
-}
-
-function parseDeviceError(line: string): [string, FenceDeviceAnswer] {
-  const [device = '', words] = line.split(' ');
-  return [device, { failed: decodeBase64(words)?.trim() ?? 'no error message' }];
 }
 
 function parseDiskSpace(answer: ScriptOutput): DiskSpace {

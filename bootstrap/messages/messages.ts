@@ -134,11 +134,15 @@ export const preflightErrors = {
   ],
   FENCING_FAILED: (r: HostDetails & { device: string; because: string }): MessageText => [
     `the fence device ${r.device} does not answer this host: ${r.because}`,
-    'Check the options and the password of the device, and whether this host reaches it. For details, run the fence agent there with the same options and --action=list --verbose.',
+    'Check the options and the password of the device, and whether this host reaches it. For details, run the fence agent there with the same options and --action=status --plug=MACHINE --verbose.',
   ],
   FENCING_UNKNOWN: (r: HostDetails & { device: string; machine: string; node: string; found: string }): MessageText => [
     `the fence device ${r.device} has no machine "${r.machine}" for ${r.node}; the device lists ${r.found}`,
-    'Correct the machine name in the key hosts of this device in the region file.',
+    'Correct the machine name in the key hosts of this device in the region file. A name with a comma needs the option plug_separator.',
+  ],
+  FENCING_MACHINE_NAME: (r: { device: string; machine: string; version: string }): MessageText => [
+    `Pacemaker ${r.version} cannot read the machine name "${r.machine}" from the host map of the fence device ${r.device}`,
+    'Use the UUID or ID of the machine, or rename it. Only Pacemaker 2.1.2 to 3.0.1 reads blanks and semicolons; see docs/fence-agents.md.',
   ],
   QUORUM_CLOSED: (r: HostDetails & { at: string; port: string }): MessageText => [
     `port ${r.port}/tcp of ${r.at}, the host of the quorum device, is closed to this host`,
@@ -480,6 +484,10 @@ export const preflightWarnings = {
     `the source preloads the library ${r.library}, which does not exist on this node`,
     'Install its package on all nodes. To do without the library, write the setting that names it into postgres.settings, without that library.',
   ],
+  FENCING_MACHINE_OFF: (r: HostDetails & { device: string; machine: string; node: string }): MessageText => [
+    `the fence device ${r.device} reports "${r.machine}" as off, although ${r.node} runs: a fencing would leave that node running`,
+    'Correct the address of the device, or the machine name in its key hosts. Accept this only for a spare outlet that is off.',
+  ],
   FENCE_RACE: (_: object): MessageText => [
     'fencing.delay is 0: two nodes that lose their connection fence each other (access.redhat.com/solutions/91653)',
     'Set fencing.delay to a few seconds, such as 5: the primary’s node then survives.',
@@ -601,6 +609,10 @@ export const preflightNotes = {
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
     `cfha labels the data (semanage, restorecon). If PostgreSQL’s port is not 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}. An archive on NFS needs the mount option context= of cfha’s default options (docs/wal.md, NFS). Debian’s policy needs two changes first (docs/bootstrap.md, SELinux).`,
+  ],
+  FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
+    `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,
+    'Set a longer pcmk_reboot_timeout in the options of the device. In a cloud, also raise cluster.token; see docs/fence-agents.md.',
   ],
   FENCING_UNCHECKED_TLS: (_: object): MessageText => [
     'fencing.options has ssl_insecure: the certificate of the fence device is not checked',

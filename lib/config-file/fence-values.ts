@@ -8,16 +8,17 @@ import { scalar, text, valueMap } from './values.ts';
 const optionName = z
   .string()
   .regex(
-    /^(?!(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$)[A-Za-z][A-Za-z0-9_-]*$/,
+    /^(?!(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check))$)[A-Za-z][A-Za-z0-9_-]*$/,
     {
       error:
         'an option of the fence agent; use the keys password and hosts for the password and the machines, and do not set the action',
     },
   );
 
+// A fence agent removes blanks and double quotes around a value. An empty plug, as in `1,`, might select any machine.
 const machineName = text(
-  'the name of a machine in the fence device, without ; : = , quotes and blanks',
-  /^[^\s;:=,'"\\]+$/,
+  'the name of a machine in the fence device, or its plugs with commas between them; one line, without blanks or double quotes around it',
+  /^(?![ ,]|".*"$|.*,,|.*[ ,]$)[ -~\u00a0-\u2027\u202a-\ufffd]+$/,
 );
 
 export const fenceAgentName = text('the name of a fence agent, such as fence_vmware_soap', /^fence_[a-z0-9_]+$/);

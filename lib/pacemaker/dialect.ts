@@ -1,4 +1,4 @@
-// Differences between the releases of pcs and Pacemaker. No other file handles these differences. Recordings of the real programs are in
+// Differences between the releases of pcs and Pacemaker. Those of the fencer are in fencing/. Recordings of the real programs are in
 // test/recordings/pcs (made by test/tools/record/run.ts).
 //   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
@@ -68,7 +68,7 @@ export function normalizePropertyNames(properties: Values): Values {
   ]) as Values;
 }
 
-function isEarlierVersion(version: string, than: readonly number[]): boolean {
+export function isEarlierVersion(version: string, than: readonly number[]): boolean {
   const found = version.split('.').map((part) => Number.parseInt(part, 10) || 0);
   for (const [i, part] of than.entries()) {
     const difference = (found[i] ?? 0) - part;

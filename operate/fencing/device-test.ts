@@ -7,12 +7,12 @@ import { canConnect } from '../../lib/host/network/port-probe.ts';
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findNode, getNodeName } from '../../lib/pacemaker/cib/region-view.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
-import { locateAgent, revealSecrets, type Device } from './device-files.ts';
-import { listPowerQueries, queryPower, type PowerQuery } from './power-query.ts';
+import { locateAgent, revealSecrets } from './device-files.ts';
+import { queryPower } from './power-query.ts';
 import { findTestDirectory, readAskedMs, saveFenceTestResult } from './test-files.ts';
 import { addToTally, calculateMaxAgeMs, graceMs, isCurrent, isTestDue, type LastTest } from './test-schedule.ts';
 import { deviceTestsTopic, type DeviceTest, type DeviceTests } from './topics.ts';
-import { reportsState } from '../../lib/pacemaker/fencing/device.ts';
+import { reportsState, listPowerQueries, type Device, type PowerQuery } from '../../lib/pacemaker/fencing/device.ts';
 
 /** Pacemaker's default limit for a fencing. */
 const querySeconds = 60;

@@ -6,8 +6,8 @@ import { findNode, findPrimaryNode, type NodeView, type View } from '../../lib/p
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { corosyncLinksArgv, parseConnectedNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { listPowerQueries, queryPower } from './power-query.ts';
-import { usesDisk } from '../../lib/pacemaker/fencing/device.ts';
+import { queryPower } from './power-query.ts';
+import { usesDisk, listPowerQueries } from '../../lib/pacemaker/fencing/device.ts';
 
 /** `answers`: what the node itself has answered. `poweredOn`: the fence devices that report it as on. */
 export type SignsOfLife = { readonly answers: readonly string[]; readonly poweredOn: readonly string[] };

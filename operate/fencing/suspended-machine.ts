@@ -1,9 +1,10 @@
 // VMware's fence agents report a suspended machine as off. So their `reboot` only switches it on, which resumes a primary with its memory,
 // its virtual IP and its clients. See docs/fence-agents.md.
 import { readText } from '../../lib/host/files/disk.ts';
-import type { Exec } from '../../lib/host/processes/exec.ts';
-import { locateAgent, type Device } from './device-files.ts';
-import { queryPower, type PowerAnswer, type PowerQuery, type QueryOptions } from './power-query.ts';
+import type { Argv, Exec } from '../../lib/host/processes/exec.ts';
+import type { Device, PowerQuery } from '../../lib/pacemaker/fencing/device.ts';
+import { locateAgent } from './device-files.ts';
+import { queryPower, type PowerAnswer, type QueryOptions } from './power-query.ts';
 
 export const hidesSuspension = ({ agent }: Device): boolean => /^stonith:fence_vmware_(soap|rest)$/.test(agent);
 
@@ -44,10 +45,12 @@ agent["get_power_status"] = end_suspension
 agent["main"]()
 `;
 
+export const endSuspensionArgv = (python: string, agentPath: string): Argv => [python, '-I', '-c', program, agentPath];
+
 /** Like `queryPower`, but first switches the machine off if it is suspended. A machine that runs is never switched. */
 export async function endSuspension(query: PowerQuery, exec: Exec, options: QueryOptions): Promise<PowerAnswer> {
   const path = locateAgent(query.device);
   const [, python] = /^#! ?(\/\S*python\S*)/.exec(readText(path) ?? '') ?? [];
   if (python === undefined) return { problem: `${path} is not a Python program` };
-  return queryPower(query, exec, { ...options, argv: [python, '-I', '-c', program, path] });
+  return queryPower(query, exec, { ...options, argv: endSuspensionArgv(python, path) });
 }

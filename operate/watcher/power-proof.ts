@@ -1,9 +1,8 @@
 // Decides which answers of fence devices prove that a node is powered off. Also decides when the watcher may reboot such a node by fencing.
 import type { Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { listNodePlugs, usesDisk } from '../../lib/pacemaker/fencing/device.ts';
+import { listNodePlugs, usesDisk, listPowerQueries, type PowerQuery } from '../../lib/pacemaker/fencing/device.ts';
 import type { FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { listPowerQueries, type PowerQuery } from '../fencing/power-query.ts';
 import { readFenceSetup } from '../../lib/pacemaker/fencing/setup.ts';
 
 /**

@@ -1,19 +1,12 @@
 // Builds the shell scripts with which a drill waits until a machine is off, or switches it on. The parameters `status`, `ownStatus` and
 // `on` are shell commands that call a fence agent. `status` and `on` act on that machine; `ownStatus` queries the machine on which the
 // script runs.
-import { quoted } from '../../lib/host/processes/shell.ts';
-import { formatFenceOptions } from '../../lib/pacemaker/fencing/device.ts';
+import { powerOffExitCode } from '../../lib/pacemaker/fencing/agent-call.ts';
 
 export type PowerAction = 'on' | 'off' | 'status';
-type FenceDevice = { readonly agent: string; readonly attributes: Readonly<Record<string, string>> };
 
-/** Returns a command that calls a fence agent. The options go to standard input, so ps shows no password. */
-export function buildFenceAgentCommand(device: FenceDevice, plug: string, action: PowerAction): string {
-  return `printf %s ${quoted(formatFenceOptions(device, plug, action))} | timeout 60 ${device.agent.replace('stonith:', '')}`;
-}
-
-/** The exit code of a fence agent’s action `status` for a machine that is off (FenceAgentAPI.md). */
-const powerOffExitCode = 2;
+/** The time limit of each call of a fence agent. */
+export const fenceAgentSeconds = 60;
 
 /**
  * Returns a script that waits up to a minute until the fence device reports a machine as off. `map`: the name of the setting that maps

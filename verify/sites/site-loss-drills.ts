@@ -1,8 +1,9 @@
 // The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
 // agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
+import { formatAgentCommand } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { buildFenceAgentCommand, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
+import { fenceAgentSeconds, buildPowerOnScript, buildWaitForPowerOffScript } from '../drills/power-scripts.ts';
 import type { PowerAction } from '../drills/power-scripts.ts';
 import { buildTableRemoval } from '../drills/repairs.ts';
 import {
@@ -19,7 +20,8 @@ const bootTimeoutSeconds = 600;
 
 function buildFenceCommand({ fencing }: PairBaseline, host: string, action: PowerAction): string {
   const plug = getOwn(fencing?.hosts, host);
-  return fencing === undefined || plug === undefined ? 'false' : buildFenceAgentCommand(fencing, plug, action);
+  if (fencing === undefined || plug === undefined) return 'false';
+  return formatAgentCommand({ device: { ...fencing, id: 'fencing' }, action, plug }, fenceAgentSeconds);
 }
 
 const refuseWithoutFenceDevice = (baseline: PairBaseline): string | undefined =>

@@ -4,7 +4,7 @@ import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts'
 import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { findStartersScript, starterVariables } from '../../bootstrap/look/postgres-starters.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
-import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
+import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 import { listSupportedPackagings } from '../../lib/postgres/packagings.ts';
 import type { ParameterName } from '../../meta/parameters.ts';
@@ -12,12 +12,12 @@ import { watcherName } from '../../meta/watcher.ts';
 import type { CibFacts } from './facts.ts';
 import { createLoginVariables, loginShellFunction } from './login-test.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
-import { listFenceDevices, readBindir, readParameter } from './cib-queries.ts';
+import { readBindir, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
 import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
 import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
-import { findFirstPlug, formatFenceOptions } from '../../lib/pacemaker/fencing/device.ts';
+import { calculatePowerQuerySeconds, formatPowerQueries } from './power-script.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
@@ -121,16 +121,6 @@ ${collationScript}
 fi
 `;
 
-const powerStatusSeconds = 60;
-
-const powerStatusShellFunction = `
-fence() {
-  said=$(printf "%s" "$4" | timeout ${String(powerStatusSeconds)} "$2" 2>&1); code=$?
-  if [ $code = 0 ]; then echo "fence $1 yes"; elif [ $code = 2 ]; then echo "fence $1 the device reports $3 as off"
-  else echo "fence $1 $2 exited with code $code: $(printf '%s' "$said" | tail -n 1 | tr '\\n' ' ')"; fi
-}
-`;
-
 // The service user, not root, creates and removes the temporary directory and runs restore_command. The command may have
 // a secret, so it is not an argument.
 const walRestoreTestScript = `
@@ -180,17 +170,7 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
 
 /** Returns the script that prints a node's facts. The script also queries each fence device for the power status of every node. */
 export function createNodeScript(cib: CibFacts): string {
-  const statusQueries = listFenceDevices(cib).flatMap((device) =>
-    cib.view.nodes.flatMap(({ name }) => {
-      const plug = findFirstPlug(device, name);
-      return plug === undefined
-        ? []
-        : [
-            `fence ${[name, device.agent.replace('stonith:', ''), plug, formatFenceOptions(device, plug, 'status')].map(quoted).join(' ')}\n`,
-          ];
-    }),
-  );
-  return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${powerStatusShellFunction}${statusQueries.join('')}echo end\n`;
+  return `${formatAssignments(createScriptVariables(cib))}${ownerShellFunctions}${nodeFactsScript}${formatPowerQueries(cib.view.fenceSetup)}echo end\n`;
 }
 
 /**
@@ -198,7 +178,7 @@ export function createNodeScript(cib: CibFacts): string {
  * would be reported as a node that does not answer.
  */
 export function calculateNodeScriptSeconds(cib: CibFacts): number {
-  return 120 + powerStatusSeconds * listFenceDevices(cib).length * cib.view.nodes.length;
+  return 120 + calculatePowerQuerySeconds(cib.view.fenceSetup);
 }
 
 /** Returns the script that restores a WAL segment into a temporary directory, as a standby would. */

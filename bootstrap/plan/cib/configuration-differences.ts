@@ -12,6 +12,7 @@ import { parameters, type ParameterDeclaration } from '../../../meta/parameters.
 import type { FencingLevel } from '../../inventory/fence-devices.ts';
 import type { DesiredResource, DesiredConfiguration } from './desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
+import { listFenceOptionsToRemove } from './stale-fence-options.ts';
 import { findFencePlacementDifferences } from './fence-placement-differences.ts';
 
 export type CibDifference = {
@@ -157,7 +158,7 @@ function selectPresentTmpdir(wanted: DesiredResource, { attributes }: Configured
  * value. A parameter with its default value stays, because its removal would restart PostgreSQL without any effect.
  */
 function listParametersToRemove(wanted: DesiredResource, { attributes }: ConfiguredResource): Values {
-  if (wanted.agent.startsWith('stonith:')) return listFenceOptionsToRemove(wanted);
+  if (wanted.agent.startsWith('stonith:')) return listFenceOptionsToRemove(wanted.attributes, attributes);
   if (!isOwnAgent(wanted.agent)) return {};
   const declared: Readonly<Record<string, ParameterDeclaration | undefined>> = parameters;
   const removed = Object.entries(attributes).filter(([name, value]) => {
@@ -165,19 +166,6 @@ function listParametersToRemove(wanted: DesiredResource, { attributes }: Configu
     return usual !== undefined && value !== usual && wanted.attributes[name] === undefined;
   });
   return Object.fromEntries(removed.map(([name]) => [name, '']));
-}
-
-/**
- * Returns an empty value for the options that must not stay on a fence device. The password options are removed in favour of
- * `password_script`, because every user of a node could read a password in the CIB. `pcmk_reboot_action=off` leaves a fenced machine
- * switched off. That option is removed unless the region file requires it, as `fencing.power_on: watcher` does. Otherwise nothing would
- * switch the machine on again.
- */
-function listFenceOptionsToRemove({ attributes }: DesiredResource): Values {
-  return {
-    ...(attributes['password_script'] === undefined ? {} : { password: '', passwd: '', passwd_script: '' }),
-    ...(attributes['pcmk_reboot_action'] === undefined ? { pcmk_reboot_action: '' } : {}),
-  };
 }
 
 /**

@@ -60,7 +60,7 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
     },
     defaults: { 'resource-stickiness': String(spec.cluster.stickiness) },
     resources: [
-      ...listFenceDevices(spec).map((device) => buildFenceResource(device, spec)),
+      ...listFenceDevices(spec).map((device) => buildFenceResource(device, spec, layout)),
       ...listVirtualIps(spec).map((vip) => buildVirtualIpResource(vip, layout)),
       buildPostgresResource(spec, layout),
     ],
@@ -105,19 +105,19 @@ function listVirtualIpConstraints(id: string, clone: string): Values[] {
 }
 
 /** Returns the options that tell Pacemaker which nodes a fence device controls, and the name of each node's machine. */
-function listFenceMachineOptions({ machines, nodes }: FenceDevice): Values {
+function listFenceMachineOptions({ machines, nodes }: FenceDevice, layout: NodeLayout): Values {
   if (machines === undefined) return { pcmk_host_list: nodes.join(' '), pcmk_host_check: 'static-list' };
-  return { pcmk_host_map: formatHostMap(machines) };
+  return { pcmk_host_map: formatHostMap(machines, layout.pacemakerVersion) };
 }
 
-function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec): DesiredResource {
+function buildFenceResource(device: FenceDevice, { fencing }: RegionSpec, layout: NodeLayout): DesiredResource {
   const { name, agent, options, hasPassword } = device;
   const password: Values = hasPassword ? { password_script: fencePasswordScriptPath(device) } : {};
   const reboot: Values = fencing.power_on === 'watcher' ? { pcmk_reboot_action: 'off' } : {};
   return {
     id: name,
     agent: `stonith:${agent}`,
-    attributes: { ...options, ...password, ...reboot, ...listFenceMachineOptions(device) },
+    attributes: { ...options, ...password, ...reboot, ...listFenceMachineOptions(device, layout) },
     operations: [{ name: 'monitor', interval: '60s', timeout: '60s' }],
     meta: {},
   };

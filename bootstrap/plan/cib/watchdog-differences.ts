@@ -7,6 +7,7 @@ import {
   listDeviceLevels,
   listFenceDevices,
   listFencingLevels,
+  toPacemakerDevice,
   type FenceDevice,
   type FencingLevel,
 } from '../../inventory/fence-devices.ts';
@@ -100,12 +101,14 @@ const findPropertyDifferences = (wanted: Values, found: Configuration): CibDiffe
 
 /** Compares those of the `defaults` that the region file does not set. An empty value removes an option. */
 function findDeviceDifferences(spec: RegionSpec, defaults: Values, found: Configuration): CibDifference[] {
-  return listFenceDevices(spec).flatMap(({ name: id, agent, options }) => {
-    const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in options)));
-    return findNvpairDifferences(`resource ${id}:`, [wanted, found.resources[id]?.attributes ?? {}], (pcs, pairs) =>
-      pcs.update({ id, agent: `stonith:${agent}` }, pairs),
-    );
-  });
+  return listFenceDevices(spec)
+    .map(toPacemakerDevice)
+    .flatMap(({ id, agent, attributes: options }) => {
+      const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in options)));
+      return findNvpairDifferences(`resource ${id}:`, [wanted, found.resources[id]?.attributes ?? {}], (pcs, pairs) =>
+        pcs.update({ id, agent }, pairs),
+      );
+    });
 }
 
 /** Without --force, pcs refuses a level with a device that is no resource. */

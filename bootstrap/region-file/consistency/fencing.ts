@@ -2,6 +2,7 @@
 // different machine name.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { splitPlugs } from '../../../lib/pacemaker/fencing/device.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { toList, toMapping, toText, type UntypedMapping, type UnvalidatedNode } from './untyped-values.ts';
 
@@ -14,7 +15,7 @@ export function findFencingProblems(fencing: UntypedMapping, nodes: readonly Unv
     ...(Object.keys(fencing).length === 0
       ? []
       : needed.map((key) => buildFencingProblem(key, 'nothing', 'a value, or a list of devices'))),
-    ...(fencing['hosts'] === undefined ? [] : findMachineProblems('hosts', fencing['hosts'], names)),
+    ...(fencing['hosts'] === undefined ? [] : findMachineProblems('hosts', fencing, names)),
     ...(fencing['hosts'] === undefined ? [] : findMissingMachineProblems('hosts.', fencing['hosts'], names)),
   ];
 }
@@ -91,7 +92,7 @@ function findDeviceProblems(device: UntypedMapping, path: string, names: readonl
     ...(ways.length === 1
       ? []
       : [buildFencingProblem(path, ways.join(' and ') || 'neither hosts nor nodes', 'either hosts or nodes')]),
-    ...findMachineProblems(`${path}.hosts`, device['hosts'], names),
+    ...findMachineProblems(`${path}.hosts`, device, names),
     ...unknownNodes.map((name) => buildFencingProblem(`${path}.nodes`, name, `one of the nodes: ${names.join(', ')}`)),
   ];
 }
@@ -99,11 +100,18 @@ function findDeviceProblems(device: UntypedMapping, path: string, names: readonl
 const includesNodeName = (name: string, names: readonly string[]): boolean =>
   names.some((one) => isSameNode(one, name));
 
-/** Checks a device's `hosts`, which maps nodes to machine names: each node must be known, and no machine name may occur twice. */
-function findMachineProblems(path: string, hosts: unknown, names: readonly string[]): Problem[] {
+/** Checks a device's `hosts`, which maps nodes to machine names: each node must be known, and no two nodes may share a plug. */
+function findMachineProblems(path: string, { hosts, options }: UntypedMapping, names: readonly string[]): Problem[] {
   const machines = Object.entries(toMapping(hosts));
   const unknown = machines.filter(([name]) => !includesNodeName(name, names));
-  const twice = machines.filter(([, machine], i) => machines.findIndex(([, other]) => other === machine) < i);
+  const attributes = { plug_separator: toText(toMapping(options)['plug_separator']) ?? ',' };
+  const plugs = machines.map(([, machine]) => splitPlugs({ attributes }, String(machine)));
+  const twice = machines.filter((_, i) =>
+    plugs
+      .slice(0, i)
+      .flat()
+      .some((plug) => plugs[i]?.includes(plug)),
+  );
   return [
     ...unknown.map(([name]) =>
       buildFencingProblem(`${path}.${name}`, 'a machine for an unknown node', `one of the nodes: ${names.join(', ')}`),

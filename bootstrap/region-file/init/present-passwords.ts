@@ -2,6 +2,7 @@
 // containing these passwords.
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { hiddenValue } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import type { NamedResource } from './cluster-facts.ts';
 
@@ -22,7 +23,9 @@ export function findCibPasswords(database: NamedResource, fences: readonly Named
       password: attributes['password'] ?? attributes['passwd'],
     })),
   ];
-  return found.flatMap(({ file, password }) => (password === undefined ? [] : [{ file, password }]));
+  return found.flatMap(({ file, password }) =>
+    password === undefined || password === hiddenValue ? [] : [{ file, password }],
+  );
 }
 
 function parseReplicationPassword({ attributes }: NamedResource): string | undefined {

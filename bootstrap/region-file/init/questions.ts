@@ -37,11 +37,11 @@ export const questions = {
 export type Answers = Readonly<Record<keyof typeof questions, string>>;
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+/** Parses `db1=vm-17 db2="DB 2"`. A value with blanks or commas needs quotes. */
 const parsePairs = (text: string): [string, string][] =>
-  splitWords(text).map((word) => {
-    const at = word.indexOf('=');
-    return at < 0 ? [word, ''] : [word.slice(0, at), word.slice(at + 1)];
-  });
+  [...text.matchAll(/([^\s,=]+)=?(?:(["'])(.*?)\2(?![^\s,])|([^\s,]*))/g)].map(
+    ([, name = '', , inQuotes, plain = '']) => [name, inQuotes ?? plain],
+  );
 
 /** Returns the region file that the answers describe. */
 export function buildRegionFile(answers: Answers) {

@@ -1,5 +1,11 @@
 // Derives the region-file key `fencing` from the fence devices of a running cluster.
-import { parseHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
+import {
+  findFixedMachine,
+  findHostArgument,
+  findMachine,
+  getAgentName,
+  type Device,
+} from '../../../lib/pacemaker/fencing/device.ts';
 import { isSecretName } from '../../../lib/host/log.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';
@@ -7,7 +13,7 @@ import type { NamedResource, RunningCluster } from './cluster-facts.ts';
 
 /** Matches the options of a fence device that cfha sets itself or does not allow. The region file's `options` must not contain them. */
 const reservedOptionPattern =
-  /^(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check|argument))$/;
+  /^(passwd|password|passwd_script|password_script|action|plug|port|pcmk_host_(map|list|check))$/;
 
 /**
  * Returns a note for each secret option that is left out of the region file. The password gets no note, because the region file refers to a
@@ -30,13 +36,14 @@ export function listFencingNotes(fences: readonly NamedResource[]): string[] {
  */
 export function deriveFencingKeys(
   fences: readonly NamedResource[],
-  { corosync, configuration: { levels } }: Pick<RunningCluster, 'corosync' | 'configuration'>,
+  { corosync, configuration: { levels, properties } }: Pick<RunningCluster, 'corosync' | 'configuration'>,
 ): object {
-  const [first, ...more] = fences;
+  const all = fences.map((one) => ({ ...one, pacemaker: properties['dc-version'] }));
+  const [first, ...more] = all;
   const nodes = corosync.nodes.map(({ name }) => name);
   if (first === undefined) return deriveDeviceKeys(noDevice, nodes);
   if (more.length === 0 && first.id === singleDeviceName) return deriveDeviceKeys(first, nodes);
-  const devices = fences.map((one) => ({ name: one.id, ...deriveDeviceKeys(one, nodes) }));
+  const devices = all.map((one) => ({ name: one.id, ...deriveDeviceKeys(one, nodes) }));
   return {
     devices: devices.map((one, i) => {
       const level = levels.find((other) => other.devices.split(',').includes(one.name))?.index;
@@ -52,20 +59,20 @@ export function deriveFencingKeys(
 
 const noDevice = { id: singleDeviceName, agent: '', attributes: {} };
 
-function deriveDeviceKeys(
-  { id, agent, attributes }: Pick<NamedResource, 'id' | 'agent' | 'attributes'>,
-  nodes: readonly string[],
-) {
-  const machines = parseHostMap(attributes['pcmk_host_map'] ?? '');
-  const listed = (attributes['pcmk_host_list'] ?? '').split(/[\s,;]+/).filter((name) => nodes.includes(name));
-  const served = machines.size > 0 ? nodes.filter((name) => machines.has(name)) : listed;
+function deriveDeviceKeys(device: Device, nodes: readonly string[]) {
+  const served = nodes.filter((node) => findMachine(device, node) !== undefined);
   return {
-    agent: agent.replace('stonith:', ''),
-    options: Object.fromEntries(
-      Object.entries(attributes).filter(([name]) => !reservedOptionPattern.test(name) && !isSecretName(name)),
+    agent: getAgentName(device),
+    options: Object.fromEntries(Object.entries(device.attributes).filter((option) => belongsInOptions(option, device))),
+    password: { file: fencePasswordFile(device.id) },
+    hosts: Object.fromEntries(
+      (served.length > 0 ? served : nodes).map((node) => [node, findMachine(device, node) ?? node]),
     ),
-    password: { file: fencePasswordFile(id) },
-    // Without pcmk_host_map Pacemaker uses the node's name as the name of its machine.
-    hosts: Object.fromEntries((served.length > 0 ? served : nodes).map((name) => [name, machines.get(name) ?? name])),
   };
+}
+
+/** A machine that the device's own options name moves to `hosts`, so Pacemaker must pass it from then on. */
+function belongsInOptions([name, value]: readonly [string, string], device: Device): boolean {
+  if (name === 'pcmk_host_argument') return value.toLowerCase() !== 'none' || findFixedMachine(device) === undefined;
+  return !reservedOptionPattern.test(name) && !isSecretName(name) && name !== findHostArgument(device);
 }

@@ -31,7 +31,8 @@ export function parseFenceMetadata(xml: string): FenceMetadata {
 function readFenceOption(parameter: Element): FenceOption {
   const { name = '', required, deprecated, obsoletes } = parameter.attributes;
   return {
-    ...{ name, obsoletes },
+    name,
+    obsoletes,
     required: required === '1',
     deprecated: deprecated === '1',
     type: child(parameter, 'content')?.attributes['type'] ?? 'string',
@@ -48,6 +49,8 @@ const valuePatterns: Readonly<Record<string, RegExp>> = {
 /** Describes the permitted values of an option if `value` is not one of them; undefined otherwise. */
 export function describeExpectedValue({ type, choices }: FenceOption, value: string): string | undefined {
   if (type === 'select' && choices.length > 0)
-    return choices.includes(value) ? undefined : `one of ${choices.join(', ')}`;
+    return choices.some((one) => one.toLowerCase() === value.toLowerCase())
+      ? undefined
+      : `one of ${choices.join(', ')}`;
   return valuePatterns[type]?.test(value) === false ? `of type ${type}` : undefined;
 }

@@ -1,14 +1,15 @@
 // Reads from a CIB how Pacemaker would fence each node: by which devices, and from which nodes. Source: Pacemaker Explained, "Fencing". Pure.
 import { getOwn } from '../../own-property.ts';
 import { descendants, getElementId, type Values } from '../cib/element.ts';
-import { readPrimitive, type Cib, type Primitive } from '../cib/sections.ts';
+import { readPrimitive, type Cib } from '../cib/sections.ts';
 import { buildCluster, type ClusterNode } from '../cib/state.ts';
 import { isWatchdogFencingEnabled } from '../cib/values.ts';
 import { isSameNode } from '../node-name.ts';
+import type { Device } from './device.ts';
 import { findBan, isDisabled, listAncestries } from './placement.ts';
 import { matchesPattern } from './rules.ts';
 
-export type PlacedDevice = Pick<Primitive, 'id' | 'agent' | 'attributes'> & {
+export type PlacedDevice = Device & {
   readonly disabled: boolean;
   /** The nodes that may not use the device, each with the ids of the constraints that forbid it. */
   readonly bans: Readonly<Record<string, readonly string[]>>;
@@ -45,6 +46,7 @@ export function readFenceSetup(cib: Cib, now: number): FenceSetup {
         id,
         agent,
         attributes,
+        pacemaker: cib.properties['dc-version'],
         ownConstraints,
         disabled: isDisabled(cib, ancestry, now),
         bans: Object.fromEntries(bans),

@@ -35,6 +35,11 @@ for (const name of ['fencing', 'replicator', 'cloudforms'])
 describe('a region file made of answers', () => {
   const text = formatCommentedFile(buildRegionFile(answers));
 
+  it('has the machines that were answered in quotes', () => {
+    const { fencing } = buildRegionFile({ ...answers, machines: `db1="DB 1 (prod)", db2='3,4'` });
+    expect(fencing.hosts).toEqual({ db1: 'DB 1 (prod)', db2: '3,4' });
+  });
+
   it('is read as what was answered', () => {
     expect(parseRegionFile(text, folder)).toMatchObject({
       spec: {

@@ -129,26 +129,20 @@ describe('a look', () => {
 describe('a probe', () => {
   it('is read', () => {
     const list = base64('dc1-db1-vm,4201\ndc1-db2-vm,4202\n');
-    expect(parseProbeOutput(printed(`used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nmachines a ${list}\nmachines b\nclosed 5403\nend\n`))).toEqual({
+    expect(parseProbeOutput(printed(`used 10.77.0.100\nlink 10.77.0.100\nroom 2048 ext4 ro /var/lib\nfence 1 a db1 ${base64('DB 1')}  ${list}\nclosed 5403\nend\n`))).toEqual({
       vipsUsed: ['10.77.0.100'], vipsOnLink: ['10.77.0.100'], portUsed: false, space: { free: 2048, kind: 'ext4', readOnly: true, at: '/var/lib' },
-      source: undefined, fencing: { a: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] }, b: { machines: [] } }, quorumClosed: ['5403'], starters: [],
+      source: undefined, fencing: [{ device: 'a', node: 'db1', plug: 'DB 1', code: 1, output: '', listed: ['dc1-db1-vm', 'dc1-db2-vm'] }], quorumClosed: ['5403'], starters: [],
     }); // prettier-ignore
-    expect(parseProbeOutput(printed(`failed a ${base64('no login\n')}\nend\n`)).fencing).toEqual({
-      a: { failed: 'no login' },
-    });
   });
 
   it('runs on this host and finds the room for a directory that is not there yet', async () => {
     const context = aContext(aSpec({ postgres: { ...aSpec().postgres, data: '/no/such/data' } }));
-    const result = await createSpawnExec()({ argv: ['sh', '-s'], input: formatProbeScript(context) });
+    const input = `timeout() { return 1; }\n${formatProbeScript(context)}`; // keeps an installed fence agent from running
+    const result = await createSpawnExec()({ argv: ['sh', '-s'], input });
     const { space: room, fencing } = parseProbeOutput(result);
     expect(room).toMatchObject({ at: '/', readOnly: false });
     expect(room.free).toBeGreaterThan(0);
-    expect(fencing['fencing']).toHaveProperty('failed');
-  });
-
-  it('gives the fence agent its password on standard input', () => {
-    expect(formatProbeScript(aContext())).toMatch(/printf '%s' "\$3" \| timeout 90 "\$2"/);
+    expect(fencing).toMatchObject([{ device: 'fencing', node: 'db1' }]);
   });
 });
 

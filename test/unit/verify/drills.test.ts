@@ -84,7 +84,7 @@ describe('the drills of a region', () => {
 
   const agent = (codes: Readonly<Record<string, number>>) =>
     `fence_x() { case $(cat) in ${Object.entries(codes)
-      .map(([node, code]) => `*plug=*${node}*) return ${code} ;;`)
+      .map(([node, code]) => `*port=*${node}*) return ${code} ;;`)
       .join(' ')} esac; }; timeout() { shift; "$@"; }; sleep() { :; }`;
   /** Runs the script of a step of the drill `fence`, with a fence agent that exits with these codes. */
   const runStep = (start: string, codes: Readonly<Record<string, number>>) => {
@@ -136,7 +136,16 @@ describe('the drills of a region', () => {
     ['archive', { archive: { configured: true, restoreCommand: '' } }, 'no restore_command'],
     ['vip', { cib: { ...baseline.cib, view: { ...baseline.cib.view, vip: undefined } } }, 'no virtual IP'],
     ['host', {}, 'no watchdog level'],
-    ['power', { cib: { ...baseline.cib, primitives: [] } }, 'fence device'],
+    [
+      'power',
+      {
+        cib: {
+          ...baseline.cib,
+          view: { ...baseline.cib.view, fenceSetup: { ...baseline.cib.view.fenceSetup, devices: [] } },
+        },
+      },
+      'fence device',
+    ],
     ['fence-unreachable', { cib: { ...baseline.cib, primitives: [] } }, 'no fence device'],
   ] as const)('%s is refused in a region without its conditions', (name, changes, because) => {
     expect(drill(name).refuse?.(aSituation(changes))).toContain(because);

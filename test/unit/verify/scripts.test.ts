@@ -5,7 +5,6 @@ import { expect, test } from '@jest/globals';
 import { serveUnitName } from '../../../health/systemd-unit.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
-import { listFenceDevices } from '../../../verify/static/cib-queries.ts';
 import {
   calculateNodeScriptSeconds,
   createNodeScript,
@@ -15,7 +14,6 @@ import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node
 import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
 import { facts } from './pretend-nodes.ts';
-import { formatFenceOptions } from '../../../lib/pacemaker/fencing/device.ts';
 
 const { cib } = facts();
 
@@ -42,22 +40,16 @@ test.each([
 
 test('the node’s script has time left if every query of a fence device hangs', () => {
   const script = createNodeScript(cib);
-  const [queries, each] = [script.match(/^fence /gm)?.length ?? 0, Number(/timeout (\d+) "\$2"/.exec(script)?.[1])];
+  const [queries, each] = [
+    script.match(/^report_power /gm)?.length ?? 0,
+    Number(/timeout (\d+) fence_/.exec(script)?.[1]),
+  ];
   expect(queries).toBe(2);
   expect(calculateNodeScriptSeconds(cib)).toBeGreaterThan(queries * each);
 });
 
 test('the node’s facts include the user of the unit that cfha serve installs', () => {
   expect(createNodeScript(cib)).toContain(`--value ${serveUnitName})`);
-});
-
-test('a fence agent gets Pacemaker’s options, with the action of the query', () => {
-  const [device] = listFenceDevices(cib);
-  const options = device === undefined ? '' : formatFenceOptions(device, 'dc1-db2-vm', 'status');
-  expect(options.split('\n')).toEqual([
-    ...['ip=10.77.0.1', 'password_script=/etc/cfha/fencing-password', 'ssl_insecure=1', 'username=cfha'],
-    ...['action=status', 'plug=dc1-db2-vm', ''],
-  ]);
 });
 
 test('each node has one undo script before the first failure', async () => {

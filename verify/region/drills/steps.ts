@@ -6,8 +6,9 @@ import { listFenceDevices } from '../../static/cib-queries.ts';
 import { buildTableRemoval } from '../../drills/repairs.ts';
 import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
-import { findFirstPlug, isSbdDevice } from '../../../lib/pacemaker/fencing/device.ts';
-import { buildFenceAgentCommand, type PowerAction } from '../../drills/power-scripts.ts';
+import { formatAgentCommand } from '../../../lib/pacemaker/fencing/agent-call.ts';
+import { findMachine, reportsState, usesDisk } from '../../../lib/pacemaker/fencing/device.ts';
+import { fenceAgentSeconds, type PowerAction } from '../../drills/power-scripts.ts';
 
 /** Returns a step that waits until the nodes agree on a primary other than `primary`. */
 export function buildFailoverWaitStep({ primary }: RegionBaseline, seconds = 120): RegionStep {
@@ -88,10 +89,12 @@ kill -${name} "$postmaster"${to === 'all' ? ' $(pgrep -P "$postmaster")' : ''}`;
  * controls the node's power.
  */
 export function buildFenceCommand({ cib }: RegionBaseline, node: string, action: PowerAction): string | undefined {
-  const found = listFenceDevices(cib).find((one) => !isSbdDevice(one) && findFirstPlug(one, node) !== undefined);
-  const plug = found && findFirstPlug(found, node);
-  if (found === undefined || plug === undefined) return undefined;
-  return buildFenceAgentCommand(found, plug, action);
+  const devices = cib.view.fenceSetup.devices.filter((one) => reportsState(one) && !usesDisk(one) && !one.disabled);
+  for (const device of devices) {
+    const plug = findMachine(device, node);
+    if (plug !== undefined) return formatAgentCommand({ device, action, node, plug }, fenceAgentSeconds);
+  }
+  return undefined;
 }
 
 /** Returns the address or host name of each fence device; an empty text for a device without one. */

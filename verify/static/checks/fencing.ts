@@ -3,8 +3,9 @@ import { isTrue, parseScore, parseDurationSeconds } from '../../../lib/pacemaker
 import { listFenceDevices, readFencingProperty } from '../cib-queries.ts';
 import type { CibFacts } from '../facts.ts';
 import { passIf, failIfProblems, createInapplicableVerdict, type Check } from '../check.ts';
-import { findFirstPlug } from '../../../lib/pacemaker/fencing/device.ts';
+import { listNodePlugs } from '../../../lib/pacemaker/fencing/device.ts';
 import { listFenceObstacles } from '../../../lib/pacemaker/fencing/levels.ts';
+import { listShortTimeouts } from '../../../lib/pacemaker/fencing/timeout.ts';
 
 const redHatPolicyCitation = 'Red Hat, Support Policies for RHEL High Availability Clusters (articles/2881341)';
 
@@ -67,10 +68,8 @@ export const fencingChecks: readonly Check[] = [
     source: 'the bug report fence-agents#243, about pcmk_host_map',
     judge: ({ cib }) =>
       failIfProblems(
-        listFenceDevices(cib).flatMap((device) => {
-          const plugs = listNodeNames(cib)
-            .map((node) => findFirstPlug(device, node))
-            .filter((plug) => plug !== undefined);
+        cib.view.fenceSetup.devices.flatMap((device) => {
+          const plugs = listNodeNames(cib).flatMap((node) => listNodePlugs(device, node));
           return new Set(plugs).size < plugs.length ? [`${device.id}: ${plugs.join(', ')}`] : [];
         }),
         'each node has its own machine',
@@ -93,7 +92,7 @@ export const fencingChecks: readonly Check[] = [
           .map(({ id }) => `${id} has no monitor operation`),
         'every device has a monitor',
       ),
-    remedy: 'pcs resource update DEVICE op monitor interval=60s',
+    remedy: 'pcs stonith update DEVICE op monitor interval=60s',
   },
   {
     code: 'FENCING_SECRET',
@@ -135,13 +134,19 @@ export const fencingChecks: readonly Check[] = [
     code: 'FENCING_TIMEOUT',
     severity: 'warning',
     asks: 'configuration',
-    says: 'the fencing timeout is at least 40 s',
+    says: 'the fencing timeout is at least 40 s, and as long as each fence agent may need',
     source: 'Pacemaker Explained, stonith-timeout (default 60 s); measured: a fencing through the vSphere API took 6 s',
     judge: ({ cib }) => {
       const value = readFencingProperty(cib, 'timeout') ?? '60s';
-      return passIf((parseDurationSeconds(value) ?? 0) >= 40, `stonith-timeout is ${value}`);
+      const seconds = parseDurationSeconds(value) ?? 0;
+      const { devices, watchdog } = cib.view.fenceSetup;
+      // A short timeout is intended where the watchdog is the next level.
+      const short = listShortTimeouts(watchdog ? [] : devices, seconds).map(
+        ({ device, allowed, needed }) => `${device} has ${allowed} s for a reboot, and may need ${needed} s`,
+      );
+      return passIf(seconds >= 40 && short.length === 0, [`stonith-timeout is ${value}`, ...short].join('; '));
     },
-    remedy: 'pcs property set stonith-timeout=60s',
+    remedy: 'pcs property set stonith-timeout=60s, or pcs stonith update DEVICE pcmk_reboot_timeout=SECONDS',
   },
   {
     code: 'FENCING_ATTEMPTS',

@@ -1,12 +1,16 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
-import { maskSecrets } from '../../../../lib/host/log.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
+import { powerOffExitCode } from '../../../../lib/pacemaker/fencing/agent-call.ts';
+import { summariseAgentError } from '../../../../lib/pacemaker/fencing/agent-error.ts';
+import { usesDisk } from '../../../../lib/pacemaker/fencing/device.ts';
+import { fitsHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
+import { listShortTimeouts } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
 import { listSecrets } from '../../../secrets.ts';
-import { listFenceDevices, type FenceDevice } from '../../../inventory/fence-devices.ts';
-import type { HostProbe } from '../../../look/probe.ts';
+import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../../inventory/fence-devices.ts';
+import { timeoutExitCode, type FenceAnswer } from '../../../look/fencing/device-probe.ts';
 import type { Message } from '../../../messages/messages.ts';
 import type { RegionSpec } from '../../../region-file/schema.ts';
 import type { Survey } from '../../../inventory/survey.ts';
@@ -18,11 +22,27 @@ export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Surv
     surveys.map(({ fenceAgents }) => getOwn(fenceAgents, agent)).find((one) => one !== undefined);
   return [
     ...devices.flatMap((device) => listOptionFindings(device, metadata(device.agent))),
+    ...devices.flatMap((device) => listMachineNameFindings(device, surveys)),
+    ...listTimeoutNotes(spec, devices),
     ...(risksFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
     ...(devices.some(({ options }) => isTrueOption(options['ssl_insecure']))
       ? [{ code: 'FENCING_UNCHECKED_TLS' } as const]
       : []),
   ];
+}
+
+function listMachineNameFindings({ name: device, machines = {} }: FenceDevice, surveys: readonly Survey[]): Message[] {
+  const versions = surveys.flatMap((survey) => survey.versions['pacemaker'] ?? []);
+  return Object.values(machines).flatMap((machine): Message[] => {
+    const version = versions.find((one) => !fitsHostMap(machine, one));
+    return version === undefined ? [] : [{ code: 'FENCING_MACHINE_NAME', device, machine, version }];
+  });
+}
+
+/** A short timeout is intended where the watchdog is the next level. */
+function listTimeoutNotes({ fencing }: RegionSpec, devices: readonly FenceDevice[]): Message[] {
+  if (fencing.watchdog !== undefined) return [];
+  return listShortTimeouts(devices.map(toPacemakerDevice)).map((short) => ({ code: 'FENCING_SLOW', ...short }));
 }
 
 /** Whether two nodes that lose their connection would fence each other, because no fence device has a delay. */
@@ -47,20 +67,18 @@ function listOptionFindings(
 ): Message[] {
   if (metadata === undefined || metadata.options.length === 0) return [];
   const names = metadata.options.map(({ name }) => name);
-  // Fence agents treat - and _ in the name of an option as the same character. Options that start with pcmk_ belong to Pacemaker, not to
-  // the agent, and are skipped.
-  const plain = (option: string) => option.replaceAll('-', '_');
+  // Options that start with pcmk_ belong to Pacemaker. Unlike the agents, pcs does not accept - for _ in a name.
   const own = Object.entries(options).filter(([option]) => !option.startsWith('pcmk_'));
-  const has = (option: string) => own.some(([name]) => plain(name) === option);
+  const has = (option: string) => own.some(([name]) => name === option);
   const missing = metadata.options.filter(
     ({ name, required, deprecated, obsoletes }) =>
       required && !deprecated && !automaticOptionPattern.test(name) && !has(name) && !has(obsoletes ?? ''),
   );
   return [
     ...own.flatMap(([option, value]): Message[] => {
-      const known = metadata.options.find(({ name }) => name === plain(option));
+      const known = metadata.options.find(({ name }) => name === option);
       if (known === undefined) {
-        const meant = findClosestWord(option, names);
+        const meant = findClosestWord(option.replaceAll('-', '_'), names);
         return [
           {
             code: 'FENCING_OPTION_UNKNOWN',
@@ -77,23 +95,26 @@ function listOptionFindings(
   ];
 }
 
-/** Returns a finding for each fence device that does not answer this host, and for each machine name that a device does not list. */
+/** Returns a finding for each query of a fence device that has failed on this host, or has not found a running machine. */
 export function listDeviceAnswerFindings(
   context: RegionContext,
   host: string,
-  answers: HostProbe['fencing'],
+  answers: readonly FenceAnswer[],
 ): Message[] {
-  return listFenceDevices(context.spec).flatMap(({ name, machines = {} }): Message[] => {
-    const answer = getOwn(answers, name);
-    if (answer === undefined) return [];
-    // An agent's error may quote a command line with the device's password.
-    if ('failed' in answer)
-      return [
-        { code: 'FENCING_FAILED', host, device: name, because: maskSecrets(answer.failed, listSecrets(context)) },
-      ];
-    const found = answer.machines.slice(0, 10).join(', ') || 'none';
-    return Object.entries(machines)
-      .filter(([, machine]) => !answer.machines.includes(machine))
-      .map(([node, machine]) => ({ code: 'FENCING_UNKNOWN', host, device: name, machine, node, found }));
-  });
+  const disks = listFenceDevices(context.spec).map(toPacemakerDevice).filter(usesDisk);
+  return answers
+    .filter(({ code }) => code !== 0)
+    .flatMap(({ device, node, plug: machine, code, output, listed }): Message[] => {
+      const about = { host, device, node, machine };
+      if (code === powerOffExitCode && node !== '')
+        return disks.some(({ id }) => id === device) ? [] : [{ code: 'FENCING_MACHINE_OFF', ...about }];
+      if (listed.length > 0 && !listed.includes(machine))
+        return [{ code: 'FENCING_UNKNOWN', ...about, found: listed.slice(0, 10).join(', ') }];
+      const cause = summariseAgentError(output, listSecrets(context)) ?? describeExitCode(code);
+      const because = node === '' ? cause : `${cause} (asked for "${machine}")`;
+      return [{ code: 'FENCING_FAILED', host, device, because }];
+    });
 }
+
+const describeExitCode = (code: number): string =>
+  code === timeoutExitCode ? 'the agent timed out' : `the agent exited with code ${code}`;

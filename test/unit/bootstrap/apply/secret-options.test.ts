@@ -83,7 +83,16 @@ describe('a secret option of a fence device', () => {
   });
 
   it('is masked in the error of the fence agent, as is the password', () => {
-    const answers = { fencing: { failed: "snmpget -A fencing-secret -X 'canary new' failed" } };
+    const answers = [
+      {
+        device: 'fencing',
+        node: '',
+        plug: '',
+        code: 1,
+        output: "snmpget -A fencing-secret -X 'canary new' failed",
+        listed: [],
+      },
+    ];
     expect(listDeviceAnswerFindings(context, 'db1', answers)).toMatchObject([
       { because: "snmpget -A *** -X '***' failed" },
     ]);

@@ -4,10 +4,7 @@ import { listFencingLevels } from '../../../../bootstrap/inventory/fence-devices
 import { listFenceDeviceFindings } from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
-import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
-import { formatProbeScript, parseProbeOutput } from '../../../../bootstrap/look/probe.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, aSurvey, metadata, PretendHosts } from '../pretend-hosts.ts';
 
@@ -110,6 +107,7 @@ describe('devices in the file', () => {
     ['for a stranger', { fencing: { devices: [board('db9', '10.1.1.1'), vcenter] } }, ['fencing.devices[0].nodes']],
     ['of one name', { fencing: { devices: [vcenter, vcenter] } }, ['fencing.devices[1].name']],
     ['with machines and nodes', { fencing: { devices: [{ ...vcenter, nodes: ['db1'] }] } }, ['fencing.devices[0]']],
+    ['with one outlet for two', { fencing: { devices: [{ ...vcenter, hosts: { db1: '1,2', db2: '2,3' } }] } }, ['fencing.devices[0].hosts.db2']],
     ['with one machine for two', { fencing: { devices: [{ ...vcenter, hosts: { db1: 'a', db2: 'a' } }] } }, ['fencing.devices[0].hosts.db2']],
   ])('%s are checked', (_, file, expected) => expect(path(file)).toEqual(expected)); // prettier-ignore
 });
@@ -125,7 +123,13 @@ describe('the options of a device', () => {
   it.each<[string, object, string[]]>([
     ['that are right', { ip: 'vc', username: 'cfha', ssl: 'on', login_timeout: 5 }, []],
     ['by their former names', { ipaddr: 'vc', login: 'cfha' }, []],
-    ['with - for _', { ip: 'vc', username: 'cfha', 'login-timeout': 5 }, []],
+    [
+      'with - for _, which pcs refuses',
+      { ip: 'vc', username: 'cfha', 'login-timeout': 5 },
+      ['FENCING_OPTION_UNKNOWN login-timeout'],
+    ],
+    ['that allow more time than Pacemaker', { ip: 'vc', username: 'x', power_timeout: 31 }, ['FENCING_SLOW']],
+    ['that raise both timeouts', { ip: 'vc', username: 'x', power_timeout: 60, pcmk_reboot_timeout: '2min' }, []],
     ['of Pacemaker', { ip: 'vc', username: 'cfha', pcmk_delay_max: '5s' }, []],
     ['that are missing', { ip: 'vc' }, ['FENCING_OPTION_MISSING username']],
     ['that the agent does not have', { ip: 'vc', username: 'x', colour: 'blue' }, ['FENCING_OPTION_UNKNOWN colour']],
@@ -135,7 +139,7 @@ describe('the options of a device', () => {
 
   it('that may be chosen from a few', () => {
     expect(told({ ip: 'x', auth: 'rot13' }, 'fence_ipmilan')).toEqual(['FENCING_OPTION_WRONG auth']);
-    expect(told({ ip: 'x', auth: 'md5' }, 'fence_ipmilan')).toEqual([]);
+    expect(told({ ip: 'x', auth: 'md5', privlvl: 'OPERATOR' }, 'fence_ipmilan')).toEqual([]);
   });
 
   it('that make one of two nodes wait are no race', () => {
@@ -143,41 +147,5 @@ describe('the options of a device', () => {
       listFenceDeviceFindings(aSpec({ fencing: { ...aFile.fencing, delay: 0, options } }), []).map(({ code }) => code);
     expect(race({})).toEqual(['FENCE_RACE']);
     expect(race({ pcmk_delay_max: '10s' })).toEqual([]);
-  });
-});
-
-describe('the devices, asked from a host', () => {
-  it('are each told with what they answered', () => {
-    const probe = { vipsUsed: [], vipsOnLink: ['10.77.0.100'], portUsed: false, space: { free: 2 ** 40, kind: 'ext4', readOnly: false, at: '/' }, source: undefined, quorumClosed: [], starters: [] }; // prettier-ignore
-    const fencing = { 'ipmi-db1': { failed: 'no route' }, 'ipmi-db2': { machines: [] }, vcenter: { machines: ['dc1-db1-vm'] } }; // prettier-ignore
-    const evidence = { facts: new PretendHosts(context).facts, probes: { db1: { ...probe, fencing } }, ports: {} };
-    expect(listRegionFindings(context, evidence)).toMatchObject([
-      { code: 'FENCING_FAILED', device: 'ipmi-db1' },
-      { code: 'FENCING_UNKNOWN', device: 'vcenter', node: 'db2' },
-    ]);
-  });
-
-  // Agents that are shell functions here: one that lists, one that knows only states, one that is part of a machine.
-  const agents = `
-fence_vmware_soap() { case "$*" in *metadata*) echo '<action name="list"/>' ;; *) grep -q password=geheim && printf 'dc1-db1-vm,1\\ndc1-db2-vm,2\\n' ;; esac; }
-fence_apc() { case "$*" in *metadata*) echo '<action name="status"/>' ;; *) case "$(cat)" in *plug=4*) return 2 ;; *plug=5*) return 0 ;; esac ;; esac; }
-fence_ipmilan() { grep -q action=monitor; }
-timeout() { shift; "$@"; }
-`;
-  it('answer in their own way', async () => {
-    const apc = { name: 'apc', agent: 'fence_apc', hosts: { db1: '4', db2: '5' } };
-    const all = aContext(aSpec({ fencing: { devices: [vcenter, apc, board('db1', '1'), board('db2', '2')] } }));
-    const passwords = { ...all.passwords, fencing: { vcenter: 'geheim', 'ipmi-db1': 'x' } };
-    const script = formatProbeScript({ ...all, passwords });
-    const calls = script.slice(script.indexOf('errors=$(mktemp)'));
-    const { fencing } = parseProbeOutput(
-      await createSpawnExec()({ argv: ['sh', '-s'], input: `${agents}tar= clone=\n${calls}` }),
-    );
-    expect(fencing).toEqual({
-      vcenter: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] },
-      apc: { machines: ['4', '5'] },
-      'ipmi-db1': { machines: [] },
-      'ipmi-db2': { machines: [] },
-    });
   });
 });

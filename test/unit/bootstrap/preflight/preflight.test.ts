@@ -27,7 +27,7 @@ const free: HostProbe = {
   portUsed: false,
   space: room,
   source: undefined,
-  fencing: { fencing: { machines: ['dc1-db1-vm', 'dc1-db2-vm'] } },
+  fencing: [],
 };
 
 const codes = (host: string, survey: Parameters<typeof listHostFindings>[1]) =>
@@ -199,11 +199,10 @@ describe('bare hosts', () => {
     ['data in memory', { space: { ...room, kind: 'tmpfs' } }, ['db2 DATA_IN_MEMORY']],
     ['data in the network', { space: { ...room, kind: 'nfs4' } }, ['db2 DATA_ON_NETWORK']],
     ['a port that is taken', { portUsed: true }, ['db2 PORT_USED']],
-    ['a fence device that does not answer', { fencing: { fencing: { failed: 'login' } } }, ['db2 FENCING_FAILED']],
     [
-      'a fence device without a machine',
-      { fencing: { fencing: { machines: ['dc1-db1-vm'] } } },
-      ['db2 FENCING_UNKNOWN'],
+      'a fence device that does not answer',
+      { fencing: [{ device: 'fencing', node: 'db1', plug: 'vm', code: 1, output: 'login', listed: [] }] },
+      ['db2 FENCING_FAILED'],
     ],
   ])('with %s', (_, probe, expected) => {
     expect(findings({}, probe)).toEqual(expected);

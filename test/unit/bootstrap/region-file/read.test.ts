@@ -89,7 +89,7 @@ describe('a bad region file', () => {
     ['fencing.hosts', { db1: 'dc1-db1-vm' }, 'fencing.hosts.db2'],
     ['fencing.hosts.db3', 'x', 'fencing.hosts.db3'],
     ['fencing.hosts.db2', 'dc1-db1-vm', 'fencing.hosts.db2'],
-    ['fencing.hosts.db2', 'a;b', 'fencing.hosts.db2'],
+    ['fencing.hosts.db2', '1,', 'fencing.hosts.db2'],
     ['fencing.delay', -1, 'fencing.delay'],
     ['postgres.version', 12, 'postgres.version'],
     ['postgres.version', '15', 'postgres.version'],

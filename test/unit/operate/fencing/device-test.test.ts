@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
 import type { Command } from '../../../../lib/host/processes/exec.ts';
 import { parseLoggedAgentError } from '../../../../lib/pacemaker/fencing/agent-error.ts';
+import { listPowerQueries } from '../../../../lib/pacemaker/fencing/device.ts';
 import { testDevice } from '../../../../operate/fencing/device-test.ts';
-import { listPowerQueries } from '../../../../operate/fencing/power-query.ts';
 import { isCurrent, isTestDue } from '../../../../operate/fencing/test-schedule.ts';
 
 it('a test only queries, ends at the first failure, and shows no password', async () => {

@@ -1,0 +1,37 @@
+import { expect, it } from '@jest/globals';
+import { parseScriptOutput } from '../../../../bootstrap/inventory/script-output.ts';
+import { formatFenceProbe, parseFenceAnswers } from '../../../../bootstrap/look/fencing/device-probe.ts';
+import {
+  listDeviceAnswerFindings,
+  listFenceDeviceFindings,
+} from '../../../../bootstrap/preflight/findings/fencing/devices.ts';
+import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
+import { aContext, aSpec, aSurvey } from '../pretend-hosts.ts';
+
+const outlets = { name: 'pdu', agent: 'fence_apc', hosts: { db1: '1,2', db2: 'outlet 3' } };
+const withoutNames = (agent: string): object => ({ name: 'other', agent, nodes: ['db1', 'db2'] });
+
+it.each<[string, object, string, string[]]>([
+  ['has no list', outlets, '*=list*) return 1', []],
+  ['has an outlet that is off', outlets, '*port=2) return 2', ['FENCING_MACHINE_OFF']],
+  ['lacks two outlets', outlets, '*=list*) echo 1,a ;; *port=[2o]*) return 1', ['FENCING_UNKNOWN', 'FENCING_UNKNOWN']],
+  ['lists an outlet without a state', outlets, '*=list*) echo 2,a ;; *port=2) return 1', ['FENCING_FAILED']],
+  ['refuses the login', outlets, '*) return 1', ['FENCING_FAILED']],
+  ['hangs', outlets, '*=list*) echo 9,a ;; *) return 124', ['FENCING_FAILED']],
+  ['is the board of another server', withoutNames('fence_ipmilan'), '*=status*db1) return 2', ['FENCING_MACHINE_OFF']],
+  ['has no action status', withoutNames('fence_kdump'), '*=status*) return 1', []],
+  ['has no keys on its disk yet', { ...outlets, agent: 'fence_mpath' }, '*) return 2', []],
+])('the preflight judges a fence device that %s', async (...[, device, behaviour, codes]) => {
+  const context = aContext(aSpec({ fencing: { devices: [device] } }));
+  const input = `timeout() { case $(cat) in ${behaviour} ;; esac; }\n${formatFenceProbe(context)}echo end\n`;
+  const answers = parseFenceAnswers(parseScriptOutput(await createSpawnExec()({ argv: ['sh', '-s'], input })));
+  expect(answers).not.toEqual([]);
+  expect(listDeviceAnswerFindings(context, 'db1', answers).map(({ code }) => code)).toEqual(codes);
+});
+
+it('the preflight refuses a machine name that the Pacemaker of one node cannot read', () => {
+  const surveys = ['2.1.5', '2.0.5'].map((pacemaker) => ({ ...aSurvey, versions: { pacemaker } }));
+  expect(listFenceDeviceFindings(aSpec({ fencing: { devices: [outlets] } }), surveys)).toEqual([
+    { code: 'FENCING_MACHINE_NAME', device: 'pdu', machine: 'outlet 3', version: '2.0.5' },
+  ]);
+});
