@@ -1,7 +1,7 @@
 // The vCenter's door: TLS, cookies and bodies.
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
+import { createServer, type Server, type ServerOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { switchAddress, type Layout } from '../layout.ts';
 import { answerRest } from './rest-api.ts';
@@ -11,9 +11,12 @@ import { wsdl } from './wsdl.ts';
 
 /** Serves until it is killed. */
 export function serveVcenter(layout: Layout): void {
-  const vcenter = openVcenter(layout);
   const tls = { key: readFileSync(layout.vcenter.key), cert: readFileSync(layout.vcenter.certificate) };
-  const server = createServer(tls, (request, response) => {
+  createVcenterServer(openVcenter(layout), tls).listen(443); // at the addresses of both families
+}
+
+export function createVcenterServer(vcenter: Vcenter, tls: ServerOptions): Server {
+  return createServer(tls, (request, response) => {
     answer(vcenter, request, response).catch((error: unknown) => {
       process.stderr.write(
         `${new Date().toISOString()} ${request.method ?? ''} ${request.url ?? ''}: ${String(error)}\n`,
@@ -21,7 +24,6 @@ export function serveVcenter(layout: Layout): void {
       response.writeHead(500).end();
     });
   });
-  server.listen(443); // at the addresses of both families
 }
 
 async function answer(vcenter: Vcenter, request: IncomingMessage, response: ServerResponse): Promise<void> {

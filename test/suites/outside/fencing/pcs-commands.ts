@@ -1,0 +1,97 @@
+// The commands that bootstrap gives to pcs, played on files.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { findWatchdogLevel } from '../../../../bootstrap/inventory/watchdog-level.ts';
+import { findWatchdogDifferences, findWatchdogRemains } from '../../../../bootstrap/plan/cib/watchdog-differences.ts';
+import { deriveFencingKeys } from '../../../../bootstrap/region-file/init/running-fencing.ts';
+import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
+import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts';
+import * as pcs from '../../../../lib/pacemaker/pcs.ts';
+import { root } from '../../../harness/checkout.ts';
+import { cibPath, createCibFile, type CibFile } from '../../../harness/platforms/cib-file.ts';
+import type { Release } from '../../../harness/platforms/in-release.ts';
+import { spoiled } from '../../../harness/region/kinds/recorded.ts';
+import { aFile, aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
+import { inEachRelease } from './each-release.ts';
+
+/** Returns a file with the region that this release has built for the recordings. */
+export async function loadRegion(release: Release): Promise<CibFile> {
+  const cib = await createCibFile(release);
+  const xml = readFileSync(`${root}/test/recordings/pcs/${cib.survey.versions['pcs'] ?? ''}/region.xml`, 'utf8');
+  cib.write(xml.replace('<nodes/>', '<nodes><node id="1" uname="db1"/><node id="2" uname="db2"/></nodes>'));
+  return cib;
+}
+
+async function buildAndRepair(release: Release): Promise<void> {
+  const cib = await createCibFile(release);
+  await cib.configure(aSpec());
+  cib.write(spoiled(cib.read()));
+  await cib.configure(aSpec());
+}
+
+async function changeDevice(release: Release): Promise<void> {
+  const cib = await loadRegion(release);
+  await release.shell(
+    `pcs -f ${cibPath} stonith update fencing password_script= password=canary pcmk_host_map= pcmk_host_list=db1 plug='old vm' op monitor interval=1h`,
+  );
+  const configuration = parseCibConfiguration(cib.read());
+  const device = { id: 'fencing', ...(configuration.resources['fencing'] ?? assert.fail('no device')) };
+  const derived = deriveFencingKeys([device], { configuration, corosync: { ...parseCorosyncConf(''), nodes: aFile.nodes } });
+  assert.partialDeepStrictEqual(derived, { hosts: { db1: 'old vm' } });
+  const options = { ip: '127.0.0.2', username: `ops\\o'brien, "é" = <a&b>` };
+  const hosts = { db1: `DB 1's "new" (prod)`, db2: '3,4' };
+  await cib.configure(aSpec({ fencing: { ...aFile.fencing, options, hosts, power_on: 'watcher' } }));
+  assert.doesNotMatch(cib.read(), /canary|old vm|"1h"/);
+}
+
+async function restoreDevice(release: Release): Promise<void> {
+  const cib = await loadRegion(release);
+  const describeObstacles = (): string =>
+    listFenceObstacles(parseCibConfiguration(cib.read()).fenceSetup ?? assert.fail('no fencing'), 'db1')
+      .map(({ says }) => says)
+      .join();
+  await release.shell(`pcs -f ${cibPath} constraint location fencing avoids db2`);
+  assert.match(describeObstacles(), /banned from db2/);
+  await release.shell(`pcs -f ${cibPath} stonith disable fencing`);
+  assert.match(describeObstacles(), /disabled/);
+  await cib.configure(aSpec());
+  assert.equal(describeObstacles(), '');
+}
+
+async function changeLevels(release: Release): Promise<void> {
+  const cib = await loadRegion(release);
+  const spec = aSpec({ fencing: { ...aFile.fencing, watchdog: {} } });
+  const level = findWatchdogLevel(spec) ?? assert.fail('no watchdog');
+  await cib.correct((found) => findWatchdogDifferences(spec, level, found));
+  assert.match(cib.read(), /devices="watchdog"/);
+  await cib.correct((found) => findWatchdogRemains(aSpec(), found));
+}
+
+async function changeCorosync(release: Release): Promise<void> {
+  const nodes = [1, 2].map((n) => ({ name: `db${n}`, address: `127.0.0.${n}`, second_address: `127.0.1.${n}` }));
+  const commands = [
+    pcs.clusterSetupArgv('dc1', nodes, { token: '1000', consensus: '600' }),
+    pcs.totemUpdateArgv({ token: '5000', consensus: '' }),
+    pcs.quorumDeviceAddArgv('127.0.0.3', 'ffsplit', { timeout: '5000' }),
+    pcs.quorumDeviceUpdateArgv('127.0.0.4', 'lms', { timeout: '' }),
+  ];
+  for (const argv of commands) await release.shell(formatCommandLine([...argv, '--corosync_conf=/run/corosync.conf']));
+  const text = await release.shell('cat /run/corosync.conf');
+  assert.partialDeepStrictEqual(parseCorosyncConf(text), { token: 5000, nodes: [{ second: '127.0.1.1' }] });
+  assert.match(text, /host: 127.0.0.4/);
+  assert.doesNotMatch(text, /consensus|\btimeout/);
+}
+
+export const pcsCommandCases = [
+  ...inEachRelease('pcs builds and repairs a region', 'full', buildAndRepair),
+  ...inEachRelease(
+    'pcs changes the address, password, machines and monitor of a fence device',
+    'sampled',
+    changeDevice,
+  ),
+  ...inEachRelease('pcs bans and disables a fence device, which cfha notices and undoes', 'sampled', restoreDevice),
+  ...inEachRelease('pcs adds and removes the fencing levels of a watchdog', 'full', changeLevels),
+  ...inEachRelease('pcs writes and changes corosync.conf', 'full', changeCorosync),
+];
