@@ -1,12 +1,15 @@
 // Tests the replication login on another node. primary_conninfo_opt may have secrets, so these reach psql in no argument.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSecretName } from '../../lib/host/secrets/names.ts';
-import { formatConninfo, formatServiceFile, parseConninfo } from '../../lib/postgres/client/conninfo.ts';
+import { formatConninfo, parseConninfo } from '../../lib/postgres/client/conninfo.ts';
+import { formatServiceFiles } from '../../lib/postgres/client/libpq/service-text.ts';
+
+const serviceFile = '/dev/stdin';
 
 // Runs as the service user. The input is a line with the password, and then a service file with the other secrets, if there are any.
 const withSecretsScript = `IFS= read -r PGPASSWORD; export PGPASSWORD
 service=$(cat)
-[ -z "$service" ] || export PGSERVICEFILE=/dev/stdin PGSERVICE=secrets
+[ -z "$service" ] || export PGSERVICEFILE=${serviceFile} PGSERVICE=secrets
 printf '%s\\n' "$service" | "$@"`;
 
 /** `try_login HOST` prints the cause of a failure. The function needs `createLoginVariables`, `$user` and `$bindir`. */
@@ -31,7 +34,8 @@ function separateSecrets(text: string): Partial<Record<'conninfo' | 'secrets' | 
     const { secret, plain = [] } = Object.groupBy(Object.entries(rest), ([name]) =>
       isSecretName(name) ? 'secret' : 'plain',
     );
-    const service = secret === undefined ? '' : formatServiceFile({ secrets: Object.fromEntries(secret) });
+    const files = secret && formatServiceFiles(serviceFile, { secrets: Object.fromEntries(secret) });
+    const service = new Map(files).get(serviceFile) ?? '';
     return { conninfo: formatConninfo(Object.fromEntries(plain)), secrets: `${password}\n${service}` };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
