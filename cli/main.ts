@@ -1,6 +1,7 @@
 // cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
 import { basename } from 'node:path';
 import yargs from 'yargs';
+import { closeInheritedTerminals } from '../lib/host/isolation/own-session.ts';
 import { formatUnhandledError } from '../lib/host/processes/snapshot-start.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
@@ -11,6 +12,7 @@ import { UsageError, formatUsageError } from './usage-error.ts';
 
 /** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
 export async function main(): Promise<number> {
+  closeInheritedTerminals();
   let end = 0;
   const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
