@@ -12,6 +12,7 @@
 // - The facts script (look/look-script.ts) reads the state that bootstrap changes: files, units, data, cluster. Runs after each change.
 // - The probe script (look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
+import { quoted } from '../../lib/host/processes/shell.ts';
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */
 export type MessageText = readonly [text: string, remedy: string];
@@ -182,7 +183,7 @@ export const preflightErrors = {
   ],
   MOUNT_TAKEN: (r: HostDetails & { at: string; found: string; wanted: string }): MessageText => [
     `the source of the mount ${r.at} (active or in /etc/fstab) is ${r.found}, not ${r.wanted}`,
-    `Correct the region file, or run umount ${r.at} and remove its line from /etc/fstab.`,
+    `Correct the region file, or run umount ${quoted(r.at)} and remove its line from /etc/fstab.`,
   ],
   SYSTEM_TOO_OLD: (r: HostDetails & { program: string; found: string; wanted: string }): MessageText => [
     `${r.program} ${r.found} is too old: ${r.wanted} or later is required`,

@@ -93,8 +93,7 @@ postgres timeout 20 sh -c "$environment" environment "$config" "$pgdata" 2>/dev/
 ip -o link show | sed -n 's/^[0-9]*: *\\([^:@]*\\).*link\\/ether \\([0-9a-f:]*\\).*/mac \\1 \\2/p'
 for name in $nodes; do echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"; done
 for place in "data $pgdata" "WAL $pgdata/pg_wal"; do
-  # shellcheck disable=SC2086 # two words
-  set -- $place
+  set -- "\${place%% *}" "\${place#* }"
   df -PB1 "$(readlink -f "$2")" 2>/dev/null | sed -n "2s/^[^ ]* *\\([0-9]*\\) *[0-9]* *\\([0-9]*\\).*/disk $1 \\2 \\1/p"
 done
 for name in $nodes; do
@@ -152,7 +151,7 @@ export function createScriptVariables(cib: CibFacts): Readonly<Record<string, st
     user: read('pgdba'),
     pgdata: read('pgdata'),
     tmpdir: read('tmpdir'),
-    config: read('config').replace('$pgdata', read('pgdata')),
+    config: read('config').replace('$pgdata', () => read('pgdata')),
     port: read('pgport'),
     socket: socketdir ?? '',
     nodes: cib.view.nodes.map(({ name }) => name).join(' '),

@@ -6,7 +6,7 @@ import { monotonicMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { copyFile, deleteFile, listDirectory, makeDirectory, replaceFile } from '../../../lib/host/files/disk.ts';
 import { OperationalError, type Argv } from '../../../lib/host/processes/exec.ts';
-import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
+import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { hasSystemd, isUnitActive, isUnitActiveArgv } from '../../../lib/host/processes/systemd.ts';
 import { findLackOfRoom } from '../../../lib/postgres/data/disk-space.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
@@ -104,7 +104,7 @@ async function startArchivingUnit(context: ActionContext): Promise<string> {
   const script = join(getQueue(context), 'archive.sh');
   const text = `exec ${formatCommandLine(archiveArgv(archiveScripts.queue, getQueue(context), context))}\n`;
   asServiceUser(user, () => replaceFile(script, text, { ...user, mode: 0o600 }));
-  const byHand = `Run: runuser --pty -u ${user.name} -- sh ${script}`;
+  const byHand = `Run: runuser --pty -u ${user.name} -- sh ${quoted(script)}`;
   if (!hasSystemd()) return byHand;
   const [unit, timeoutMs] = [`cfpgsql-archive-${call.resource}`, Math.min(10_000, timeLeftMs(context) / 4)];
   if (isUnitActive(await exec({ argv: isUnitActiveArgv(unit), timeoutMs }))) return '';

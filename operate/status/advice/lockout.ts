@@ -1,5 +1,6 @@
 // Reports the nodes whose server gives the agent no session. A monitor records the cause in the attribute `obstacle`, and a failed start
 // in its exit reason. Pure.
+import { quoted } from '../../../lib/host/processes/shell.ts';
 import { getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { LockoutCause } from '../../../lib/postgres/client/lockout.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
@@ -61,6 +62,6 @@ function describeLogin(view: View, { name }: NodeView): Login {
     node: name,
     role: quoteIdentifier(user === '' ? pgdba : user),
     database: quoteIdentifier(/^template[01]$/.test(pgdb) ? 'postgres' : pgdb),
-    reload: `runuser --pty -u ${pgdba} -- ${pgctl} reload -D ${pgdata}`,
+    reload: `runuser --pty -u ${pgdba} -- ${quoted(pgctl)} reload -D ${quoted(pgdata)}`,
   };
 }

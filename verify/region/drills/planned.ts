@@ -3,6 +3,7 @@ import { expandRestoreCommand } from '../../../lib/postgres/wal/restore-command.
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { deleteConstraintArgv } from '../../../lib/pacemaker/cib/temporary-ban.ts';
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import {
   constraintId,
   loggedDataMessage,
@@ -96,7 +97,7 @@ export const plannedDrills: readonly RegionDrill[] = [
         // shellcheck disable=SC2069,SC3012 -- only errors of psql are shown; dash and bash compare texts with \<
         script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
 hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
-( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${s.place.bindir}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(s.database)} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
+( cd /; runuser -u ${quoted(s.place.pgdba)} -- env ${quoted(formatPgOptionsAssignment())} ${quoted(s.place.bindir)}/psql -XAtq ${s.place.socket} -p ${s.place.port} -d ${quoted(formatConninfo({ dbname: s.database }))} -v ON_ERROR_STOP=1 -c "drop table if exists cfha_verify.archived; create table cfha_verify.archived as select '$wal'::text as wal, '$hash'::text as hash" ) || exit 1
 for _ in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },

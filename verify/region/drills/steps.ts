@@ -8,6 +8,7 @@ import type { RegionBaseline, RegionStep } from '../drill.ts';
 import { findAgreedPrimary, hasRebooted } from '../observation.ts';
 import { formatAgentCommand } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { findMachine, reportsState, usesDisk } from '../../../lib/pacemaker/fencing/device.ts';
+import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { fenceAgentSeconds, type PowerAction } from '../../drills/power-scripts.ts';
 
 /** Returns a step that waits until the nodes agree on a primary other than `primary`. */
@@ -69,7 +70,7 @@ export function buildPsqlCommand(baseline: RegionBaseline, text: string, databas
   const { bindir, port, socket } = baseline.place;
   return wrapAsServiceUser(
     baseline,
-    `env ${quoted(formatPgOptionsAssignment())} ${bindir}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(database)} -c ${quoted(text)} 2>&1`,
+    `env ${quoted(formatPgOptionsAssignment())} ${quoted(bindir)}/psql -XAtq -v ON_ERROR_STOP=1 ${socket} -p ${port} -d ${quoted(formatConninfo({ dbname: database }))} -c ${quoted(text)} 2>&1`,
   );
 }
 
