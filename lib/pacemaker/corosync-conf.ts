@@ -23,89 +23,118 @@ export type CorosyncConf = {
   readonly lacksKnet?: true;
 };
 
-type Section = { readonly name: string; readonly values: Record<string, string>; readonly inner: Section[] };
+type Section = { readonly name: string; readonly entries: [string, string][]; readonly inner: Section[] };
+type Values = Readonly<Record<string, string>>;
 
-/** Returns the content of a corosync.conf. */
+/** Returns the content of a corosync.conf. A line that Corosync would refuse is skipped, because a running cluster does not depend on it. */
 export function parseCorosyncConf(text: string): CorosyncConf {
   const root = parseSections(text);
-  const totem = findSection(root, ['totem'])?.values ?? {};
+  const totem = mergeValues(listSections(root, 'totem'));
   return {
     name: totem['cluster_name'] ?? '',
-    ...readMilliseconds(totem, 'token'),
-    ...readMilliseconds(totem, 'consensus'),
-    ...readLinks(findSection(root, ['totem'])),
-    nodes: (findSection(root, ['nodelist'])?.inner ?? []).filter(({ name }) => name === 'node').map(readCorosyncNode),
-    ...readQuorumOptions(findSection(root, ['quorum'])),
-    ...readQuorumDevice(findSection(root, ['quorum', 'device', 'net'])),
-    ...readDeviceTimeouts(findSection(root, ['quorum', 'device'])),
+    ...readMilliseconds('token', totem['token']),
+    ...readMilliseconds('consensus', totem['consensus']),
+    ...((totem['transport'] ?? 'knet') === 'knet' ? readLinks(root) : { lacksKnet: true }),
+    nodes: readNodes(root),
+    ...readQuorumOptions(root),
+    ...readQuorumDevice(root),
+    ...readDeviceTimeouts(root),
   };
+}
+
+/** Returns the options of the section `totem`. */
+export function parseTotemOptions(text: string): ReadonlyMap<string, string> {
+  return new Map(listSections(parseSections(text), 'totem').flatMap(({ entries }) => entries));
 }
 
 /**
  * Returns two_node and wait_for_all. votequorum(5): "enabling two_node: 1 automatically enables wait_for_all". An explicit `wait_for_all:
  * 0` overrides that default.
  */
-function readQuorumOptions(quorum: Section | undefined) {
-  const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = quorum?.values ?? {};
-  return { twoNode: twoNode === '1', waitForAll: waitForAll === '1' };
+function readQuorumOptions(root: Section): Pick<CorosyncConf, 'twoNode' | 'waitForAll'> {
+  const { two_node: twoNode, wait_for_all: waitForAll = twoNode } = mergeValues(listSections(root, 'quorum'));
+  return { twoNode: isPositive(twoNode), waitForAll: isPositive(waitForAll) };
 }
 
-function readLinks(totem: Section | undefined): Pick<CorosyncConf, 'links' | 'lacksKnet'> {
-  if (totem === undefined) return {};
-  if ((totem.values['transport'] ?? 'knet') !== 'knet') return { lacksKnet: true };
-  const links = totem.inner
-    .filter(({ name }) => name === 'interface')
-    .map(({ values }) => [values['linknumber'] ?? values['ringnumber'] ?? '0', values] as const);
+function readLinks(root: Section): Pick<CorosyncConf, 'links'> {
+  const byNumber = Map.groupBy(listSections(root, 'totem', 'interface'), (section) => {
+    const { ringnumber = '0', linknumber = ringnumber } = mergeValues([section]);
+    return linknumber;
+  });
+  const links = [...byNumber].map(([link, sections]) => [link, mergeValues(sections)] as const);
   return links.length === 0 ? {} : { links: Object.fromEntries(links) };
 }
 
-function readQuorumDevice(net: Section | undefined): Pick<CorosyncConf, 'device'> {
-  return net === undefined
-    ? {}
-    : { device: { host: net.values['host'] ?? '', algorithm: net.values['algorithm'] ?? '' } };
+/** Corosync counts the nodes of each `nodelist` from 0, so a second list overwrites the first one. */
+function readNodes(root: Section): CorosyncConf['nodes'] {
+  const numbered = listSections(root, 'nodelist').flatMap((list) => [...listSections(list, 'node').entries()]);
+  return [...Map.groupBy(numbered, ([n]) => n).values()].map((same) => {
+    const { name = '', ring0_addr: address = '', ring1_addr: second } = mergeValues(same.map(([, node]) => node));
+    return { name, address, ...(second === undefined ? {} : { second }) };
+  });
 }
 
-function readDeviceTimeouts(device: Section | undefined): Pick<CorosyncConf, 'deviceTimeouts'> {
-  const all = Object.entries(device?.values ?? {}).filter(([name]) => name.endsWith('timeout'));
+function readQuorumDevice(root: Section): Pick<CorosyncConf, 'device'> {
+  const sections = listSections(root, 'quorum', 'device', 'net');
+  const { host = '', algorithm = '' } = mergeValues(sections);
+  return sections.length === 0 ? {} : { device: { host, algorithm } };
+}
+
+function readDeviceTimeouts(root: Section): Pick<CorosyncConf, 'deviceTimeouts'> {
+  const device = mergeValues(listSections(root, 'quorum', 'device'));
+  const all = Object.entries(device).filter(([name]) => name.endsWith('timeout'));
   return all.length === 0 ? {} : { deviceTimeouts: Object.fromEntries(all) };
 }
 
-function readMilliseconds(values: Readonly<Record<string, string>>, key: 'token' | 'consensus') {
-  const value = Number(values[key]);
-  return Number.isInteger(value) && value > 0 ? { [key]: value } : {};
+function readMilliseconds(key: 'token' | 'consensus', value: string | undefined): Pick<CorosyncConf, typeof key> {
+  return isPositive(value) ? { [key]: Number(value) } : {};
 }
 
-function readCorosyncNode({ values: { name = '', ring0_addr: address = '', ring1_addr: second } }: Section) {
-  return { name, address, ...(second === undefined ? {} : { second }) };
+const isPositive = (value = ''): boolean => /^[1-9]\d*$/.test(value);
+
+function listSections(section: Section, ...[name, ...rest]: readonly string[]): readonly Section[] {
+  if (name === undefined) return [section];
+  return section.inner.filter((one) => one.name === name).flatMap((one) => listSections(one, ...rest));
 }
 
-function findSection(section: Section, path: readonly string[]): Section | undefined {
-  const [name, ...rest] = path;
-  if (name === undefined) return section;
-  const inner = section.inner.find((one) => one.name === name);
-  return inner === undefined ? undefined : findSection(inner, rest);
-}
+/** A section may occur more than once, and the last value of a key counts. */
+const mergeValues = (sections: readonly Section[]): Values =>
+  Object.fromEntries(sections.flatMap(({ entries }) => entries));
 
+/** Corosync refuses a line that is longer. */
+const maxLineLength = 511;
+
+/** Only a whole line can be a comment: a `#` after a value belongs to the value, as quotes do. */
 function parseSections(text: string): Section {
-  const root: Section = { name: '', values: {}, inner: [] };
+  const root: Section = { name: '', entries: [], inner: [] };
   const path = [root];
-  for (const line of text.split('\n').map((one) => one.trim())) {
+  const lines = text
+    .split(/\r?\n|\r$/)
+    .filter(({ length }) => length <= maxLineLength)
+    .map(trimBlanks);
+  for (const line of lines.filter((one) => !one.startsWith('#'))) {
     const here = path.at(-1) ?? root;
-    const begins = /^(\w+)\s*\{$/.exec(line);
-    if (begins !== null) path.push(openSection(here, begins[1] ?? ''));
+    if (line.endsWith('{')) path.push(openSection(here, line));
     else if (line === '}') path.pop();
-    else Object.assign(here.values, parseLine(line));
+    else if (line.includes(':')) here.entries.push(parseEntry(line));
   }
   return root;
 }
 
-function openSection(around: Section, name: string): Section {
-  const section = { name, values: {}, inner: [] };
+/** Other white space, such as a no-break space in UTF-8, is part of a name or a value for Corosync. */
+const trimBlanks = (text: string): string => text.replaceAll(/^[ \t]+|[ \t]+$/g, '');
+
+function openSection(around: Section, line: string): Section {
+  const section = { name: line.replace(/[ \t:]*\{$/, ''), entries: [], inner: [] };
   around.inner.push(section);
   return section;
 }
 
-function parseLine(line: string): Readonly<Record<string, string>> {
-  const [, key, value] = /^(\w+):\s*(.*)$/.exec(line) ?? [];
-  return key === undefined || value === undefined ? {} : { [key]: value };
+/** The keys whose value is a text even if it has only digits. Corosync reads each number as decimal, also `+3000` and `03000`. */
+const textKeyPattern = /name$|^host$/;
+
+function parseEntry(line: string): [string, string] {
+  const colon = line.indexOf(':');
+  const [key, value] = [trimBlanks(line.slice(0, colon)), trimBlanks(line.slice(colon + 1))];
+  return [key, /^\+?\d+$/.test(value) && !textKeyPattern.test(key) ? String(BigInt(value)) : value];
 }

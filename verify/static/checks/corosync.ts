@@ -1,16 +1,14 @@
 // Checks of Corosync: its configuration file, its running values and its links.
 import { calculateStallTolerance, knetTickMs, type RunningTimers } from '../../../lib/pacemaker/corosync-stall.ts';
+import { parseTotemOptions } from '../../../lib/pacemaker/corosync-conf.ts';
 import type { NodeFacts } from '../facts.ts';
 import { passIf, passIfEqual, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { equalNodesCitation, listValuesByNode } from './nodes.ts';
 
-function parseCorosyncValue(text: string, key: string): string | undefined {
-  return new RegExp(`^\\s*${key}:\\s*(\\S+)`, 'm').exec(text)?.[1];
-}
-
 function findTotemDifferences({ node, corosync, corosyncConf }: NodeFacts): readonly string[] {
+  const totem = parseTotemOptions(corosyncConf.text);
   return ['token', 'consensus', 'join', 'transport'].flatMap((key) => {
-    const configured = parseCorosyncValue(corosyncConf.text, key);
+    const configured = totem.get(key);
     // With more than two nodes, Corosync adds token_coefficient to the token timeout of its runtime configuration. So for `token`, the file
     // is compared with `totem.token`, which lacks that addition.
     const calculated = key === 'token' ? undefined : corosync[`runtime.config.totem.${key}`];

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { meaning, spellings } from './corosync-spellings.ts';
 
 // As pcs 0.11 writes it for two nodes.
 const pair = `totem {
@@ -50,6 +51,15 @@ describe('corosync.conf', () => {
     ['a comment says nothing', '# two_node: 1', { twoNode: false, waitForAll: false }],
   ])('votes: %s', (_, line, votes) => {
     expect(parseCorosyncConf(pair.replace('two_node: 1', line))).toMatchObject(votes);
+  });
+
+  it('has one meaning in every spelling', () => {
+    fc.assert(
+      fc.property(spellings, (text) => {
+        expect(parseCorosyncConf(text)).toEqual(meaning);
+      }),
+      { seed: 1 },
+    );
   });
 
   it('of any text is read without an error', () => {
