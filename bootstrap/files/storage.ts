@@ -4,6 +4,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
+import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
@@ -103,10 +104,20 @@ mount_fault() {
 } 2>/dev/null
 `;
 
+// `fstab_word TEXT` prints a field with the octal escapes of fstab(5). `fstab_source DIRECTORY` prints the source of a mount point in that
+// form. findmnt is not used, because it resolves paths, and so waits for a file server that does not answer.
+const fstabFunctions = String.raw`
+fstab_word() { printf '%s\n' "$1" | sed -e 's/\\/\\134/g' -e 's/ /\\040/g' -e 's/\t/\\011/g'; }
+fstab_source() {
+  [ ! -e /etc/fstab ] || at=$(fstab_word "$1") awk '{ sub(/\/+$/, "", $2) } $1 !~ /^#/ && $2 == ENVIRON["at"] { print $1; exit }' /etc/fstab
+}
+`;
+
 // The mount is refused if a user other than root can write to a directory above the mount point. With a symbolic link, that user could make
 // root mount the file system elsewhere at each boot. NFS is mounted with `fg`. With the option `bg` from /etc/fstab, a failed mount would
-// retry in the background and exit with 0.
-const mountProgram = `${mountFaultFunction}roots_alone "$1" || {
+// retry in the background and exit with 0. A new line gets into /etc/fstab only after mount(8) has used it, because a wrong one can stop
+// the next boot.
+const mountProgram = `${mountFaultFunction}${fstabFunctions}${editFileFunctions}roots_alone "$1" || {
   echo "$1 is in a directory that users other than root can write to: choose a mount point that only root can change" >&2
   exit 1
 }
@@ -114,12 +125,19 @@ if [ "$6" = empty ] && ! mountpoint -q -- "$1" && [ -n "$(find "$1" -mindepth 1 
   echo "$1 has files, which the mount would hide: move them to $2, then run the same command again" >&2
   exit 1
 fi
-awk -v at="$1" '$1 !~ /^#/ && $2 == at { found = 1 } END { exit !found }' /etc/fstab ||
-  printf '%s %s %s %s 0 %s\\n' "$2" "$1" "$3" "$4" "$5" >>/etc/fstab
-systemctl daemon-reload
+table=/etc/fstab
+if [ -z "$(fstab_source "$1")" ]; then
+  table=$(mktemp /run/cfha-fstab.XXXXXX)
+  trap 'rm -f -- "$table"' EXIT
+  printf '%s %s %s %s 0 %s\\n' "$(fstab_word "$2")" "$(fstab_word "$1")" "$3" "$(fstab_word "$4")" "$5" >"$table"
+fi
 [ "$(set +e; mount_fault "$1")" != stale ] || umount -l "$1"
 mkdir -p -- "$1"
-mountpoint -q -- "$1" || case $3 in nfs*) mount -o fg "$1" ;; *) mount "$1" ;; esac`;
+mountpoint -q -- "$1" || case $3 in nfs*) mount --fstab "$table" -o fg "$1" ;; *) mount --fstab "$table" "$1" ;; esac
+# With the option nofail, mount exits with 0 although the device is missing.
+mountpoint -q -- "$1" || { echo "$2 was not mounted at $1: check that it exists" >&2; exit 1; }
+[ "$table" = /etc/fstab ] || append_line /etc/fstab "$(cat "$table")"
+systemctl daemon-reload`;
 
 /**
  * Returns the command that adds a mount to /etc/fstab and mounts it, or replaces a mount with a stale NFS handle. The command changes no
@@ -155,22 +173,20 @@ export function changeOwnerArgv(at: string, mode: string, user = serviceUser): A
 // An NFS server that maps user ids can report an owner that is unknown on this node. With mode 0700 only the owner can write, so the
 // service user counts as the owner if it can write. The function then repeats the test as `daemon`, a user who should have no access. If
 // that user can write too, the NFS server maps all users to the owner (all_squash), and the fault is `squashed`.
-const printMountFunction = `${mountFaultFunction}
+const printMountFunction = `${mountFaultFunction}${fstabFunctions}
 can_write() { as_user "$1" test -w "$2" 2>/dev/null; }
 place() {
   fault=$(mount_fault "$1")
-  source=$(timeout -s KILL 20 findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
+  source=$(timeout -s KILL 20 env LC_ALL=C.UTF-8 findmnt -n -o SOURCE --mountpoint "$1" | head -n 1)
   wanted=$(findfs "$2" 2>/dev/null) || wanted=$2
   if [ -b "$wanted" ] && [ "$(readlink -f "$wanted")" = "$(readlink -f "$source")" ]; then source=$2; fi
-  echo "mount $1 $source"
-  echo "fstab $1 $(awk -v at="$1" '$1 !~ /^#/ && $2 == at { print $1 }' /etc/fstab | head -n 1)"
   rights=$([ -n "$fault" ] || stat -c '%U 0%a' "$1" 2>/dev/null)
   case $rights in
     '${serviceUser} '*) ;;
     *' 0700') if can_write ${serviceUser} "$1"; then rights='${serviceUser} 0700'; ! can_write daemon "$1" || fault=squashed; fi ;;
   esac
-  echo "fault $1 $fault"
-  echo "folder $1 $rights"
+  point=$(fstab_word "$1")
+  printf '%s\\n' "mount $point $(fstab_word "$source")" "fstab $point $(fstab_source "$1")" "fault $point $fault" "folder $point $rights"
 }
 `;
 

@@ -13,6 +13,7 @@ import {
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
 import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import type {
@@ -76,7 +77,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
 
 /** Parses the mounts, the state of the storage device, and static routes. */
 function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
-  const of = (key: string) => answer.all(key).map(splitWords);
+  const of = (key: string) => answer.all(key).map((line) => splitWords(line).map(decodeMountText));
   const [state, ...is] = splitWords(answer.one('storage') ?? '');
   // ip prints a route to a single address without its prefix.
   const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));

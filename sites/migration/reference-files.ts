@@ -2,7 +2,8 @@
 // those scripts "reference", after Red Hat's reference architecture. No state file is needed: the names of the saved files and the marks of
 // the disabled lines show what was done. `root` is a prefix for all paths.
 import { basename } from 'node:path';
-import { exists, realPath, renameFile, replaceWithSymlink, rewriteFile } from '../../lib/host/files/disk.ts';
+import { exists, realPath, renameFile, replaceWithSymlink } from '../../lib/host/files/disk.ts';
+import { editSystemFile } from '../../lib/host/system-files/foreign-file.ts';
 import { scriptLibraryFile } from '../config/import-sysconfig.ts';
 import { findReferenceScriptCalls, readCronAndBootFiles } from '../config/reference-calls.ts';
 import { findScriptName, jobsByScriptName } from '../paths.ts';
@@ -107,7 +108,7 @@ export function disableReferenceScripts(cfha: string, root = ''): void {
   const calls = findReferenceScriptCalls(cfha, root);
   for (const file of new Set(calls.map((call) => call.file))) {
     const numbers = calls.filter((call) => call.file === file).map(({ line }) => line);
-    rewriteFile(file, (text) => disableLines(text, numbers));
+    editSystemFile(file, (text) => disableLines(text, numbers));
   }
   for (const path of listActiveFiles(cfha, root)) {
     renameFile(path, path + savedSuffix);
@@ -118,5 +119,5 @@ export function disableReferenceScripts(cfha: string, root = ''): void {
 /** Undoes `disableReferenceScripts`, in the opposite order: no line is enabled before its script is back. */
 export function restoreReferenceScripts(root = ''): void {
   for (const path of listSavedFiles(root).toReversed()) renameFile(path + savedSuffix, path);
-  for (const file of listFilesWithDisabledLines(root)) rewriteFile(file, enableLines);
+  for (const file of listFilesWithDisabledLines(root)) editSystemFile(file, enableLines);
 }

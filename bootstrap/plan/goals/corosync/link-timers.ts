@@ -3,31 +3,39 @@
 import type { RegionContext } from '../../../context.ts';
 import { calculateStallTimes, listLinkTimers } from '../../../inventory/corosync-timeouts.ts';
 import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
-import type { Goal } from '../../goal.ts';
+import type { Command, Goal } from '../../goal.ts';
 import { listNodeNames, listProblemsOnNodes } from '../nodes.ts';
+import { editFileFunctions } from '../../../../lib/host/system-files/foreign-file.ts';
 
 /** Prints a corosync.conf in which the first `links` links have the `options`, which are words of the form NAME=VALUE. */
-export const linkOptionsAwk = String.raw`function put(i) { for (i = 1; i < count; i += 2) print "        " word[i] ": " word[i + 1] }
+export const linkOptionsAwk = String.raw`function put(i) { for (i = 1; i < count; i += 2) print "        " word[i] ": " word[i + 1] cr }
 BEGIN { count = split(options, word, /[ =]/); for (i = 1; i < count; i += 2) ours[word[i]] = 1 }
-{ line = $0; gsub(/[ \t\r]/, "", line); split(line, pair, ":") }
-line ~ /^[a-z_]+[{]$/ { path = path line; link = 0 }
+{ cr = /\r$/ ? "\r" : ""; line = $0; gsub(/[ \t\r]/, "", line); split(line, pair, ":") }
+line ~ /^[^#].*[{]$/ { sub(/:+[{]/, "{", line); path = path line; link = 0 }
 path == "totem{interface{" {
   if (pair[1] in ours) next
-  if (pair[1] ~ /^(link|ring)number$/) link = pair[2]
+  if (pair[1] ~ /^(link|ring)number$/) link = pair[2] + 0
   if (line == "}") { put(); seen[link] = 1 }
 }
 path == "totem{" && line == "}" {
-  for (n = 0; n < links; n++) if (!(n in seen)) { print "\n    interface {"; put(); print "        linknumber: " n "\n    }" }
+  for (n = 0; n < links; n++) if (!(n in seen)) { print cr "\n    interface {" cr; put(); print "        linknumber: " n cr "\n    }" cr; seen[n] = 1 }
 }
-line == "}" { sub(/[a-z_]+[{]$/, "", path) }
+line == "}" { sub(/[^{]+[{]$/, "", path) }
 { print }`;
 
 // The nodes may have different timers for a while. So each node reloads at once, and an interrupted run leaves no file that is not loaded.
-const setLinkOptionsScript = `file=/etc/corosync/corosync.conf
-cp -p "$file" "$file.cfha-new"
-awk -v links="$1" -v options="$2" "$3" "$file" >"$file.cfha-new"
-sync "$file.cfha-new"; mv -f "$file.cfha-new" "$file"
+// The test gets its own logging, because it would write into the log of the running Corosync that Corosync exits.
+const setLinkOptionsScript = `${editFileFunctions}set_options() {
+  awk -v links="$1" -v options="$2" "$3"
+  printf 'logging {\\nto_stderr: yes\\nto_syslog: no\\nto_logfile: no\\n}\\n' | cat -- "$draft" - | corosync -t -c /dev/stdin >&2 ||
+    { echo 'Corosync refuses the new corosync.conf, so the old one stays' >&2; exit 1; }
+}
+edit_file /etc/corosync/corosync.conf set_options "$@"
 corosync-cfgtool -R`;
+
+export function setLinkOptionsArgv(links: number, options: string): Command['run'] {
+  return ['sh', '-euc', setLinkOptionsScript, 'link-timers', String(links), options, linkOptionsAwk];
+}
 
 const listLinks = ({ corosync }: HostFacts): readonly string[] =>
   corosync?.nodes.some(({ second }) => second !== undefined) === true ? ['0', '1'] : ['0'];
@@ -49,8 +57,7 @@ export function buildLinkTimersGoal(context: RegionContext): Goal {
       all
         .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)
         .map((on) => {
-          const links = String(listLinks(getHostFacts(facts, on)).length);
-          const run = ['sh', '-euc', setLinkOptionsScript, 'link-timers', links, options, linkOptionsAwk] as const;
+          const run = setLinkOptionsArgv(listLinks(getHostFacts(facts, on)).length, options);
           return { on, summary: 'set the timers of Corosync’s links', run };
         }),
   };
