@@ -23,6 +23,10 @@ export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/
 exec flock --close --wait 600 /run/cfha.lock "$@"`;
 const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
+// A hardened host gives root the umask 077 or 027, also through sudo. The user postgres could not pass a directory that is created with it.
+// A script that writes a secret sets a stricter umask itself.
+const usualUmaskArgv = ['sh', '-c', 'umask 022; exec "$@"', 'cfha'] as const;
+
 /**
  * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
  * `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock /run/cfha.lock, and ssh disconnects
@@ -50,7 +54,10 @@ export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionM
   };
   return {
     run: (name, command) =>
-      node(name).exec(mode === 'patient' ? { ...command, argv: [...runLockedArgv, ...command.argv] } : command),
+      node(name).exec({
+        ...command,
+        argv: [...usualUmaskArgv, ...(mode === 'patient' ? runLockedArgv : []), ...command.argv],
+      }),
     hold: (name, argv) => startLockHolder(node(name).argv(argv)),
     close: () => ssh.close(),
   };
