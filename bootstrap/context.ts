@@ -8,7 +8,7 @@ import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './inventory/fence-devices.ts';
 import type { NodeLayout } from './inventory/node-layout.ts';
-import { formatFirewallScript, formatFirewallUnit } from './files/firewall.ts';
+import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './files/firewall.ts';
 import {
   accessFilePath,
   agentAliasPath,
@@ -22,6 +22,7 @@ import { listRouteFiles } from './files/storage.ts';
 import type { Passwords } from './region-file/passwords.ts';
 import { listRolePasswords } from './files/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
+import type { ReaderInput } from '../lib/host/system-files/readers.ts';
 import { listLogrotateFiles, formatServerSettings } from './files/server-settings.ts';
 import { listTlsFiles } from './files/tls.ts';
 import type { Certificates } from './certificates/certificate.ts';
@@ -35,6 +36,8 @@ export type WantedFile = FileDestination & {
   readonly sha256: string;
   readonly description: string;
   readonly folderMode?: string;
+  /** For a script: what it passes to other programs. */
+  readonly readerInputs?: readonly ReaderInput[];
 };
 
 /** The cfha executable that bootstrap copies to the nodes. `path` is on the host that runs cfha. */
@@ -200,6 +203,7 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
       mode: '0700',
       owner: 'root',
       content: formatFirewallScript(spec, program),
+      readerInputs: listFirewallReaderInputs(spec, program),
       description: 'the firewall’s rules',
     }),
     withSizeAndHash({

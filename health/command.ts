@@ -11,8 +11,8 @@ import {
   readStatusRecord,
   statusRecordFile,
 } from '../lib/pacemaker/status-record.ts';
-import { deleteFile, isExecutableFile, isMissing, replaceFile } from '../lib/host/files/disk.ts';
-import type { Argv } from '../lib/host/processes/exec.ts';
+import { deleteFile, isExecutableFile, isMissing } from '../lib/host/files/disk.ts';
+import { OperationalError } from '../lib/host/processes/exec.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { waitForStopSignal } from '../lib/host/processes/signals.ts';
@@ -21,18 +21,12 @@ import { parseAllowedNetworks } from './connection-budget.ts';
 import { healthHbaLine, healthRole, testWriteFunction } from '../lib/postgres/server/health-role.ts';
 import { query } from '../lib/postgres/client/session.ts';
 import { createHealthServer } from './server.ts';
-import {
-  buildServeUnit,
-  buildStatusUnit,
-  statusUnitFile,
-  statusUnitName,
-  serveUnitFile,
-  serveUnitName,
-} from './systemd-unit.ts';
-import { readOwnSiteRecord, siteStatusUnitFile, writeSiteStatusUnit } from './site-recorder.ts';
+import { buildServeUnit, buildStatusUnit, statusUnitFile, statusUnitName, serveUnitFile } from './systemd-unit.ts';
+import { readOwnSiteRecord, siteStatusUnitFile, buildSiteStatusUnit } from './site-recorder.ts';
 import { siteRecordFile } from '../lib/pair/site-record.ts';
 import { createServerChecker } from './watch.ts';
 import type { Output } from '../lib/host/terminal.ts';
+import { installUnits } from '../lib/host/system-files/installation.ts';
 import {
   findInvalidTlsOption,
   listTlsOptions,
@@ -192,7 +186,7 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
 }
 
 /**
- * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemctl has failed. Exit code 2: the user is not root, or cfha
+ * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemd has refused it. Exit code 2: the user is not root, or cfha
  * runs from its source files instead of the built executable.
  */
 export async function serveInstallCommand(options: InstallOptions, output: Output): Promise<number> {
@@ -205,7 +199,11 @@ export async function serveInstallCommand(options: InstallOptions, output: Outpu
   const user = await chooseHealthUser(options, output);
   const problem = await findTlsProblem(options, user);
   if (problem !== undefined) return printTlsProblem(problem, user, output);
-  return installUnits(executable, { ...options, user }, output);
+  return installEndpoint(executable, { ...options, user }, output).catch((error: unknown) => {
+    if (!(error instanceof OperationalError)) throw error;
+    output.err(`cfha serve: ${error.message}\n`);
+    return 1;
+  });
 }
 
 /** Returns why the unit could not use the TLS files when it runs as the user `name`; undefined if the files are usable. */
@@ -217,7 +215,7 @@ async function findTlsProblem(files: TlsFiles, name: string): Promise<string | u
   return 'problem' in read ? read.problem : undefined;
 }
 
-function installUnits(executable: string, options: InstallOptions, output: Output): Promise<number> {
+async function installEndpoint(executable: string, options: InstallOptions, output: Output): Promise<number> {
   const { user, address, port, socket, serverPort, database, allow } = options;
   const argv = [
     ...[executable, 'serve', '--port', `${port}`, '--user', user],
@@ -226,27 +224,17 @@ function installUnits(executable: string, options: InstallOptions, output: Outpu
     ...(allow === '' ? [] : ['--allow', allow]),
     ...listTlsOptions(options).flat(),
   ];
-  replaceFile(serveUnitFile, buildServeUnit({ user, argv }), { uid: 0, gid: 0, mode: 0o644 });
-  const units = [
-    serveUnitName,
-    ...(writeStatusUnitOnClusterNode(executable) ? [statusUnitName] : []),
-    ...(options.isSite ? [writeSiteStatusUnit(executable)] : []),
+  const files = [
+    { path: serveUnitFile, text: buildServeUnit({ user, argv }) },
+    ...(isExecutableFile(cibadminFile) ? [{ path: statusUnitFile, text: buildStatusUnit(executable) }] : []),
+    ...(options.isSite ? [{ path: siteStatusUnitFile, text: buildSiteStatusUnit(executable) }] : []),
   ];
-  return createSystemctlRunner(
-    ['daemon-reload'],
-    ['enable', ...units],
-    ['restart', ...units],
-  )(
-    output,
+  const units = files.map(({ path }) => basename(path));
+  await installUnits({ files, enable: units, restart: units }, createSpawnExec());
+  output.out(
     `Started ${units.join(' and ')}. To test the endpoint: curl ${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${port}/primary\n`,
   );
-}
-
-/** Writes the unit file of cfha-status.service and returns true. Returns false on a host without Pacemaker, such as a site of a pair. */
-function writeStatusUnitOnClusterNode(executable: string): boolean {
-  if (!isExecutableFile(cibadminFile)) return false;
-  replaceFile(statusUnitFile, buildStatusUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
-  return true;
+  return 0;
 }
 
 /**
@@ -262,27 +250,18 @@ async function createHealthUser(): Promise<void> {
 export async function serveUninstallCommand(output: Output): Promise<number> {
   const unitFiles = [serveUnitFile, ...[statusUnitFile, siteStatusUnitFile].filter((file) => !isMissing(file))];
   const units = unitFiles.map((file) => basename(file));
-  const ended = await createSystemctlRunner(['disable', '--now', ...units])(output, '');
+  const isStopped = await runSystemctl(['disable', '--now', ...units], output);
   unitFiles.forEach(deleteFile);
-  if (ended === 0) [monitoringFile, statusRecordFile, siteRecordFile, deliveryFailureFile].forEach(deleteFile);
-  return ended === 0 ? createSystemctlRunner(['daemon-reload'])(output, `${units.join(' and ')} removed\n`) : ended;
+  if (!isStopped) return 1;
+  [monitoringFile, statusRecordFile, siteRecordFile, deliveryFailureFile].forEach(deleteFile);
+  if (!(await runSystemctl(['daemon-reload'], output))) return 1;
+  output.out(`${units.join(' and ')} removed\n`);
+  return 0;
 }
 
-/**
- * Returns a function that runs systemctl once for each argument list, and then prints `says`. At the first failure it returns 1 instead of
- * 0.
- */
-function createSystemctlRunner(...calls: readonly (readonly string[])[]) {
-  return async ({ out, err }: Output, says: string): Promise<number> => {
-    const exec = createSpawnExec();
-    for (const call of calls) {
-      const argv: Argv = ['systemctl', ...call];
-      const { code, stderr, failure } = await exec({ argv, timeoutMs: 60_000 });
-      if (code === 0) continue;
-      err(`cfha serve: ${argv.join(' ')}: ${failure ?? stderr.trim()}\n`);
-      return 1;
-    }
-    out(says);
-    return 0;
-  };
+/** Returns false, and prints why, if systemctl fails. */
+async function runSystemctl(words: readonly string[], { err }: Output): Promise<boolean> {
+  const { code, stderr, failure } = await createSpawnExec()({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
+  if (code !== 0) err(`cfha serve: systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}\n`);
+  return code === 0;
 }

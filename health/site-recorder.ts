@@ -1,7 +1,7 @@
-// Installs cfha-site-status.service, which writes the status of a pair of sites into a file. Also reads that file for `cfha serve`.
+// Builds cfha-site-status.service, which writes the status of a pair of sites into a file. Also reads that file for `cfha serve`.
 import { basename } from 'node:path';
 import { monotonicMs } from '../lib/host/clock.ts';
-import { isMissing, replaceFile } from '../lib/host/files/disk.ts';
+import { isMissing } from '../lib/host/files/disk.ts';
 import { buildSiteReaderSandbox } from '../lib/host/unit-sandbox.ts';
 import { readSiteRecord, siteRecordDirectory, siteStatusUnitName, type SiteRecord } from '../lib/pair/site-record.ts';
 import { formatUnit, startAtBoot } from '../lib/host/system-files/unit-text.ts';
@@ -33,12 +33,6 @@ export function buildSiteStatusUnit(executable: string): string {
     ],
     Install: startAtBoot,
   });
-}
-
-/** Writes the unit file, and returns the unit's name. */
-export function writeSiteStatusUnit(executable: string): string {
-  replaceFile(siteStatusUnitFile, buildSiteStatusUnit(executable), { uid: 0, gid: 0, mode: 0o644 });
-  return siteStatusUnitName;
 }
 
 /** Returns the status that cfha-site-status.service has saved; undefined on a host without that unit. */

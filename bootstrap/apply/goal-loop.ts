@@ -4,6 +4,7 @@ import type { Facts } from '../look/facts.ts';
 import type { Command, Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../messages/messages.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
+import { withReaderTests } from '../plan/reader-tests.ts';
 
 /** A goal and its place in the run: goal number `n` out of a total of `of`. */
 export type GoalProgress = {
@@ -97,7 +98,7 @@ function findGoalState<F>(goal: Goal<F>, facts: F, { mayRestart }: SideEffects<F
 }
 
 async function reachGoal<F>(goal: Goal<F>, facts: F, sideEffects: SideEffects<F>): Promise<SingleGoalOutcome<F>> {
-  const commands = goal.commands(facts);
+  const commands = withReaderTests(goal.commands(facts));
   for (const command of commands) {
     if (sideEffects.shouldStop()) return { ended: 'interrupted', before: `${command.on}: ${command.summary}` };
     const result = await sideEffects.act(command);

@@ -2,6 +2,7 @@
 // the exit code.
 import { maskSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
+import { withReaderTests } from '../plan/reader-tests.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
 import { listCibDiffCommands } from '../plan/goals/configuration.ts';
@@ -56,7 +57,11 @@ export async function printPlan<F extends Facts>(
   const isComparable = findClusterFacts(facts) !== undefined && context.adoption === undefined;
   const pending = isComparable && unreached.some(({ goal }) => isCibGoal(goal));
   request.printer.plan(
-    unreached.map((one) => ({ ...one, effects: one.goal.effects?.(facts), commands: one.goal.commands(facts) })),
+    unreached.map((one) => ({
+      ...one,
+      effects: one.goal.effects?.(facts),
+      commands: withReaderTests(one.goal.commands(facts)),
+    })),
     pending ? await readCibDifference(context, hosts, facts) : undefined,
   );
   const subject = describeRegion(context.spec);

@@ -4,6 +4,8 @@ import { dirname } from 'node:path';
 import { allAddresses, isInNetwork, parseAddressRange, type Family } from '../../lib/host/network/address.ts';
 import { gateTableName } from '../../lib/host/network/nftables.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
+import type { ReaderInput } from '../../lib/host/system-files/readers.ts';
+import { firewallScriptPath } from '../inventory/paths.ts';
 import { listNodeSourceAddresses, listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -92,6 +94,18 @@ esac
 `;
 }
 
+/** Returns the rules of the script in a form that the firewall can test without loading them. */
+export function listFirewallReaderInputs(spec: RegionSpec, program: FirewallProgram): readonly ReaderInput[] {
+  const all = listPortOpenings(spec);
+  const path = firewallScriptPath;
+  if (program === 'nftables') return [{ path, reader: 'nft', text: formatNftablesTable(all) }];
+  if (program === 'firewalld') return [{ path, reader: 'firewalld', text: listFirewalldRules(all).join('\n') }];
+  return ipFamilies.map((family) => {
+    const rules = listIptablesRules(all, family).map((rule) => `-A CFHA-TEST ${rule}\n`);
+    return { path, reader: iptablesPrograms[family], text: `*filter\n:CFHA-TEST - [0:0]\n${rules.join('')}COMMIT\n` };
+  });
+}
+
 type FirewallFormatter = (all: readonly PortOpening[], spec: RegionSpec) => string;
 
 const formattersByFirewall: Readonly<Record<FirewallProgram, FirewallFormatter>> = {
@@ -111,7 +125,6 @@ const nftablesNamesByFamily = {
 // that server must not accept them. The script adds no accept rule to that table, because the rule would lift the block.
 function formatNftablesFunctions(all: readonly PortOpening[], { pair }: RegionSpec): string {
   const skipped = ['cfha', ...(pair === undefined ? [] : [gateTableName])].map((table) => `table != "${table}"`);
-  const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
   const accepts = ipFamilies.flatMap((family) => {
     const { table, comment } = nftablesNamesByFamily[family];
     const rules = all.flatMap((opening) => {
@@ -141,20 +154,25 @@ ${ipFamilies.map((family) => `  forget ${nftablesNamesByFamily[family].table} ${
 }
 start() {
   nft -f - <<'RULES'
-table inet cfha {
+${formatNftablesTable(all)}RULES
+${accepts.map(({ table, rules }) => `  chains ${table} | while read -r chain; do\n${rules.map((rule) => `    # shellcheck disable=SC2086\n${rule}`).join('\n')}\n  done`).join('\n')}
+}
+check() {
+  [ "$(nft list table inet cfha 2>/dev/null | grep -c ' drop$')" = ${ipFamilies.length * all.length} ] || exit 1
+${accepts.map(({ table, comment, rules }) => `  chains ${table} | while read -r chain; do [ "$(ours "$chain" ${comment} | wc -l)" = ${rules.length} ] || exit 1; done || exit 1`).join('\n')}
+}`;
+}
+
+function formatNftablesTable(all: readonly PortOpening[]): string {
+  const drops = ipFamilies.flatMap((family) => all.map((opening) => formatDropRule(opening, family)));
+  return `table inet cfha {
   chain input {
     type filter hook input priority -10; policy accept;
     iif lo accept
 ${drops.join('\n')}
   }
 }
-RULES
-${accepts.map(({ table, rules }) => `  chains ${table} | while read -r chain; do\n${rules.map((rule) => `    # shellcheck disable=SC2086\n${rule}`).join('\n')}\n  done`).join('\n')}
-}
-check() {
-  [ "$(nft list table inet cfha 2>/dev/null | grep -c ' drop$')" = ${drops.length} ] || exit 1
-${accepts.map(({ table, comment, rules }) => `  chains ${table} | while read -r chain; do [ "$(ours "$chain" ${comment} | wc -l)" = ${rules.length} ] || exit 1; done || exit 1`).join('\n')}
-}`;
+`;
 }
 
 function formatDropRule(opening: PortOpening, family: Family): string {
@@ -167,9 +185,10 @@ function formatDropRule(opening: PortOpening, family: Family): string {
 
 const iptablesPrograms = { ipv4: 'iptables', ipv6: 'ip6tables' } as const;
 
-function formatIptablesFunctions(all: readonly PortOpening[]): string {
+function listIptablesRules(all: readonly PortOpening[], family: Family): readonly string[] {
   const range = (ports: string) => ports.replace('-', ':');
-  const rulesIn = (family: Family) => [
+  return [
+    '-i lo -j RETURN',
     ...all.flatMap((opening) =>
       selectSourceAddresses(opening, family).map(
         (source) => `-p ${opening.protocol} --dport ${range(opening.ports)} -s ${source} -j ACCEPT`,
@@ -177,14 +196,17 @@ function formatIptablesFunctions(all: readonly PortOpening[]): string {
     ),
     ...all.map(({ protocol, ports }) => `-p ${protocol} --dport ${range(ports)} -j DROP`),
   ];
+}
+
+function formatIptablesFunctions(all: readonly PortOpening[]): string {
   const start = (family: Family) => {
     const program = iptablesPrograms[family];
-    const rules = ['-i lo -j RETURN', ...rulesIn(family)].map((rule) => `  ${program} -A CFHA ${rule}`);
+    const rules = listIptablesRules(all, family).map((rule) => `  ${program} -A CFHA ${rule}`);
     return [`  ${program} -N CFHA`, ...rules, `  ${program} -I INPUT -j CFHA`].join('\n');
   };
   const check = (family: Family) => {
     const program = iptablesPrograms[family];
-    return `  { ${program} -C INPUT -j CFHA 2>/dev/null && [ "$(${program} -S CFHA | grep -c '^-A')" = ${1 + rulesIn(family).length} ]; } || exit 1`;
+    return `  { ${program} -C INPUT -j CFHA 2>/dev/null && [ "$(${program} -S CFHA | grep -c '^-A')" = ${listIptablesRules(all, family).length} ]; } || exit 1`;
   };
   return `
 # A kernel without IPv6 has no such table.
@@ -213,9 +235,8 @@ ${check('ipv6')}
  */
 const addedRulesFile = '/var/lib/cfha/firewalld-rules';
 
-// The script adds only permanent accept rules, because firewalld itself rejects everything that a zone does not allow.
-function formatFirewalldFunctions(all: readonly PortOpening[]): string {
-  const rules = ipFamilies.flatMap((family) =>
+function listFirewalldRules(all: readonly PortOpening[]): readonly string[] {
+  return ipFamilies.flatMap((family) =>
     all.flatMap((opening) =>
       selectSourceAddresses(opening, family).map(
         (source) =>
@@ -223,10 +244,14 @@ function formatFirewalldFunctions(all: readonly PortOpening[]): string {
       ),
     ),
   );
+}
+
+// The script adds only permanent accept rules, because firewalld itself rejects everything that a zone does not allow.
+function formatFirewalldFunctions(all: readonly PortOpening[]): string {
   return `
 wanted() {
   cat <<'RULES'
-${rules.join('\n')}
+${listFirewalldRules(all).join('\n')}
 RULES
 }
 each() { while read -r rule; do firewall-cmd -q --permanent "--$1-rich-rule=$rule" </dev/null || return 1; done; }

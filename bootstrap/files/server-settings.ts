@@ -1,6 +1,7 @@
 // Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
 import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -96,7 +97,7 @@ export function listLogrotateFiles({ postgres: { log } }: RegionSpec, { data, bi
     log.group === undefined ? [`${data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
   // shellcheck disable=all -- a file of logrotate
   const content = `# Written by cfha bootstrap: change the region file, not this one.
-${directory}/postgresql.log {
+${quoteLogPath(`${directory}/postgresql.log`)} {
   daily
   rotate ${log.keep}
   missingok
@@ -106,9 +107,14 @@ ${directory}/postgresql.log {
   su postgres ${group}
   create ${mode} postgres ${group}
   postrotate
-    ! [ -e ${data}/postmaster.pid ] || runuser -u postgres -- ${bindir}/pg_ctl logrotate -s -D ${data} || true
+    ! [ -e ${quoted(data)}/postmaster.pid ] || runuser -u postgres -- ${quoted(bindir)}/pg_ctl logrotate -s -D ${quoted(data)} || true
   endscript
 }
 `;
   return [{ path: logrotatePath, mode: '0644', owner: 'root', description: 'the log rotation of PostgreSQL', content }];
+}
+
+/** logrotate splits its list of logs at blanks, and then expands each word with glob(3). */
+function quoteLogPath(path: string): string {
+  return /^[\w/.+@-]+$/.test(path) ? path : `"${path.replaceAll(/["\\*?[]/g, '\\$&')}"`;
 }

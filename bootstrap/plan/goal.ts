@@ -1,5 +1,6 @@
 // A goal is a desired state of the region that bootstrap can check and establish, such as "the archive is mounted".
 import type { Argv, Result } from '../../lib/host/processes/exec.ts';
+import type { ReaderInput } from '../../lib/host/system-files/readers.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../messages/messages.ts';
 
@@ -16,6 +17,8 @@ export type Command = {
   readonly inputFile?: string;
   /** A command on another node, whose output becomes the standard input of this command. That output is never printed or logged. */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
+  /** What other programs will read from the file that the command writes. They test it before the goal's first command. */
+  readonly readerInputs?: readonly ReaderInput[];
   /** Whether the command reports its progress on standard error. Bootstrap prints each such line when it arrives. */
   readonly showsProgress?: boolean;
   /** Returns the notes that bootstrap prints after the command has succeeded. */

@@ -1,6 +1,6 @@
 // cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was built by hand.
 import { readlinkSync } from 'node:fs';
-import { exists, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { exists, readText } from '../../lib/host/files/disk.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
@@ -14,6 +14,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import { buildWatcherSandbox, renewWatcherSandbox } from '../../lib/host/unit-sandbox.ts';
 import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
+import { installUnits } from '../../lib/host/system-files/installation.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
 import { readRegion } from '../command-run.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
@@ -21,7 +22,6 @@ import { createRegionReader } from '../watcher/region.ts';
 import { createMeasurers } from './measurers.ts';
 import { publishMeasurements } from './publisher.ts';
 
-const unitOwner = { uid: 0, gid: 0, mode: 0o644 };
 const watcherUnitFile = unitFilePath(`${watcherName}.service`);
 
 /** Runs until a signal, an upgrade of cfha or the start of the watcher. Exit code 1: not run by its unit; 3: the watcher runs. */
@@ -84,26 +84,19 @@ function formatMeasurerUnit(executable: string, resource: string): string {
   });
 }
 
-async function writeUnit(resource: string | undefined, exec: Exec): Promise<void> {
+async function buildMeasurerUnit(resource: string | undefined, exec: Exec): Promise<string> {
   const executable = findOwnExecutable() ?? '';
   if (!/^[\w/.+-]+$/.test(executable) || !isRootControlledFile(executable))
     throw new OperationalError(`a service of root must not run ${executable}; install the package of cfha first`);
   const view = await readRegion(exec, resource);
-  replaceFile(unitFilePath(`${measurerName}.service`), formatMeasurerUnit(executable, view.resource), unitOwner);
+  return formatMeasurerUnit(executable, view.resource);
 }
 
 /** An upgrade of the package leaves the unit as it is. The unit's options come from the region file, and so are kept. */
-function renewWatcherUnit(): void {
-  const unit = readText(watcherUnitFile) ?? '';
-  const renewed = renewWatcherSandbox(unit);
-  if (renewed !== unit) replaceFile(watcherUnitFile, renewed, unitOwner);
-}
-
-async function restartService(name: string, exec: Exec): Promise<void> {
-  for (const words of [['daemon-reload'], ['enable', name], ['restart', name]]) {
-    const { code, stderr, failure } = await exec({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
-    if (code !== 0) throw new OperationalError(`systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}`);
-  }
+function renewWatcherUnit(): string {
+  const unit = readText(watcherUnitFile);
+  if (unit === undefined) throw new OperationalError(`${watcherUnitFile} cannot be read, or the unit is masked`);
+  return renewWatcherSandbox(unit);
 }
 
 /** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
@@ -112,9 +105,11 @@ export async function installMeasurements(resource: string | undefined, { out, e
   const name = exists(watcherUnitFile) ? watcherName : measurerName;
   try {
     if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
-    if (name === measurerName) await writeUnit(resource, exec);
-    else renewWatcherUnit();
-    await restartService(name, exec);
+    const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : renewWatcherUnit();
+    await installUnits(
+      { files: [{ path: unitFilePath(`${name}.service`), text }], enable: [name], restart: [name] },
+      exec,
+    );
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     err(`cfha watcher: ${error.message}\n`);

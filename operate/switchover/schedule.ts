@@ -5,6 +5,8 @@ import { deleteScheduleArgv, recordScheduleArgv, type ScheduledSwitchover } from
 import { formatCibTime } from '../../lib/pacemaker/cib/pause.ts';
 import { getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-text.ts';
+import { unitFilePath } from '../../lib/host/processes/systemd.ts';
+import { installUnitsArgv } from '../../lib/host/system-files/installation.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 import { findSwitchoverTarget } from './switchover.ts';
 import {
@@ -18,7 +20,9 @@ import {
 } from '../region-command.ts';
 
 const unitName = 'cfha-switchover';
-const unitFolder = '/etc/systemd/system';
+const timerName = `${unitName}.timer`;
+const timerFile = unitFilePath(timerName);
+const serviceFile = unitFilePath(`${unitName}.service`);
 
 /** A switchover must be scheduled at least this far ahead, so that the systemd timer and the CIB record are created in time. */
 const minLeadTimeMs = 5000;
@@ -84,7 +88,7 @@ function nextScheduleStep(
     : {
         do: 'run',
         mark: 'timer',
-        says: `create ${unitName}.timer`,
+        says: `create ${timerName}`,
         argv: createTimerArgv(view.resource, wanted.at, program),
       };
 }
@@ -158,12 +162,11 @@ function createTimerArgv(resource: string, at: number, program: string): Argv {
     Timer: { OnCalendar: formatCibTime(at).replace('Z', ' UTC'), AccuracySec: '1s', Persistent: 'true' },
     Install: startWithTimers,
   });
-  const script = `printf %s "$1" >${unitFolder}/${unitName}.service
-printf %s "$2" >${unitFolder}/${unitName}.timer
-systemctl daemon-reload
-systemctl --quiet enable ${unitName}.timer
-systemctl restart ${unitName}.timer`;
-  return ['sh', '-euc', script, unitName, service, timer];
+  const files = [
+    { path: serviceFile, text: service },
+    { path: timerFile, text: timer },
+  ];
+  return installUnitsArgv({ files, enable: [timerName], restart: [timerName] });
 }
 
 /**
@@ -172,5 +175,5 @@ systemctl restart ${unitName}.timer`;
 export const removeTimerArgv: Argv = [
   'sh',
   '-euc',
-  `systemctl --quiet disable --now ${unitName}.timer; rm -f ${unitFolder}/${unitName}.timer ${unitFolder}/${unitName}.service; systemctl daemon-reload`,
+  `systemctl --quiet disable --now ${timerName}; rm -f ${timerFile} ${serviceFile}; systemctl daemon-reload`,
 ];

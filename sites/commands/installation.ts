@@ -5,8 +5,8 @@ import { exists, makeDirectory, readText, replaceFile } from '../../lib/host/fil
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { createLogFile } from '../../lib/host/files/open-file.ts';
+import { installUnits, testFiles } from '../../lib/host/system-files/installation.ts';
 import { findOwnArchiveProblem } from '../archive/commands.ts';
-import { runProgram } from '../site/programs.ts';
 import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
@@ -16,7 +16,13 @@ import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
 import { removeHostFiles } from './removal.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
-import { listObsoleteHostFiles, listHostFiles, type HostRole, type HostFile } from '../rules/host-files.ts';
+import {
+  listObsoleteHostFiles,
+  listHostFiles,
+  type HostRole,
+  type HostFile,
+  type HostFileOptions,
+} from '../rules/host-files.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { findRegionProblems, addTicketConstraint } from '../region/membership.ts';
 import type { RegionSite } from '../region/cluster.ts';
@@ -54,12 +60,20 @@ export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
     return 2;
   }
   printWarnings(options, host);
+  const wanted = describeHost(options, host);
+  await testFiles(listHostFiles(wanted), options.exec);
   const region = findOwnRegion(options);
   if (region !== undefined) await addTicketConstraint(region);
-  const changed = await writeHostFiles(options, host);
+  const changed = await writeHostFiles(options, wanted);
   if (host === 'first' && region === undefined) await warnIfPostgresStartsAtBoot(options);
   out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));
   return host === 'witness' ? 0 : openHostFirewall(options);
+}
+
+function describeHost(options: InstallOptions, host: HostRole): HostFileOptions {
+  const { spec, cfha, cron } = options;
+  const isRegionNode = findOwnRegion(options) !== undefined;
+  return { host, cfha, service: spec.postgres.service, hasWitnesses: spec.witnesses !== undefined, cron, isRegionNode };
 }
 
 function printWarnings({ spec, secret, cron, out }: InstallOptions, host: HostRole): void {
@@ -92,23 +106,20 @@ async function findInstallProblems(options: InstallOptions, host: HostRole | und
 }
 
 /** Writes the host's files and enables its units. Returns the files that have changed. */
-async function writeHostFiles(options: InstallOptions, host: HostRole): Promise<readonly HostFile[]> {
-  const { spec, cfha, cron, exec } = options;
-  const hasWitnesses = spec.witnesses !== undefined;
+async function writeHostFiles(options: InstallOptions, wanted: HostFileOptions): Promise<readonly HostFile[]> {
+  const { spec, cfha, exec } = options;
+  const { host, hasWitnesses, isRegionNode } = wanted;
   makeDirectory(stateFolder, { ...rootOwner, mode: 0o755 });
   if (hasWitnesses) prepareVoterRecord(calculateLeaseMs(spec.failover), options.out);
-  const isRegionNode = findOwnRegion(options) !== undefined;
-  const wanted = { host, cfha, service: spec.postgres.service, hasWitnesses, cron, isRegionNode };
   const files = listHostFiles(wanted);
   const changed = files.filter(({ path, text }) => readText(path) !== text);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
-  for (const { path, text } of changed) replaceFile(path, text, { ...rootOwner, mode: 0o644 });
   if (host !== 'witness') createCheckJobLogs();
-  if (host !== 'witness' && !isRegionNode) {
+  if (host !== 'witness' && isRegionNode !== true) {
     linkJobScripts(cfha);
     await prepareArchiving(options);
   }
-  await enableAndStartUnits(files, exec);
+  await installHostFiles(files, exec);
   return changed;
 }
 
@@ -210,14 +221,11 @@ function linkJobScripts(cfha: string): void {
   }
 }
 
-export async function enableAndStartUnits(files: readonly HostFile[], exec: Exec): Promise<void> {
-  const units = files.flatMap(({ enable: name }) => name ?? []);
-  await runProgram({ exec }, ['systemctl', 'daemon-reload'], 60);
-  await runProgram({ exec }, ['systemctl', 'enable', '--quiet', ...units], 60);
+export function installHostFiles(files: readonly HostFile[], exec: Exec): Promise<void> {
+  const enable = files.flatMap(({ enable: name }) => name ?? []);
   // The unit of the gate (the packet filter) is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart
   // PostgreSQL too.
-  for (const name of units.filter((unit) => unit.includes('gate')))
-    await runProgram({ exec }, ['systemctl', 'start', name], 60);
-  for (const name of units.filter((unit) => /keeper|watch|timer/.test(unit)))
-    await runProgram({ exec }, ['systemctl', 'restart', name], 60);
+  const start = enable.filter((unit) => unit.includes('gate'));
+  const restart = enable.filter((unit) => /keeper|watch|timer/.test(unit));
+  return installUnits({ files, enable, start, restart }, exec);
 }

@@ -10,8 +10,9 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import { testFiles } from '../../lib/host/system-files/installation.ts';
 import { waitUntil } from '../site/programs.ts';
-import { enableAndStartUnits, prepareVoterRecord } from '../commands/installation.ts';
+import { installHostFiles, prepareVoterRecord } from '../commands/installation.ts';
 import { removeHostFiles } from '../commands/removal.ts';
 import { configFile } from '../config/site-name.ts';
 import { readHostConfig } from '../config/site.ts';
@@ -67,18 +68,14 @@ async function installWitness(witness: WitnessSpec, cfha: string, { out }: Comma
   const { address, port, first, second, nodes = [] } = witness;
   const sites = [first, second, ...nodes];
   const unit = buildWitnessUnit(cfha, [address, ...sites]);
+  await testFiles([unit], createSpawnExec());
   for (const folder of [stateFolder, dirname(witnessFile)].filter((path) => !exists(path)))
     makeDirectory(folder, { ...rootOwner, mode: 0o755 });
   prepareVoterRecord(witness.lease_ms, out);
-  const files = [
-    { path: witnessFile, text: formatWitnessFile(witness), mode: 0o600 },
-    { ...unit, mode: 0o644 },
-  ];
-  for (const { path, text, mode } of files) {
-    if (readText(path) !== text) out(`${path}\n`);
-    replaceFile(path, text, { ...rootOwner, mode });
-  }
-  await enableAndStartUnits([unit], createSpawnExec());
+  const settings = { path: witnessFile, text: formatWitnessFile(witness) };
+  for (const { path, text } of [settings, unit]) if (readText(path) !== text) out(`${path}\n`);
+  replaceFile(witnessFile, settings.text, { ...rootOwner, mode: 0o600 });
+  await installHostFiles([unit], createSpawnExec());
   if (!(await waitUntil(() => canConnect({ host: address, port }, 1000), 20)))
     throw new OperationalError(
       `the voter does not listen on ${address}:${port}, so this witness grants no vote: run journalctl -u cfha-global-keeper`,

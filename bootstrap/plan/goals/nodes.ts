@@ -1,6 +1,8 @@
 // Goals that concern a single node: the cfha executable, host names, password files, pcsd, and PostgreSQL's unit.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
+import { addHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
+import { withReader } from '../../../lib/host/system-files/readers.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import { listHostsToResolve } from '../../region-file/schema.ts';
@@ -80,7 +82,7 @@ export function buildNamesResolvedGoal(context: RegionContext): Goal {
         missing(getHostFacts(facts, name)).map(({ name: other, address }) => ({
           on: name,
           summary: `add ${other} to /etc/hosts`,
-          run: ['sh', '-euc', 'printf "%s %s\\n" "$1" "$2" >>/etc/hosts', 'hosts', address, other] as const,
+          run: addHostArgv(address, other),
         })),
       ),
   };
@@ -97,6 +99,7 @@ export function writeFileCommand(name: string, file: WantedFile): Command {
     summary: `write ${file.path}, ${file.description}`,
     run: writeFileArgv(file, file.folderMode),
     input: file.content,
+    readerInputs: file.readerInputs ?? [withReader({ path: file.path, text: file.content })],
   };
 }
 

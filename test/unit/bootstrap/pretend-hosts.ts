@@ -313,6 +313,7 @@ export class PretendHosts implements SideEffects {
       return undefined;
     },
     'discard-backup': succeeds,
+    'test-files': succeeds,
     'base-backup': ({ host }) => {
       const first = this.hosts['db1'];
       if (first?.server.state !== 'primary') return 'connection refused';

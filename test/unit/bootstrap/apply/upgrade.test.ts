@@ -44,7 +44,9 @@ describe('an upgrade', () => {
     const hosts = await buildRegion();
     expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'done' });
     expect(listChangedNodes(hosts)).toEqual(['db2', 'db3', 'db1']);
-    expect(hosts.story.filter((line) => !/\/usr\/sbin\/cfha|resource\.d|cfha-watcher/.test(line))).toEqual([]);
+    expect(
+      hosts.story.filter((line) => !/\/usr\/sbin\/cfha|resource\.d|cfha-watcher|test the new files/.test(line)),
+    ).toEqual([]);
     expect(await upgradeNodes(later, hosts.facts, hosts)).toMatchObject({ ended: 'done', executed: 0 });
   });
 

@@ -59,7 +59,7 @@ describe('a region whose nodes are prepared', () => {
     ['an archive that is not mounted', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { fstab: mount.from, owner: 'root', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
     ['an archive that others may read', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, owner: 'postgres', mode: '0755' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
     ['an archive with a stale handle', (h) => void (h.host('db1').folders = { ...h.host('db1').folders, '/srv/wal': { from: mount.from, fstab: mount.from, fault: 'stale', owner: '', mode: '' } }), ['db1: mount filer:/vol/wal at /srv/wal, at every boot', 'db1: change the owner of /srv/wal to postgres']],
-    ['an edited logrotate file', (h) => h.change('db1', '/etc/logrotate.d/cfha-postgresql'), ['db1: write /etc/logrotate.d/cfha-postgresql, the log rotation of PostgreSQL']],
+    ['an edited logrotate file', (h) => h.change('db1', '/etc/logrotate.d/cfha-postgresql'), ['db1: test the new files with logrotate', 'db1: write /etc/logrotate.d/cfha-postgresql, the log rotation of PostgreSQL']],
   ])('gets %s back, and nothing else', async (_, drift, expected) => {
     const hosts = await made();
     drift(hosts);

@@ -1,0 +1,90 @@
+// Lets the program that will read a generated file test it first, on the host that gets the file. A test changes nothing.
+import type { Argv } from '../processes/exec.ts';
+
+/** A generated file. Its text is passed as an argument, so it must have no secret. */
+export type SystemFile = Readonly<{ path: string; text: string }>;
+
+type Reader =
+  'systemd' | 'logrotate' | 'nft' | 'iptables' | 'ip6tables' | 'firewalld' | 'haproxy' | 'keepalived' | 'none';
+
+/** The text that a reader gets from the file `path`. */
+export type ReaderInput = SystemFile & Readonly<{ reader: Reader }>;
+
+/** Returns the file with the reader of its directory. */
+export function withReader({ path, text }: SystemFile): ReaderInput {
+  if (path.startsWith('/etc/systemd/system/')) return { path, text, reader: 'systemd' };
+  return { path, text, reader: path.startsWith('/etc/logrotate.d/') ? 'logrotate' : 'none' };
+}
+
+/** The keys that came after systemd 239 of Enterprise Linux 8. A unit works without them. */
+const optionalUnitKeys =
+  'OOMPolicy|ProcSubset|ProtectClock|ProtectHostname|ProtectKernelLogs|ProtectProc|RestrictSUIDSGID';
+
+// systemd-analyze exits with 0 after a line that it ignores, and with 1 for a program that a later step installs. So its messages decide.
+// With an empty SYSTEMD_UNIT_PATH it loads no unit of the host. It reads a drop-in only beside a unit. It runs as nobody, because as root
+// older versions move the caller's processes into another control group. Its complaint about the probe shows that it has read the units.
+const unitComplaintsFunction = String.raw`unit_complaints() {
+  for folder in "$1"/*.service.d; do
+    unit=$1/$(basename "$folder" .d)
+    [ ! -d "$folder" ] || [ -e "$unit" ] || printf '[Service]\nExecStart=/bin/true\n' >"$unit"
+  done
+  printf '[Service]\nExecStart=/bin/true\nCfhaProbe=1\n' >"$1/cfha-probe.service"
+  said=$(find "$1" -maxdepth 1 -type f -exec setpriv --reuid=65534 --regid=65534 --clear-groups \
+    env SYSTEMD_UNIT_PATH= SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no {} + 2>&1)
+  case $said in *CfhaProbe*) ;; *) printf 'systemd-analyze verify does not work on this host: %s\n' "$said"; return ;; esac
+  printf '%s\n' "$said" |
+    grep -aEi -e "$1/.*(ignoring|unknown|invalid|failed|contains)" -e 'refusing|bad unit file|failed to load properly' |
+    grep -aEv "Unknown (lvalue|key|key name) '(CfhaProbe|${optionalUnitKeys})'"
+}
+`;
+
+// logrotate also exits with 0 after a line that it ignores. Its messages about the logs do not count, because they depend on the host's
+// logrotate.conf. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
+const fileComplaintsFunction = String.raw`failure_of() { said=$("$@" 2>&1) || printf '%s: %s\n' "$1" "$said"; }
+file_complaints() {
+  case $1 in
+    logrotate) logrotate --debug --state "$2.state" "$2" 2>&1 | grep -aE "^(error|warning): .*$2(:| |$)" ;;
+    nft) printf %s "$3" | failure_of nft --check -f - ;;
+    iptables) printf %s "$3" | failure_of iptables-restore --wait --test --noflush ;;
+    ip6tables) [ ! -e /proc/net/if_inet6 ] || printf %s "$3" | failure_of ip6tables-restore --wait --test --noflush ;;
+    firewalld) sed 's/^/--query-rich-rule=/' "$2" | xargs -r -d '\n' firewall-cmd --permanent 2>&1 | grep -a INVALID_ ;;
+    haproxy) failure_of haproxy -c -f "$2" ;;
+    keepalived) failure_of keepalived --config-test --use-file "$2" ;;
+  esac
+}
+`;
+
+/**
+ * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. It skips a file that the host has
+ * already, and one for an optional program that is not installed. It gives all units to systemd in one call.
+ */
+export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}has_text() { printf %s "$2" | cmp -s - "$1"; }
+test_files() (
+  stage=$(mktemp -d)
+  trap 'rm -rf -- "$stage"' EXIT
+  umask 022; chmod 0755 "$stage"
+  complaints=$(
+    while [ $# -gt 0 ]; do
+      if ! has_text "$2" "$3"; then
+        { mkdir -p -- "$(dirname "$stage$2")" && printf %s "$3" >"$stage$2"; } || exit 1
+        ! command -v "$1" >/dev/null || file_complaints "$1" "$stage$2" "$3" || true
+      fi
+      shift 3
+    done
+    [ ! -d "$stage/etc/systemd/system" ] || unit_complaints "$stage/etc/systemd/system" || true
+  )
+  [ -n "$complaints" ] || exit 0
+  echo 'a new file is refused by the program that reads it, so none was written:' >&2
+  printf '%s\n' "$complaints" | sed -n -e "s|$stage||g" -e 1,5p >&2
+  exit 1
+)
+`;
+
+/** Returns the arguments of `test_files`. */
+export function listReaderArguments(inputs: readonly ReaderInput[]): readonly string[] {
+  return inputs.flatMap(({ reader, path, text }) => [reader, path, text]);
+}
+
+export function testFilesArgv(inputs: readonly ReaderInput[]): Argv {
+  return ['sh', '-euc', `${testFilesFunction}test_files "$@"`, 'test-files', ...listReaderArguments(inputs)];
+}

@@ -1,0 +1,6 @@
+// The files that cfha writes for other programs than PostgreSQL.
+import { corosyncCases } from './corosync.ts';
+import { editCases } from './edits.ts';
+import { readerCases } from './readers.ts';
+
+export const systemFileCases = [...readerCases, ...editCases, ...corosyncCases];

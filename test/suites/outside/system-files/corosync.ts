@@ -1,0 +1,57 @@
+// The reader and the edit of corosync.conf, against a running Corosync.
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import { setLinkOptionsArgv } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
+import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { spellings } from '../../../unit/lib/pacemaker/corosync-spellings.ts';
+import { onEachDebian } from './debian.ts';
+
+const start = (text: string): string => `printf %s ${quoted(text)} | tee /before >/etc/corosync/corosync.conf
+ip link set lo up
+corosync -f >/log 2>&1 &
+until corosync-cmapctl >/dev/null 2>&1; do kill -0 $! || { cat /log; exit 1; }; sleep 0.1; done`;
+
+const setPongCount = (value: string): string => formatCommandLine(setLinkOptionsArgv(1, `knet_pong_count=${value}`));
+
+function readKeys(cmap: string, keys: readonly string[]): readonly (string | undefined)[] {
+  return keys.map(
+    (key) =>
+      cmap
+        .split('\n')
+        .find((line) => line.startsWith(`${key} (`))
+        ?.split(' = ')[1],
+  );
+}
+
+const pongCount = 'totem.interface.0.knet_pong_count';
+
+export const corosyncCases = [
+  ...onEachDebian(
+    'system files: cfha reads each spelling of corosync.conf as Corosync does',
+    'sampled',
+    async (run) => {
+      for (const text of fc.sample(spellings, { seed: 1, numRuns: 3 })) {
+        const { name, token, twoNode, nodes, links } = parseCorosyncConf(text);
+        const keys = ['totem.cluster_name', 'totem.token', 'quorum.two_node', 'nodelist.node.1.ring0_addr', pongCount];
+        assert.deepEqual(
+          [name, token, Number(twoNode), nodes[1]?.address, links?.['0']?.['knet_pong_count']].map(String),
+          readKeys(await run(`${start(text)}; corosync-cmapctl`), keys),
+        );
+      }
+    },
+  ),
+  ...onEachDebian(
+    'system files: an edit of corosync.conf is loaded, unless Corosync refuses it',
+    'sampled',
+    async (run) => {
+      for (const text of fc.sample(spellings, { seed: 2, numRuns: 2 })) {
+        const output = await run(`${start(text)}
+${setPongCount('many')} || cmp /before /etc/corosync/corosync.conf
+${setPongCount('1')}; corosync-cmapctl`);
+        assert.match(output, /Corosync refuses/);
+        assert.deepEqual(readKeys(output, [pongCount]), ['1']);
+      }
+    },
+  ),
+];

@@ -1,0 +1,60 @@
+// Edits of /etc/fstab and /etc/hosts, as people have saved these files.
+import assert from 'node:assert/strict';
+import { formatStorageAndRoutesScript, mountArgv } from '../../../../bootstrap/files/storage.ts';
+import { buildArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
+import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
+import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
+import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
+import { addHostArgv } from '../../../../lib/host/system-files/foreign-file.ts';
+import { aContext } from '../../../unit/bootstrap/pretend-hosts.ts';
+import { onEachDebian } from './debian.ts';
+
+const directory = String.raw`/srv/Team Drive, it's/a\b ü`;
+const memory = { from: 'tmpfs', type: 'tmpfs' };
+const mount = (keys: Parameters<typeof buildArchiveMount>[1]): string =>
+  formatCommandLine(mountArgv(buildArchiveMount(directory, keys)));
+const addHost = formatCommandLine(addHostArgv('10.0.0.2', 'db2'));
+
+export const editCases = [
+  ...onEachDebian(
+    'system files: an fstab without a final newline gets one line, which mount and cfha read',
+    'default',
+    async (run) => {
+      const { spec, layout } = aContext();
+      const withMount = { ...spec, postgres: { ...spec.postgres, archive: { directory, mount: memory } } };
+      const stdout = await run(String.raw`printf '# b\374ro\r\nUUID=1 /var xfs defaults 0 0' | tee /before >/etc/fstab
+${mount(memory)}; umount ${quoted(directory)}; ${mount(memory)}
+echo >>/before; head -n -1 /etc/fstab | cmp - /before
+set +e; ${ownerShellFunctions}${formatStorageAndRoutesScript(withMount, layout, 'db1')}
+echo 'data absent'; echo end`);
+      const { host } = parseHostFacts({ code: 0, stdout, stderr: '' }, 'postgresql');
+      assert.partialDeepStrictEqual(host.folders, { [directory]: { from: 'tmpfs', fstab: 'tmpfs' } });
+    },
+  ),
+  ...onEachDebian('system files: a mount that fails gets no line in fstab', 'default', async (run) => {
+    for (const keys of [
+      { ...memory, options: 'szie=1m' },
+      { from: '/dev/missing', type: 'ext4' },
+    ])
+      assert.equal(await run(`: >/etc/fstab; ${mount(keys)} 2>/dev/null || echo refused; cat /etc/fstab`), 'refused\n');
+  }),
+  ...onEachDebian(
+    'system files: /etc/hosts keeps its bytes, owner, mode and attributes, also as a link or a mount',
+    'default',
+    async (run) => {
+      for (const place of [
+        'mv /hosts /etc/hosts',
+        'ln -sf /hosts /etc/hosts',
+        ': >/etc/hosts; mount --bind /hosts /etc/hosts',
+      ]) {
+        const output =
+          await run(String.raw`printf '# b\374ro\r\n10.0.0.1 db1' >/hosts; chown daemon:adm /hosts; chmod 664 /hosts
+python3 -c 'import os; os.setxattr("/hosts", "trusted.label", b"kept")'
+${place}; umask 077; ${addHost}
+printf '# b\374ro\r\n10.0.0.1 db1\n10.0.0.2 db2\n' | cmp - /etc/hosts; [ ! -e /hosts ] || cmp /hosts /etc/hosts
+stat -L -c '%U:%G %a' /etc/hosts; python3 -c 'import os; print(os.getxattr("/etc/hosts", "trusted.label").decode())'`);
+        assert.equal(output, 'daemon:adm 664\nkept\n');
+      }
+    },
+  ),
+];
