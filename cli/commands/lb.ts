@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { LoadBalancerRegion } from '../../health/balancers/region.ts';
-import { isAddress } from '../../lib/host/network/address.ts';
+import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { CommandContext } from '../context.ts';
 import { formatExitCodes } from '../help.ts';
@@ -62,10 +62,7 @@ type BalancerArguments = {
 
 async function printConfiguration(options: BalancerArguments, output: Output): Promise<0 | 2> {
   const problem = findOptionProblem(options);
-  if (problem !== undefined) {
-    output.err(`cfha: ${problem}\n`);
-    return 2;
-  }
+  if (problem !== undefined) return refuse(problem, output);
   const { readRegionFileWithoutPasswords } = await import('../../bootstrap/region-file/file-without-passwords.ts');
   const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
@@ -75,8 +72,30 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
   };
+  const refusal = await findConfigurationProblem(options, region);
+  if (refusal !== undefined) return refuse(refusal, output);
   output.out(await formatConfiguration(options, region));
   return 0;
+}
+
+function refuse(problem: string, { err }: Output): 2 {
+  err(`cfha: ${problem}\n`);
+  return 2;
+}
+
+async function findConfigurationProblem(
+  { program, address = '', device }: BalancerArguments,
+  region: LoadBalancerRegion,
+): Promise<string | undefined> {
+  const problems = await import('../../health/balancers/problems.ts');
+  switch (program) {
+    case 'haproxy':
+      return problems.findHaproxyProblem(region);
+    case 'keepalived':
+      return problems.findKeepalivedProblem({ region: region.name, address, device });
+    case 'pgbouncer':
+      return problems.findPgbouncerProblem(region);
+  }
 }
 
 function getHealthCheckSettings(
@@ -120,8 +139,7 @@ function findOptionProblem(options: BalancerArguments): string | undefined {
 }
 
 function findKeepalivedAddressProblem(address = ''): string | undefined {
-  const [host = '', prefix = ''] = address.split('/');
-  return isAddress(host) && /^\d{1,3}$/.test(prefix)
+  return parseAddressRange(address) !== undefined && /\/\d+$/.test(address)
     ? undefined
     : 'cfha lb keepalived needs --address ADDRESS/PREFIX, such as 10.0.0.50/24: the address that two hosts with HAProxy share';
 }
