@@ -1,5 +1,6 @@
 // Finds everything that starts PostgreSQL outside the cluster: systemd units, Debian's start.conf, cron and rc.local.
 import { decodeBase64, type ScriptOutput } from '../inventory/script-output.ts';
+import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
 
 /** A systemd unit or a file, such as a crontab, that starts PostgreSQL outside the cluster. */
 export type PostgresStarter = {
@@ -12,10 +13,10 @@ export type PostgresStarter = {
 
 // Lists the PostgreSQL clusters of Debian's packages, with start mode and data directory. The program runs as the service user, who owns
 // the configuration files of these clusters. `head` limits the input of sed, which holds a whole line in memory.
-const listDebianClustersProgram = `for conf in /etc/postgresql/*/*/start.conf; do
+const listDebianClustersProgram = `${configValuesFunction}for conf in /etc/postgresql/*/*/start.conf; do
   [ -f "$conf" ] || continue
   folder=\${conf%/start.conf}
-  place=$(head -c 16777216 -- "$folder/postgresql.conf" 2>/dev/null | sed -n "s/^[[:space:]]*data_directory[[:space:]]*=[[:space:]]*'\\(.*\\)'.*/\\1/p" | tail -n 1)
+  place=$(head -c 16777216 -- "$folder/postgresql.conf" 2>/dev/null | config_values data_directory | tail -n 1 | cut -d ' ' -f 2-)
   echo "cluster \${folder#/etc/postgresql/} $(grep -Eo '^[[:space:]]*(auto|manual|disabled)' "$conf" | tr -d '[:space:]') $place"
 done`;
 

@@ -8,6 +8,7 @@ import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../files/source/tar.ts';
 import { findMissingExtensionsScript } from './owner-files-script.ts';
 import { formatConnectionString } from './probe.ts';
+import { configValuesFunction, includeNames } from '../../lib/postgres/settings/config-scripts.ts';
 
 /** The maximum number of bytes that the scripts read from one answer, or from all configuration files. */
 const maxAnswerBytes = 1_048_576;
@@ -71,12 +72,15 @@ answer=$(ask postgres "${closedDatabasesSql}")
 
 // Prints the configuration files of a data directory and their includes, in the order in which PostgreSQL reads them. Debian has the files
 // below /etc.
-const readSettingsProgram = `show() (
+const readSettingsProgram = `${configValuesFunction}show() (
   [ "$2" -le 10 ] && [ -f "$1" ] && cd -- "$(dirname -- "$1")" || exit 0
   { cat -- "\${1##*/}"; echo; } | grep -av '^[[:space:]]*#' | while read -r line; do
-    case $line in include*) ;; *) printf '%s\\n' "$line"; continue ;; esac
-    path=$(printf '%s\\n' "$line" | sed -n "s/^[^']*'\\([^']*\\)'.*/\\1/p")
-    case $line in include_dir*) [ -n "$path" ] || continue; for file in "$path"/*.conf; do show "$file" $(($2 + 1)); done ;; *) show "$path" $(($2 + 1)) ;; esac
+    case $line in [Ii][Nn][Cc]*) found=$(printf '%s\\n' "$line" | config_values '${includeNames}') ;; *) found= ;; esac
+    case $found in
+      '') printf '%s\\n' "$line" ;;
+      'include_dir '?*) for file in "\${found#* }"/*.conf; do show "$file" $(($2 + 1)); done ;;
+      *) show "\${found#* }" $(($2 + 1)) ;;
+    esac
   done
 )
 main=$1/postgresql.conf

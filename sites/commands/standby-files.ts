@@ -1,6 +1,6 @@
 // Makes a data directory start as a standby of the other site, or as a primary: writes postgresql.auto.conf and standby.signal.
 import { readFirstLine } from '../../lib/host/files/bounded-read.ts';
-import { readText, deleteFile, replaceFile } from '../../lib/host/files/disk.ts';
+import { deleteFile, isMissing, replaceFile, rewriteFile } from '../../lib/host/files/disk.ts';
 import {
   requireAuthByMethod,
   firstVersionWithRequireAuth,
@@ -12,6 +12,7 @@ import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
+import { appendConfigLines, quoteConfigValue, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
 
 export const standbySettingNames = [
   'primary_conninfo',
@@ -20,18 +21,11 @@ export const standbySettingNames = [
   'primary_slot_name',
 ] as const;
 
-/** Quotes a setting's value for postgresql.auto.conf. */
-function quoteSetting(value: string): string {
-  return `'${value.replaceAll("'", "''")}'`;
-}
-
 /** Replaces the replication settings in the text of postgresql.auto.conf. All other settings stay. */
 export function replaceStandbySettings(text: string, settings: Readonly<Record<string, string>>): string {
-  const rest = text
-    .split('\n')
-    .filter((line) => !standbySettingNames.some((name) => name === /^\s*([\w.]+)/.exec(line)?.[1]?.toLowerCase()));
-  const lines = Object.entries(settings).map(([name, value]) => `${name} = ${quoteSetting(value)}`);
-  return `${[...rest.filter((line) => line !== ''), ...lines].join('\n')}\n`;
+  const rest = removeConfigLines(text, ({ name }) => standbySettingNames.some((one) => one === name));
+  const lines = Object.entries(settings).map(([name, value]) => `${name} = ${quoteConfigValue(value)}`);
+  return appendConfigLines(rest, lines);
 }
 
 /**
@@ -67,7 +61,8 @@ export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, da
     recovery_target_timeline: 'latest',
   };
   asServiceUser(site.user, () => {
-    replaceFile(file, replaceStandbySettings(readText(file) ?? '', settings), { ...site.user, mode: 0o600 });
+    if (isMissing(file)) replaceFile(file, '', { ...site.user, mode: 0o600 });
+    rewriteFile(file, (text) => replaceStandbySettings(text, settings));
     replaceFile(`${data}/standby.signal`, '', { ...site.user, mode: 0o600 });
   });
 }

@@ -1,4 +1,7 @@
 // Adds or removes the line in postgresql.conf that includes a file of the agent.
+import { appendConfigLines, quoteConfigValue, removeConfigLines } from '../../../lib/postgres/settings/config-text.ts';
+
+const marker = '# added by pgsql RA';
 
 /**
  * Returns the text of the configuration file with or without the include line. The line has exactly the form that the pgsql agent searches
@@ -6,10 +9,10 @@
  */
 export function changeIncludeLine(text: string, file: string, included: boolean): string {
   const directive = file.endsWith('/logical_wait.conf') ? 'include_if_exists' : 'include';
-  const line = `${directive} '${file}' # added by pgsql RA`;
-  const lines = text.split('\n');
-  const others = lines.filter((other) => other !== line);
-  const has = others.length < lines.length;
-  if (has === included) return text;
-  return included ? `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}${line}\n` : others.join('\n');
+  const without = removeConfigLines(
+    text,
+    ({ name, value }, content) => name === directive && value === file && content.trimEnd().endsWith(marker),
+  );
+  if (!included) return without;
+  return without === text ? appendConfigLines(text, [`${directive} ${quoteConfigValue(file)} ${marker}`]) : text;
 }

@@ -41,15 +41,15 @@ export const reservedSettings: Readonly<Record<string, string>> = {
 };
 
 const reservedNamesPattern = Object.keys(reservedSettings).join('|');
-const namePartPattern = '[a-z_][a-z0-9_$]*';
+const namePartPattern = '[a-z_][a-z0-9_]*';
 
 const settingName = z
   .string()
-  .regex(new RegExp(`^(?!(${reservedNamesPattern})$)${namePartPattern}(\\.${namePartPattern})*$`), {
+  .regex(new RegExp(`^(?!(${reservedNamesPattern})$)${namePartPattern}(\\.${namePartPattern})?$`), {
     error: ({ input }) => {
       const by = reservedSettings[String(input).toLowerCase()];
       return by === undefined
-        ? 'the name of a setting of PostgreSQL, in lower case'
+        ? 'the name of a setting of PostgreSQL, in lower case. A configuration file permits only letters, digits, _ and one dot; set other names with ALTER DATABASE … SET'
         : `nothing: this setting is determined by ${by}`;
     },
   });

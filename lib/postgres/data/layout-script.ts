@@ -2,6 +2,7 @@
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { expectSuccess } from '../client/libpq/stderr.ts';
 import { describeStorage, type Layout } from './layout.ts';
+import { configValuesFunction, includeNames } from '../settings/config-scripts.ts';
 
 /**
  * Shell functions about the layout.
@@ -44,13 +45,13 @@ require_replaceable() (
 
 // Prints records of three fields, each of which ends with a zero byte. Without $2, the configuration file is the one in the data directory.
 // If there is none, postmaster.opts has the path that the last start has used.
-export const layoutScript = `${layoutFunctions}
+export const layoutScript = `${layoutFunctions}${configValuesFunction}
 say() { printf '%s\\0' "$1" "$2" "\${3:-}"; }
 say_config() (
   [ -f "$1" ] || exit 0
   [ "$2" -le 10 ] || fail "$1 is included more than 10 levels deep"
   say config "$1"
-  includes=$(sed -nE "s/^[[:space:]]*(include(_if_exists|_dir)?)[[:space:]=]+('(([^']|'')*)'|([^[:space:]#']+)).*/\\\\L\\\\1\\\\E \\\\4\\\\6/I; T; s/''/'/g; p" "$1")
+  includes=$(config_values '${includeNames}' <"$1")
   printf '%s\\n' "$includes" | while read -r directive path; do
     [ -n "$path" ] || continue
     case $path in /*) ;; *) path=$(realpath -ms -- "\${1%/*}/$path") ;; esac

@@ -66,6 +66,6 @@ const readControlSetting = ({ stdout }: Result, name: string): string | undefine
 /** Returns settings as the lines of a configuration file. */
 export function formatSettings(settings: ServerSettings): string {
   return Object.entries(settings)
-    .map(([name, value]) => `${name} = ${quoteConfigValue(String(value)).replaceAll('\n', '\\n')}\n`)
+    .map(([name, value]) => `${name} = ${quoteConfigValue(String(value))}\n`)
     .join('');
 }

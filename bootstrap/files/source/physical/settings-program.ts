@@ -1,12 +1,12 @@
 // The Python program that makes the configuration of a physical copy complete within its data directory, from which the standbys are cloned.
 // Python 3.6 or later runs it. https://www.postgresql.org/docs/current/config-setting.html#CONFIG-INCLUDES
+import { parseSettingPython } from '../../../../lib/postgres/settings/config-scripts.ts';
 
 const basics = String.raw`import glob, json, os, re, subprocess, sys
 from concurrent.futures import ThreadPoolExecutor
 data, bindir, layout, rules = os.path.realpath(sys.argv[1]), sys.argv[2], sys.argv[3], json.loads(sys.argv[4])
 is_copy, defaults = rules["isCopy"], rules["defaults"]
 main, auto, shown = (os.path.join(data, name) for name in ("postgresql.conf", "postgresql.auto.conf", "cfha-source-settings"))
-LINE = re.compile(r"\s*([A-Za-z_][\w.$]*)\s*=?\s*(?:'((?:[^'\\]|\\.|'')*)'|([^\s'#]+))")
 os.umask(0o077)
 def remark(kind, name): sys.stdout.buffer.write(os.fsencode("remark %s\t%s\n" % (kind, name)))
 def is_inside(path): return (os.path.realpath(path) + "/").startswith(data + "/")
@@ -18,11 +18,7 @@ def write(path, lines):
     with open(path + ".cfha-new", "wb") as file:
         file.write(os.fsencode("".join(line + "\n" for line in lines))); file.flush(); os.fsync(file.fileno())
     os.rename(path + ".cfha-new", path)
-def parse(line):
-    found = LINE.match(line)
-    if not found: return "", ""
-    return found.group(1).lower(), found.group(3) or re.sub(r"'(')|\\(['\\])", lambda one: one.group(1) or one.group(2), found.group(2))
-def format_line(name, value): return "%s = '%s'" % (name, re.sub(r"(['\\])", r"\1\1", value).replace("\n", r"\n"))
+${parseSettingPython}def format_line(name, value): return "%s = '%s'" % (name, re.sub(r"(['\\])", r"\1\1", value).replace("\n", r"\n"))
 def run(*argv):
     done = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=dict(os.environ, LC_ALL="C"))
     return done.returncode == 0, os.fsdecode(done.stderr if done.returncode else done.stdout).rstrip("\n")
@@ -81,6 +77,7 @@ if os.path.exists(auto): files[auto] = load(auto, 0, False)
 
 // `SHOW ALL` of the source server has the values that differ from the copied files: those of other files, and of the command line.
 const completing = String.raw`def add(name, value):
+    if parse(format_line(name, value))[0] != name: return remark("lost server setting", name)
     effective[name] = value; files[main].append(format_line(name, value))
 def differs(setting):
     name, value = setting
