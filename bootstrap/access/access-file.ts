@@ -1,7 +1,9 @@
 // Parses pg_hba.conf by PostgreSQL's rules. https://www.postgresql.org/docs/current/auth-pg-hba-conf.html
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { parseNumericAddress } from './access-address.ts';
+import { quoteToken, splitEntries, splitFields, type Token } from './access-tokens.ts';
 
-/** One rule of pg_hba.conf. Names keep their quotes: `"all"` is a role or a database, `all` is a keyword. */
+/** One rule of pg_hba.conf. A name has quotes only where they change its meaning: `"all"` is a role or a database, `all` is a keyword. */
 export type AccessRule = {
   readonly type: string;
   readonly databases: readonly string[];
@@ -26,67 +28,90 @@ export type AccessRecord = {
 /** The comment at the end of each pg_hba.conf line that bootstrap writes. */
 export const regionLineMarker = ' # cfha';
 
-export function parseAccessFile(text: string): AccessRecord[] {
-  const records: AccessRecord[] = [];
-  const lines = text.replace(/\n$/, '').split('\n');
-  let first = 0;
-  for (const [index, line] of lines.entries()) {
-    if (line.endsWith('\\') && index < lines.length - 1) continue;
-    records.push(parseAccessRecord(lines.slice(first, index + 1), first + 1));
-    first = index + 1;
-  }
-  return text === '' ? [] : records;
+/** Returns the text of an entry without the mark of bootstrap, and without the blanks around it. */
+export function removeMarker(text: string): string {
+  return text
+    .trim()
+    .replace(/[ \t]# cfha$/, '')
+    .trimEnd();
 }
 
-function parseAccessRecord(lines: readonly string[], line: number): AccessRecord {
-  const text = lines.join('\n');
-  return {
+/** Returns the entries of pg_hba.conf, as this major version of PostgreSQL reads them. The default is the newest version. */
+export function parseAccessFile(content: string, version = Infinity): AccessRecord[] {
+  return splitEntries(content, version).map(({ line, text, joined }) => ({
     line,
     text,
-    rule: parseAccessRule(lines.join('\n').replaceAll('\\\n', '')),
-    marked: text.endsWith(regionLineMarker),
-  };
+    rule: parseAccessRule(joined),
+    marked: removeMarker(text) !== text.trim(),
+  }));
 }
 
-const itemPattern = String.raw`(?:"[^"]*"|[^\s,"#])+`;
-const fieldPattern = new RegExp(`${itemPattern}(?:,\\s*${itemPattern})*`, 'g');
-const commentPattern = /^((?:"[^"]*"|[^"#])*)#.*$/s;
-
-function splitFields(text: string): [string, string, string, ...string[]] {
-  const [type = '', databases = '', roles = '', ...rest] = text.match(fieldPattern) ?? [];
-  return [type, databases, roles, ...rest];
-}
+type Fields = readonly (readonly Token[])[];
 
 const typePattern = /^(local|host(ssl|nossl|gssenc|nogssenc)?)$/;
+const databaseKeywordPattern = /^(all|sameuser|samerole|samegroup|replication|[+@].*)$/s;
+const roleKeywordPattern = /^(all|[+@].*)$/s;
+const addressKeywordPattern = /^(all|samehost|samenet)$/;
+
+/** Returns the value of a field that permits no list; an empty text if the field is missing or a list. */
+function readSingle([token, second]: readonly Token[] = []): string {
+  return token === undefined || second !== undefined ? '' : token.value;
+}
+
+function readNames(tokens: readonly Token[], keywords: RegExp): string[] {
+  return tokens.map(({ value, isQuoted }) => (isQuoted && keywords.test(value) ? quoteToken(value) : value));
+}
 
 /**
  * Parses one line of pg_hba.conf. Returns undefined for a comment or an empty line, and `unreadable` for any other line that is not a rule.
  */
 export function parseAccessRule(line: string): AccessRecord['rule'] {
-  const text = line.replace(commentPattern, '$1').trim();
-  if (text === '') return undefined;
-  const [type, databases, roles, ...rest] = splitFields(text);
-  if (!typePattern.test(type)) return 'unreadable';
+  const [first, databases = [], roles = [], ...rest] = splitFields(line);
+  if (first === undefined) return undefined;
+  const type = readSingle(first);
   const { address, after } = type === 'local' ? { address: undefined, after: rest } : parseRuleAddress(rest);
-  const [method, ...options] = after;
-  const matches = { type, databases: splitList(databases), roles: splitList(roles), address };
-  return method === undefined ? 'unreadable' : { ...matches, method, options };
+  const method = readMethod(type, after[0]);
+  if (!typePattern.test(type) || !/^[a-z][a-z0-9-]*$/.test(method)) return 'unreadable';
+  return {
+    type,
+    databases: readNames(databases, databaseKeywordPattern),
+    roles: readNames(roles, roleKeywordPattern),
+    address,
+    method,
+    options: after.slice(1).flatMap((field) => field.map(({ value }) => value)),
+  };
 }
 
-const splitList = (list: string): string[] => list.match(new RegExp(itemPattern, 'g')) ?? [];
-
-/** Parses the address of a rule. If the next field is a netmask, the result is ADDRESS/NETMASK. */
-function parseRuleAddress([address = '', ...rest]: readonly string[]): { address: string; after: readonly string[] } {
-  const [mask = '', ...after] = rest;
-  return /^[0-9.]+$/.test(mask) || mask.includes(':')
-    ? { address: `${address}/${mask}`, after }
-    : { address, after: rest };
+/** On the Unix socket, `ident` is an old name of `peer`. */
+function readMethod(type: string, field: readonly Token[] | undefined): string {
+  const method = readSingle(field);
+  return type === 'local' && method === 'ident' ? 'peer' : method;
 }
+
+/** Parses the address of a rule. An IP address without a prefix has its netmask in the next field; the result is then ADDRESS/NETMASK. */
+function parseRuleAddress([field = [], ...rest]: Fields): { address: string; after: Fields } {
+  const [host = '', prefix] = readSingle(field).split('/');
+  const address = parseNumericAddress(host);
+  if (address === undefined) return { address: readNames(field, addressKeywordPattern).join(), after: rest };
+  if (prefix !== undefined) return { address: `${address}/${String(Number(prefix))}`, after: rest };
+  return { address: `${address}/${parseNumericAddress(readSingle(rest[0])) ?? ''}`, after: rest.slice(1) };
+}
+
+const formatNames = (names: readonly string[]): string =>
+  names.map((name) => (/^[^"]*[\s,#]/.test(name) ? quoteToken(name) : name)).join(',');
 
 /** Returns a pg_hba.conf rule as it is printed in messages. The authentication options are left out, because they may contain passwords. */
 export function formatRule({ rule, text }: Pick<AccessRecord, 'rule' | 'text'>): string {
-  if (typeof rule !== 'object') return cleanLine(text.trim().split(/\s+/).slice(0, 2).join(' '), 80);
+  if (typeof rule !== 'object')
+    return cleanLine(text.replace(/=.*/s, '=…').trim().split(/\s+/).slice(0, 2).join(' '), 80);
   const { type, databases, roles, address, method, options } = rule;
-  const fields = [type, databases.join(','), roles.join(','), address, method, options.length > 0 ? '…' : undefined];
+  const fields = [
+    type,
+    formatNames(databases),
+    formatNames(roles),
+    address,
+    method,
+    options.length > 0 ? '…' : undefined,
+  ];
   return cleanLine(fields.filter((one) => one !== undefined).join(' '), 200);
 }

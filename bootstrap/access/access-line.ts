@@ -1,6 +1,7 @@
 // Formats an access rule of the region file as a line of pg_hba.conf.
 import type { AccessKeys } from '../region-file/schema/access.ts';
 import { findEnclosingNetwork } from '../../lib/host/network/address.ts';
+import { quoteToken } from './access-tokens.ts';
 
 /**
  * Returns the first field of the pg_hba.conf line. In a region with TLS, a rule without `type` gets `hostssl`, unless its method is
@@ -13,19 +14,24 @@ export function selectConnectionType(
   return type ?? (isEncrypted && method !== 'reject' ? 'hostssl' : 'host');
 }
 
+export function selectMethod({ type, method }: AccessKeys): NonNullable<AccessKeys['method']> {
+  return method ?? (type === 'local' ? 'peer' : 'scram-sha-256');
+}
+
 /** Returns the pg_hba.conf line for an access rule. An address without a prefix gets /32 or /128. */
 export function formatAccessLine(rule: AccessKeys, isEncrypted: boolean): string {
-  const { database, role, address, method, options } = rule;
+  const { database, role, address, options } = rule;
   const type = selectConnectionType(rule, isEncrypted);
   const fields = [
     type,
     database.join(','),
     role.join(','),
     ...(address === undefined ? [] : [findEnclosingNetwork(address)]),
-    method ?? (type === 'local' ? 'peer' : 'scram-sha-256'),
-    ...Object.entries(options).map(([name, value]) =>
-      /^[\w.,:=/@*-]+$/.test(value) ? `${name}=${value}` : `${name}="${value}"`,
-    ),
+    selectMethod(rule),
+    ...Object.entries(options).map(([name, value]) => `${name}=${formatOptionValue(value)}`),
   ];
   return fields.join(' ');
 }
+
+/** Outside quotes, a comma would begin another option. */
+const formatOptionValue = (value: string): string => (/^[\w.:=/@*-]+$/.test(value) ? value : quoteToken(value));

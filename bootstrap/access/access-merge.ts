@@ -1,6 +1,6 @@
 // Merges the region file's access rules into a node's pg_hba.conf. An administrator's lines keep their places and their order.
 import { findConflict, type RegionRule } from './conflicts.ts';
-import { regionLineMarker, parseAccessFile, type AccessRecord } from './access-file.ts';
+import { regionLineMarker, parseAccessFile, removeMarker, type AccessRecord } from './access-file.ts';
 
 /** A line of pg_hba.conf that PostgreSQL cannot read: its number, and PostgreSQL's error message. */
 export type InvalidLine = { readonly line: number; readonly error: string };
@@ -26,15 +26,24 @@ export type AccessMergeOptions = {
   readonly invalid: readonly InvalidLine[];
   /** Whether all rules that an administrator has added are removed (--remove-foreign), and not only those that conflict. */
   readonly removeForeign: boolean;
+  /** The major version of PostgreSQL. */
+  readonly version?: number;
 };
 
-/** A line of the merged pg_hba.conf: `entry` is set for a rule of the region file, and `record` for a line of an administrator. */
-type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule };
+/** A line of the merged pg_hba.conf: `entry` is set for a rule of the region file, and `record` for a line that the file has already. */
+type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule | undefined };
 
 /** Returns the text of pg_hba.conf (`present`) with the region's rules merged in, and which lines were added, kept or removed. */
 export function mergeAccess(present: string, options: AccessMergeOptions): AccessMergeResult {
-  const { head, rules } = options;
-  const records = parseAccessFile(present).filter(({ text }) => !isHeaderLine(text, head));
+  const { head, rules, invalid, version } = options;
+  // PostgreSQL refuses the first line because of a byte order mark. The mark goes, and the line stays.
+  if (present.startsWith('\ufeff'))
+    return mergeAccess(present.replace(/^\ufeff+/, ''), {
+      ...options,
+      invalid: invalid.filter(({ line }) => line > 1),
+    });
+  const all = parseAccessFile(present, version);
+  const records = all.filter(({ text }) => !isHeaderLine(text.trimEnd(), head));
   const places = insertRegionRules(records, rules);
   const judged = places.map((place, index) => ({
     ...place,
@@ -43,14 +52,16 @@ export function mergeAccess(present: string, options: AccessMergeOptions): Acces
         ? findRemovalReason(place.record, places.slice(index), options)
         : undefined,
   }));
-  const texts = judged.flatMap(({ record, entry, because }) =>
-    entry !== undefined ? [entry.text + regionLineMarker] : because === undefined ? [record?.text ?? ''] : [],
-  );
+  const lineEnd = /^.*\r\n/.test(present) ? '\r' : '';
+  const merged = [
+    ...head.map((line) => all.find(({ text }) => text.trimEnd() === line)?.text ?? line + lineEnd),
+    ...judged.filter(({ because }) => because === undefined).map((line) => formatMergedLine(line, lineEnd)),
+  ].join('\n');
   const foreign = judged.flatMap(({ record, entry, because }) =>
     record?.rule !== undefined && entry === undefined && because === undefined ? [record] : [],
   );
   return {
-    text: `${[...head, ...texts].join('\n')}\n`,
+    text: merged === present ? present : `${merged}\n`,
     missing: rules.map(({ text }) => text).filter((text) => !records.some((record) => hasRuleText(record, text))),
     former: records.filter((record) => record.marked && !rules.some(({ text }) => hasRuleText(record, text))),
     foreign,
@@ -58,12 +69,20 @@ export function mergeAccess(present: string, options: AccessMergeOptions): Acces
   };
 }
 
+/** A line that is present keeps its bytes, unless it lacks the mark of a region's rule. */
+function formatMergedLine({ record, entry }: MergedLine, lineEnd: string): string {
+  return entry === undefined || record?.marked === true
+    ? (record?.text ?? '')
+    : entry.text + regionLineMarker + lineEnd;
+}
+
 /** Whether the line belongs to the comment that this or an earlier version of cfha writes at the top of pg_hba.conf. */
 const isHeaderLine = (text: string, head: readonly string[]): boolean =>
   head.includes(text) || /^# (cfha region |Written by cfha bootstrap)/.test(text);
 
-const hasRuleText = ({ text }: AccessRecord, line: string): boolean =>
-  (text.endsWith(regionLineMarker) ? text.slice(0, -regionLineMarker.length) : text).trim() === line;
+/** Only the blanks that PostgreSQL knows may surround a rule: with a no-break space, the line is none. */
+const hasRuleText = ({ text, rule }: AccessRecord, line: string): boolean =>
+  typeof rule === 'object' && text.includes(line) && removeMarker(text) === line;
 
 /**
  * Returns the existing lines of pg_hba.conf with the region file's rules inserted. A missing rule goes before the next of these rules that
@@ -76,7 +95,7 @@ function insertRegionRules(records: readonly AccessRecord[], rules: readonly Reg
   for (const record of records) {
     const found = rules.findIndex(({ text }, index) => index >= next && hasRuleText(record, text));
     if (found >= 0) {
-      places.push(...rules.slice(next, found + 1).map((entry) => ({ entry })));
+      places.push(...rules.slice(next, found).map((entry) => ({ entry })), { entry: rules[found], record });
       next = found + 1;
       end = places.length;
     } else if (!record.marked && !rules.some(({ text }) => hasRuleText(record, text))) places.push({ record });

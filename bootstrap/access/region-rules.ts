@@ -5,7 +5,7 @@ import { healthHbaLine } from '../../lib/postgres/server/health-role.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { formatAccessLine } from './access-line.ts';
 import type { RegionRule } from './conflicts.ts';
-import { mergeAccess, type AccessMergeResult, type InvalidLine } from './access-merge.ts';
+import { mergeAccess, type AccessMergeResult, type AccessMergeOptions } from './access-merge.ts';
 import { parseAccessRule } from './access-file.ts';
 
 function buildRegionRule(text: string, isForCluster: boolean): RegionRule {
@@ -64,11 +64,7 @@ const listHeaderLines = (spec: RegionSpec): string[] => [
   '# TYPE  DATABASE  USER  ADDRESS  METHOD',
 ];
 
-type PresentAccessFile = {
-  readonly text: string;
-  readonly invalid: readonly InvalidLine[];
-  readonly removeForeign: boolean;
-};
+type PresentAccessFile = Omit<AccessMergeOptions, 'head' | 'rules'> & { readonly text: string };
 
 /** Merges the region file's access rules into a node's present pg_hba.conf. */
 export function mergeRegionAccess(spec: RegionSpec, { text, ...given }: PresentAccessFile): AccessMergeResult {

@@ -28,12 +28,19 @@ export function findTypeOverlap(first: string, second: string): Overlap {
   return [first, second].toSorted().join() === 'hostnossl,hostssl' ? 'none' : 'some';
 }
 
-const removeQuotes = (item: string): string => item.replaceAll('"', '');
 /**
  * Whether an item of a database or role list is a keyword, group, file or regular expression. Only PostgreSQL can resolve such an item to
  * names.
  */
 const isKeywordOrPattern = (item: string): boolean => /^(all|sameuser|samerole|samegroup|[+@/].*)$/.test(item);
+
+/** The regular expressions that mean the same to JavaScript and are quick: anchors, letters, and at most one choice and one repetition. */
+const plainRegexPattern = /^\/\^?[\w-]*(\([\w|-]+\)[\w-]*)?((\.|\\[dw])[*+][\w-]*)?\$?$/;
+
+/** Whether a keyword, group, file or regular expression may match a name. */
+function mayMatch(item: string, name: string): boolean {
+  return plainRegexPattern.test(item) ? new RegExp(item.slice(1)).test(name) : isKeywordOrPattern(item);
+}
 
 /**
  * Returns whether the list `first` covers all, some or none of the databases or roles in `second`. `except`: the names that the keyword
@@ -45,12 +52,10 @@ export function findNameListOverlap(
   except: readonly string[] = [],
 ): Overlap {
   const matches = second.map((item): Overlap => {
-    if (first.some((one) => removeQuotes(one) === removeQuotes(item))) return 'all';
+    if (first.includes(item)) return 'all';
     if (except.includes(item)) return 'none';
     if (first.includes('all')) return 'all';
-    return isKeywordOrPattern(item) || first.some((one) => isKeywordOrPattern(one) && !except.includes(one))
-      ? 'some'
-      : 'none';
+    return isKeywordOrPattern(item) || first.some((one) => mayMatch(one, item)) ? 'some' : 'none';
   });
   if (matches.every((one) => one === 'all')) return 'all';
   return matches.every((one) => one === 'none') ? 'none' : 'some';

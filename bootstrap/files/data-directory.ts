@@ -2,9 +2,14 @@
 // and not as root. Otherwise that user could redirect a write of root with a symbolic link (docs/decisions/0019).
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { ownerScriptArgv, rootScriptArgv } from '../../lib/host/files/owner-script.ts';
+import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
+import { hashText } from '../../lib/host/files/transfer.ts';
 
 /** The user of the operating system that owns the data directory and runs PostgreSQL. */
 export const serviceUser = 'postgres';
+
+/** A filter that prints the region's name from the first line of cfha.conf, also if an editor has added a byte order mark or blanks. */
+export const regionNameFilter = String.raw`sed -n '1s/^[^#]*# cfha region \([^[:space:]]*\).*/\1/p'`;
 
 // Stops any server that an interrupted run has left in the unfinished data directory. The service user then removes the files in that
 // directory. Root may have to remove the directory itself, if only root can write to the parent directory.
@@ -60,7 +65,7 @@ for file in postgresql.conf pg_ident.conf; do
   chmod 0600 -- "$file"
 done
 # a source under Pacemaker includes files of its agent, which are not copied
-! grep -q '# added by pgsql RA$' postgresql.conf || sed -i '/# added by pgsql RA$/d' postgresql.conf`;
+! grep -q '# added by pgsql RA[[:space:]]*$' postgresql.conf || sed -i '/# added by pgsql RA[[:space:]]*$/d' postgresql.conf`;
 
 /**
  * Returns the command that prepares another server's data directory for the region: the settings stay, and files such as standby.signal are
@@ -70,38 +75,49 @@ export function adaptImportedDataArgv(data: string, version: number, user = serv
   return runInDirectoryArgv({ data, user }, adaptImportedDataProgram, ['settle', data, String(version)]);
 }
 
-const includeCfhaConfProgram = `require_settings_file "$1/postgresql.conf"
-grep -qF "'cfha.conf'" "$1/postgresql.conf" || printf "\\n%s\\n" "include_if_exists 'cfha.conf'" >>"$1/postgresql.conf"`;
+/** The shell function `include_cfha_conf FILE` makes a postgresql.conf include cfha.conf, unless it does so already. */
+export const includeCfhaConfFunction = `${configValuesFunction}include_cfha_conf() {
+  config_values 'include|include_if_exists' <"$1" | grep -qx '[a-z_]* cfha[.]conf' || printf "\\n%s\\n" "include_if_exists 'cfha.conf'" >>"$1"
+}
+`;
+
+const includeCfhaConfProgram = `${includeCfhaConfFunction}require_settings_file "$1/postgresql.conf"
+include_cfha_conf "$1/postgresql.conf"`;
 
 /** Returns the command that makes postgresql.conf include cfha.conf. */
 export function includeCfhaConfArgv(data: string, user = serviceUser): Argv {
   return runInDirectoryArgv({ data, user }, includeCfhaConfProgram, ['include', data]);
 }
 
-// Arguments: the file, its expected SHA-256, and whether to save a copy. An empty hash means that bootstrap could not read the file when it
-// collected the node's facts. The file is then missing, a broken link, a pipe, or unreadable for the service user. If the file exists, the
-// program renames it to FILE.before-cfha.
-const checkUnchangedProgram = `if [ -z "$2" ]; then
+// Arguments: the file, and whether to save a copy. The input `unread` means that bootstrap could not read the file when it collected the node's
+// facts. The file is then missing, a broken link, a pipe, or unreadable for the service user. If the file exists, the program renames it to
+// FILE.before-cfha.
+const checkUnchangedProgram = `known=$(cat)
+if [ "$known" = unread ]; then
   if [ -e "$1" ] || [ -L "$1" ]; then mv -T --backup=numbered -- "$1" "$1.before-cfha"; fi
   exit
 fi
-[ "$(sha256sum <"$1")" = "$2  -" ] || {
-  echo "$1 was changed since it was read, is larger than 256 kB, or is not UTF-8 text" >&2
+[ "$(sha256sum <"$1")" = "$known  -" ] || {
+  echo "$1 was changed since it was read, or is larger than 256 kB" >&2
   exit 1
 }
-[ "$3" = no ] || cp -p --backup=numbered -- "$1" "$1.before-cfha"`;
+[ "$2" = no ] || cp -p --backup=numbered -- "$1" "$1.before-cfha"`;
 
 /**
  * Returns the command that runs before a file in the data directory is replaced. The command fails if the file has changed since bootstrap
- * last read it. `known`: the file's SHA-256 at that time. If `copies` is true, the command saves the file as FILE.before-cfha.
+ * last read it. `known`: the text at that time, if it was readable. If `copies` is true, the command saves the file as FILE.before-cfha.
+ * The hash is no argument, because other users could test guesses of a password in the file against it.
  */
-export function checkUnchangedArgv(
+export function buildUnchangedCheck(
   path: string,
-  { known, copies }: { known: string; copies: boolean },
+  { known, copies }: { known: string | undefined; copies: boolean },
   user = serviceUser,
-): Argv {
+): { readonly argv: Argv; readonly input: string } {
   const data = path.slice(0, path.lastIndexOf('/'));
-  return runInDirectoryArgv({ data, user }, checkUnchangedProgram, ['keep', path, known, copies ? 'yes' : 'no']);
+  return {
+    argv: runInDirectoryArgv({ data, user }, checkUnchangedProgram, ['keep', path, copies ? 'yes' : 'no']),
+    input: known === undefined ? 'unread' : hashText(known),
+  };
 }
 
 // Arguments: the file, then LINE:NAME for each setting. A line that no longer sets NAME stays unchanged.
@@ -109,7 +125,7 @@ const commentOutSettingsProgram = `file=$1; shift
 require_settings_file "$file"
 cp -p --backup=numbered -- "$file" "$file.before-cfha"
 cp -p -- "$file" "$file.cfha-new"
-lines=" $* " awk '{ name = tolower($1); sub(/[^a-z0-9_.$].*/, "", name) }
+LC_ALL=C lines=" $* " awk '{ name = tolower($1); sub(/[^a-z0-9_.$].*/, "", name) }
   index(ENVIRON["lines"], " " NR ":" name " ") { printf "# removed by cfha: " } 1' <"$file" >"$file.cfha-new"
 sync -- "$file.cfha-new"
 mv -fT -- "$file.cfha-new" "$file"`;

@@ -27,6 +27,8 @@ import type {
   StorageFacts,
   UnitFacts,
 } from './facts.ts';
+import { decodeLosslessly } from '../../lib/host/files/lossless-text.ts';
+import { hideQuotedPiece } from '../files/configuration-test.ts';
 
 /**
  * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the file is unchanged.
@@ -50,8 +52,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     authenticated: answer.all('authenticated').filter((name) => name !== 'known_hosts'),
     data: parseDataFacts(answer.one('data') ?? ''),
     server: parseServerFacts(answer),
-    access: answer.one('access') === undefined ? undefined : (decodeBase64(answer.one('access')) ?? ''),
-    invalidAccess: parseServerAnswer(answer).invalid ?? [],
+    ...parseAccessFacts(answer),
     extensions: Object.fromEntries(
       answer
         .all('extensions')
@@ -244,4 +245,13 @@ function listOperationTimes(states: readonly Element[], resource: string): Reado
       return time === undefined ? [] : [[state.attributes['uname'] ?? '', time]];
     }),
   );
+}
+
+function parseAccessFacts(answer: ScriptOutput): Pick<HostFacts, 'access' | 'invalidAccess'> {
+  const base64 = answer.one('access');
+  const invalid = parseServerAnswer(answer).invalid ?? [];
+  return {
+    access: base64 === undefined ? undefined : decodeLosslessly(Buffer.from(base64, 'base64')),
+    invalidAccess: invalid.map(({ line, error }) => ({ line, error: hideQuotedPiece(error) })),
+  };
 }

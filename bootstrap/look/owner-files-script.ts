@@ -1,6 +1,7 @@
 // The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries PostgreSQL. This part runs
 // as the service user. Root filters the output, because the service user could otherwise forge lines, such as the hash of a file that
 // belongs to root.
+import { regionNameFilter } from '../files/data-directory.ts';
 
 /**
  * The maximum number of bytes that the script reads from a file or from the result of its SQL query. The files that cfha writes have only a
@@ -49,7 +50,7 @@ version=$(first "$1" PG_VERSION)
 entries=$(ls -A "$1") || entries=unreadable
 if [ -z "$entries" ]; then echo "data empty"
 elif [ -n "$version" ] && [ -f "$1/cfha.conf" ]; then
-  echo "data ours $version $(control "$1" "$2" "system identifier") $(first "$1" cfha.conf | sed -n "s/^# cfha region //p")"
+  echo "data ours $version $(control "$1" "$2" "system identifier") $(first "$1" cfha.conf | ${regionNameFilter})"
 else
   was=$(control "$1" "$2" "cluster state")
   [ ! -e "$1/postmaster.pid" ] || was=running

@@ -10,6 +10,7 @@ import { parseArchiveIdentity } from '../look/facts-reader.ts';
 import type { HostFacts } from '../look/facts.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';
 import { readPlaceArgv } from './read-only-view.ts';
+import { regionNameFilter } from '../files/data-directory.ts';
 
 const listedBackupSchema = z.object({ ended: z.iso.datetime() });
 type ListedBackup = z.infer<typeof listedBackupSchema>;
@@ -96,7 +97,7 @@ id=$(grep -hoE '"(id|backup)":"[0-9][A-Za-z0-9_-]*"' "$work/list" "$work/plan" |
 backup_file() { as_user "$user" timeout 120 sh -euc "$printing" print "$tool" "$archive" "$id" "$1" | head -c 262144; }
 backup_file PG_VERSION | report version
 backup_file cfha.conf >"$work/cfha.conf"
-sed -n '1s/^# cfha region //p' "$work/cfha.conf" | report region
+${regionNameFilter} <"$work/cfha.conf" | report region
 case $to in ????-*)
   echo "target $(date -d "$to" +%s%3N)"
   if [ "$tool" = cfha ]; then
@@ -104,9 +105,9 @@ case $to in ????-*)
   else echo "archived $(date +%s%3N)"
   fi ;;
 esac
-if [ "$(head -n 1 "$work/cfha.conf")" = "# cfha region $region" ]; then
-  port=$(sed -n 's/^port = \\([0-9]*\\)$/\\1/p' "$work/cfha.conf" | head -n 1)
-  for address in $(backup_file pg_hba.conf | sed -n 's|^host[sl]* replication,postgres [^ ]* \\([0-9a-f.:]*\\)/.* # cfha$|\\1|p' | head -n 16); do
+if [ "$(${regionNameFilter} <"$work/cfha.conf")" = "$region" ]; then
+  port=$(sed -n 's/^port = \\([0-9]*\\)[[:space:]]*$/\\1/p' "$work/cfha.conf" | head -n 1)
+  for address in $(backup_file pg_hba.conf | sed -n 's|^host[sl]* replication,postgres [^ ]* \\([0-9a-f.:]*\\)/.* # cfha[[:space:]]*$|\\1|p' | head -n 16); do
     timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$address" "$port" 2>/dev/null || continue
     echo "answers $address"
   done

@@ -5,6 +5,7 @@ import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { RegionContext } from '../context.ts';
 import { findOwnArchiveCommand, isWrittenByRegion, type BackupPlace } from './backup-source.ts';
+import { regionNameFilter } from '../files/data-directory.ts';
 
 // Data that another region has backed up become a database system of their own:
 // - The subscriptions are disabled and lose their slots, because the publishers keep these slots for the original.
@@ -15,9 +16,9 @@ const separateCopyProgram = `cd "$building" || exit 1
 fail() { echo "$*" >&2; exit 1; }
 control() { LC_ALL=C "$bindir/pg_controldata" -D . | sed -n "s/^$1: *//p"; }
 touch cfha.conf
-original=$(sed -n '1s/^# cfha region //p' cfha.conf)
+original=$(${regionNameFilter} <cfha.conf)
 if [ "$original" = "$region" ]; then echo end; exit; fi
-if [ "$is_shared" = yes ] || grep -qxF -e "$archiving" cfha.conf; then
+if [ "$is_shared" = yes ] || sed 's/[[:space:]]*$//' cfha.conf | grep -qxF -e "$archiving"; then
   fail "the backup is not one of the region $region, which would write into the archive of the original. Give the copy an archive of its own"
 fi
 echo 'UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL' |

@@ -1,24 +1,13 @@
 // The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they contradict the region file.
-import { mergeRegionAccess } from '../../access/region-rules.ts';
-import type { AccessMergeResult } from '../../access/access-merge.ts';
+import { hasRegionData, mergeHostAccess, testNewFilesCommand } from '../../access/host-access.ts';
 import { formatRule, type AccessRecord } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
-import { checkUnchangedArgv } from '../../files/data-directory.ts';
-import { hashText } from '../../../lib/host/files/transfer.ts';
+import { buildUnchangedCheck } from '../../files/data-directory.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
-
-/** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
-export function mergeHostAccess({ spec, removeForeign = false }: RegionContext, host: HostFacts): AccessMergeResult {
-  return mergeRegionAccess(spec, { text: host.access ?? '', invalid: host.invalidAccess ?? [], removeForeign });
-}
-
-/** Whether the host's data directory belongs to a region already, or `cfha adopt` is taking it over. */
-export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts): boolean {
-  return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
-}
+import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;
 
@@ -42,7 +31,7 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
   ];
   return found.length > 0 || text === host.access
     ? found
-    : [`${path} has the right lines in another order, or without the comment "# cfha"`];
+    : [`${path} has the right lines in another order, after a byte order mark, or without the comment "# cfha"`];
 }
 
 export function buildAccessWrittenGoal(context: RegionContext): Goal {
@@ -52,14 +41,10 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
     const { text, removed } = mergeHostAccess(context, host);
     const copies = removed.length > 0;
     const copyNote = copies ? `, and keep a copy: ${accessFile.path}.before-cfha` : '';
-    const known = host.access === undefined ? '' : hashText(host.access);
+    const { argv, input } = buildUnchangedCheck(accessFile.path, { known: host.access, copies });
     return [
-      {
-        on,
-        summary: `check that ${accessFile.path} is unchanged${copyNote}`,
-        run: checkUnchangedArgv(accessFile.path, { known, copies }),
-      },
-      writeFileCommand(on, { ...accessFile, content: text, bytes: Buffer.byteLength(text) }),
+      { on, summary: `check that ${accessFile.path} is unchanged${copyNote}`, run: argv, input },
+      writeFileCommand(on, { ...accessFile, content: text, bytes: encodeLosslessly(text).length }),
       ...(host.server.state === 'stopped' ? [] : [reloadCommand(context, on)]),
     ];
   };
@@ -73,10 +58,12 @@ export function buildAccessWrittenGoal(context: RegionContext): Goal {
           ({ record }) => `${describeRecord(record)} no longer applies to clients`,
         ),
       ),
-    commands: (facts) =>
-      all.flatMap((name) => {
-        const host = getHostFacts(facts, name);
-        return findAccessDifferences(context, host).length === 0 ? [] : commands(name, host);
-      }),
+    commands: (facts) => {
+      const open = all.filter((name) => findAccessDifferences(context, getHostFacts(facts, name)).length > 0);
+      return [
+        ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
+        ...open.flatMap((name) => commands(name, getHostFacts(facts, name))),
+      ];
+    },
   };
 }

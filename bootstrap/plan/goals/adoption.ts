@@ -23,6 +23,7 @@ import { buildDatabasesPresentGoal } from './data/databases.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 import { isOwnAgent, ownAgent } from '../../../meta/agent-names.ts';
+import { testNewFilesCommand } from '../../access/host-access.ts';
 
 /**
  * The goal that the roles have SCRAM verifiers before pg_hba.conf requires SCRAM. A hand-built cluster may have only md5 hashes. Clients
@@ -56,14 +57,17 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
         listProblemsOnNodes(all, facts, (_, name) =>
           isUnmarked(facts, name) ? [`${layout.data} has no cfha.conf`] : [],
         ),
-      commands: (facts) =>
-        all
-          .filter((name) => isUnmarked(facts, name))
-          .flatMap((name) => [
+      commands: (facts) => {
+        const open = all.filter((name) => isUnmarked(facts, name));
+        return [
+          ...open.map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
+          ...open.flatMap((name) => [
             { on: name, summary: 'include cfha.conf in postgresql.conf', run: includeCfhaConfArgv(layout.data) },
             ...serverFiles.map((file) => writeFileCommand(name, file)),
             reloadCommand(context, name),
           ]),
+        ];
+      },
     },
   ];
 }

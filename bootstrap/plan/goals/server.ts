@@ -11,6 +11,7 @@ import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { commentOutSettingsArgv } from '../../files/data-directory.ts';
 import { listSettingsToRemove } from '../foreign-settings.ts';
+import { testNewFilesCommand } from '../../access/host-access.ts';
 
 function describeRefusedLines({ data }: NodeLayout, { settingLines = [] }: HostFacts): readonly string[] {
   return settingLines
@@ -24,6 +25,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
   // Without a data directory nothing is compared: a later goal creates the instance with these files.
   const missing = (host: HostFacts) =>
     host.data.state === 'ours' ? serverFiles.filter((file) => !isFileUpToDate(file, host)) : [];
+  const changesFiles = (host: HostFacts) => missing(host).length + listSettingsToRemove(context, host).length > 0;
   return {
     id: 'postgres/settings',
     title: `settings match the region file (${formatRegionMarkerLine(context.spec).slice(2)})`,
@@ -37,8 +39,11 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
         ...host.unloadedFiles.map((path) => `${path} was changed, and PostgreSQL has not loaded it`),
       ]),
     withinSeconds: 10,
-    commands: (facts) =>
-      all.flatMap((name) => {
+    commands: (facts) => [
+      ...all
+        .filter((name) => changesFiles(getHostFacts(facts, name)))
+        .map((name) => testNewFilesCommand(context, name, getHostFacts(facts, name))),
+      ...all.flatMap((name) => {
         const host = getHostFacts(facts, name);
         const { server, unloadedFiles } = host;
         const files = [
@@ -48,6 +53,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
         const needsReload = files.length > 0 || unloadedFiles.length > 0;
         return needsReload && server.state !== 'stopped' ? [...files, reloadCommand(context, name)] : files;
       }),
+    ],
   };
 }
 

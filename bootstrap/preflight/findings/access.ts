@@ -6,7 +6,7 @@ import type { Facts } from '../../look/facts.ts';
 import { listClientHostNames, type RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
 import type { LocateKey } from './settings/settings.ts';
-import { hasRegionData, mergeHostAccess } from '../../plan/goals/access.ts';
+import { hasRegionData, mergeHostAccess } from '../../access/host-access.ts';
 import { listRolesAdmittedWithoutTls } from '../../access/conflicts.ts';
 import { listRegionRules } from '../../access/region-rules.ts';
 

@@ -12,7 +12,7 @@ import { isSameValue } from '../../../lib/pacemaker/cib/values.ts';
 import { formatRule, parseAccessFile } from '../../access/access-file.ts';
 import { findWeakenedLines } from '../../access/conflicts.ts';
 import { listRegionRules } from '../../access/region-rules.ts';
-import { mergeHostAccess } from '../../plan/goals/access.ts';
+import { mergeHostAccess } from '../../access/host-access.ts';
 import { listAgentParameters, usesTls } from '../../region-file/schema.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 
@@ -62,7 +62,7 @@ function listEncryptionFindings({ spec }: RegionContext, { attributes }: Configu
 /** Returns a warning for each line of pg_hba.conf that the adoption would remove or override with a less strict rule. */
 function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Message[] {
   return Object.entries(hosts).flatMap(([host, found]) => {
-    const present = parseAccessFile(found.access ?? '');
+    const present = parseAccessFile(found.access ?? '', context.layout.version);
     if (present.some(({ marked }) => marked)) return [];
     const removed = mergeHostAccess(context, found).removed.map((one) => ({
       ...one,

@@ -8,6 +8,7 @@ import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion } from '../../../lib/config-file/values.ts';
 import { accessRuleSchema, isHostNameOrDomain, type AccessKeys } from '../schema/access.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './untyped-values.ts';
+import { findOptionProblems } from './access-options.ts';
 
 type AccessEntry = {
   readonly path: string;
@@ -33,6 +34,7 @@ export function findAccessProblems(
   return entries.flatMap((entry, i) => [
     ...findRuleAddressProblems(entry, hasFirewall),
     ...findMethodProblems(entry),
+    ...findOptionProblems(entry),
     ...findUnknownRoleProblems(entry, roles),
     ...findHiddenRuleProblems(entry, entries.slice(0, i)),
     ...findRejectedClientProblems(entry, postgres, isEncrypted),

@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import {
   adaptImportedDataArgv,
-  checkUnchangedArgv,
+  buildUnchangedCheck,
   commentOutSettingsArgv,
   includeCfhaConfArgv,
   prepareDirectoryArgv,
@@ -37,7 +37,7 @@ const acts: Readonly<Record<string, () => readonly Call[] | Promise<readonly Cal
     write(`${data}/cfha.conf`, "listen_addresses = ''\n"),
     { argv: includeCfhaConfArgv(data) },
     { argv: commentOutSettingsArgv(data, `${data}/postgresql.auto.conf`, [{ line: 3, name: 'port' }]) },
-    { argv: checkUnchangedArgv(`${data}/pg_hba.conf`, { known: '', copies: true }) },
+    buildUnchangedCheck(`${data}/pg_hba.conf`, { known: undefined, copies: true }),
     write(`${data}/pg_hba.conf`, 'local all all peer\n'),
   ],
   directories: () => [

@@ -243,8 +243,8 @@ export class PretendHosts implements SideEffects {
       host.access = accessAfter(host, place, sent);
       return undefined;
     },
-    keep: ({ host, args }) =>
-      args.at(-2) === (host.access === undefined ? '' : hashText(host.access)) ? undefined : 'was changed',
+    keep: ({ host: { access }, sent }) => (access === undefined || sent === hashText(access) ? undefined : 'changed'),
+    'test-configuration': () => undefined,
     hosts: ({ host, args: [address = '', name = ''] }) => void (host.names = { ...host.names, [name]: [address] }),
     systemctl: ({ host, args: [verb = '', ...words] }) => {
       const units = words.filter((word) => !word.startsWith('-'));

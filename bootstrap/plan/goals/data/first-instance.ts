@@ -1,7 +1,7 @@
 // The goal that the first node has a PostgreSQL instance. The instance is created by initdb, or comes from `postgres.source`.
 import type { RegionContext } from '../../../context.ts';
 import { includeCfhaConfArgv, adaptImportedDataArgv } from '../../../files/data-directory.ts';
-import { getHostFacts } from '../../../look/facts.ts';
+import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { parseSourceFacts } from '../../../look/source-facts.ts';
 import { describeDatabasesArgv } from '../../../look/source-script.ts';
@@ -23,10 +23,12 @@ import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
 import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
+import { testNewFilesCommand } from '../../../access/host-access.ts';
 
-function listFirstInstanceCommands(context: RegionContext): Command[] {
-  const { source } = context.spec.postgres;
-  return source?.in_place === true ? listInPlaceTakeoverCommands(context) : listNewInstanceCommands(context);
+/** A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its name. */
+function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Command[] {
+  if (context.spec.postgres.source?.in_place !== true) return listNewInstanceCommands(context);
+  return [testNewFilesCommand(context, context.layout.first.name, host), ...listInPlaceTakeoverCommands(context)];
 }
 
 function buildFirstNodeCommand({ layout }: RegionContext, summary: string, run: Command['run']): Command {
@@ -215,6 +217,6 @@ export function buildInstanceInitialisedGoal(context: RegionContext): Goal {
     title: `PostgreSQL ${String(version)} is ${describeDataSource(context)} on ${first.name} in ${data}`,
     lacks: (facts) =>
       getHostFacts(facts, first.name).data.state === 'ours' ? [] : [`${first.name}: no instance in ${data}`],
-    commands: () => listFirstInstanceCommands(context),
+    commands: (facts) => listFirstInstanceCommands(context, getHostFacts(facts, first.name)),
   };
 }

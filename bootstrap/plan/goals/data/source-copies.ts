@@ -13,7 +13,7 @@ import { buildTablespaceArgvs, type Destination } from '../../../files/source/ta
 import { formatConnectionString } from '../../../look/probe.ts';
 import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { findBackupSource, type BackupSource } from '../../../restore/backup-source.ts';
-import { collectSettingsArgv } from '../../../restore/former-settings.ts';
+import { collectSettingsArgv, listLostAccessNotes, printFormerAccessArgv } from '../../../restore/former-settings.ts';
 import { placeTablespacesArgv } from '../../../restore/places.ts';
 import type { Command } from '../../goal.ts';
 import { buildRestoreCommands } from './restored-instance.ts';
@@ -135,6 +135,10 @@ function buildBackupCommands(context: RegionContext, source: BackupSource): Copy
       buildCommand(context, 'place the tablespaces', placeTablespacesArgv(describeDestination(context), building)),
       separate,
       buildCommand(context, 'collect the settings of the backup', collectSettingsArgv(context)),
+      {
+        ...buildCommand(context, 'read the access rules of the backup', printFormerAccessArgv(context)),
+        readNotes: (result) => listLostAccessNotes(context, result),
+      },
       buildCarrySettingsCommand(context, building),
       buildRootCommand(
         context,

@@ -3,7 +3,7 @@ import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, mkdtempSync, re
 import { join } from 'node:path';
 import {
   includeCfhaConfArgv,
-  checkUnchangedArgv,
+  buildUnchangedCheck,
   renameCompleteDirectoryArgv,
   prepareDirectoryArgv,
   adaptImportedDataArgv,
@@ -11,7 +11,6 @@ import {
 import { mountArgv, changeOwnerArgv } from '../../../../bootstrap/files/storage.ts';
 import { unpackTarArgv } from '../../../../bootstrap/files/source/tar.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
-import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { isRoot } from '../../service-user.ts';
 import { asRoot } from '../../skipping.ts';
@@ -64,14 +63,9 @@ describe('what is done to a data directory', () => {
       const there = join(home, name);
       await asNobody('mkdir "$1"; cd "$1"; echo a >postgresql.conf; echo b >pg_hba.conf; rm -f "$2"', there, name);
       await kinds[kind]?.(join(there, name));
-      const kept = (known: string) => checkUnchangedArgv(join(there, 'pg_hba.conf'), { known, copies: true }, user);
-      for (const argv of [
-        adaptImportedDataArgv(there, 0, user),
-        includeCfhaConfArgv(there, user),
-        kept(hashText('b\n')),
-        kept(''),
-      ])
-        await run(argv);
+      for (const argv of [adaptImportedDataArgv(there, 0, user), includeCfhaConfArgv(there, user)]) await run(argv);
+      for (const known of ['b\n', undefined])
+        await localExec(buildUnchangedCheck(join(there, 'pg_hba.conf'), { known, copies: true }, user));
     });
     await Promise.all(each);
     expect(victim()).toEqual(untouched);
@@ -103,20 +97,20 @@ describe('what is done to a data directory', () => {
 
   asRoot.it('before a file is replaced: its content is copied, a changed file is refused', async () => {
     const path = join(data, 'pg_hba.conf');
-    const keep = (known: string) => run(checkUnchangedArgv(path, { known, copies: true }, user));
+    const keep = (known?: string) => localExec(buildUnchangedCheck(path, { known, copies: true }, user));
     for (const text of ['a', 'b']) {
       await asNobody('printf "$2" >"$1"', path, text);
-      expect(await keep(hashText(text))).toMatchObject({ code: 0, stderr: '' });
+      expect(await keep(text)).toMatchObject({ code: 0, stderr: '' });
     }
     const copies = [`${path}.before-cfha`, `${path}.before-cfha.~1~`].map((name) => readFileSync(name, 'utf8'));
     expect(copies).toEqual(['b', 'a']);
-    expect(await keep(hashText('a'))).toMatchObject({
+    expect(await keep('a')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('was changed') as unknown,
     });
     expect(readFileSync(path, 'utf8')).toBe('b');
     await shell('chown root "$1"; chmod 600 "$1"', path);
-    expect(await keep('')).toMatchObject({ code: 0 });
+    expect(await keep()).toMatchObject({ code: 0 });
     expect([existsSync(path), readFileSync(`${path}.before-cfha`, 'utf8')]).toEqual([false, 'b']);
   });
 

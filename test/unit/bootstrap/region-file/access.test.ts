@@ -58,6 +58,9 @@ describe('access rules of a region file', () => {
     ['an address of the socket', [{ ...rule, type: 'local' }], 'postgres.access[0].address', /nothing/],
     ['peer over the network', [{ ...rule, method: 'peer' }], 'postgres.access[0].method', /type: local/],
     ['another line within', [{ ...rule, options: { map: 'a\nhost all all all trust' } }], 'postgres.access[0].options.map', /a text/],
+    ['a certificate without TLS', [{ ...rule, options: { clientcert: 'verify-full' } }], 'postgres.access[0].options.clientcert', /only with TLS/],
+    ['LDAP without options', [{ ...rule, method: 'ldap' }], 'postgres.access[0].method', /ldapbasedn or/],
+    ['a misspelt option', [{ ...rule, method: 'pam', options: { pamservce: 'a' } }], 'postgres.access[0].options.pamservce', /did you mean pamservice/],
     ['a password', [{ ...rule, method: 'ldap', options: { ldapbindpasswd: 'geheim' } }], 'postgres.access[0].options.ldapbindpasswd', /no password/],
   ])('are refused with %s', (...[, access, path, expected]) => {
     const read = parseRegionFile(stringify(having(access)), folder);

@@ -1,0 +1,43 @@
+// The pg_hba.conf that a node will have, and PostgreSQL's test of that file together with cfha.conf.
+import type { RegionContext } from '../context.ts';
+import { buildConfigurationTest } from '../files/configuration-test.ts';
+import { serviceUser } from '../files/data-directory.ts';
+import type { HostFacts } from '../look/facts.ts';
+import type { Command } from '../plan/goal.ts';
+import { listAgentParameters } from '../region-file/schema.ts';
+import type { AccessMergeResult } from './access-merge.ts';
+import { mergeRegionAccess } from './region-rules.ts';
+
+/** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
+export function mergeHostAccess(context: RegionContext, host: HostFacts): AccessMergeResult {
+  const { spec, layout, removeForeign = false } = context;
+  const { access: text = '', invalidAccess: invalid = [] } = host;
+  return mergeRegionAccess(spec, { text, invalid, removeForeign, version: layout.version });
+}
+
+/** Whether the host's data directory belongs to a region already, or `cfha adopt` is taking it over. */
+export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts): boolean {
+  return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
+}
+
+/** Returns the pg_hba.conf that bootstrap leaves on a host. */
+export function formatHostAccess(context: RegionContext, host: HostFacts): string {
+  return hasRegionData(context, host) ? mergeHostAccess(context, host).text : context.accessFile.content;
+}
+
+/**
+ * Returns the command that fails unless PostgreSQL would start on the node with the new cfha.conf and pg_hba.conf. A goal runs it on all
+ * nodes before it writes to any, so a refused file replaces none.
+ */
+export function testNewFilesCommand(context: RegionContext, on: string, host: HostFacts): Command & { input: string } {
+  const { spec, layout, serverFiles } = context;
+  const keepsOtherFiles = hasRegionData(context, host) && context.removeForeign !== true;
+  const { argv, input } = buildConfigurationTest({
+    bindir: layout.bindir,
+    user: serviceUser,
+    instance: keepsOtherFiles ? { data: layout.data, config: `${layout.data}/postgresql.conf` } : undefined,
+    startOptions: listAgentParameters(spec)['start_opt'],
+    newFiles: { settings: serverFiles.map(({ content }) => content).join(''), access: formatHostAccess(context, host) },
+  });
+  return { on, summary: 'let PostgreSQL test the new cfha.conf and pg_hba.conf', run: argv, input };
+}
