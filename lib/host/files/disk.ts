@@ -27,6 +27,7 @@ import { withErrorPath } from '../system-error.ts';
 import { readBoundedText, withRegularFile } from './bounded-read.ts';
 import { encodeLosslessly } from './lossless-text.ts';
 import { decodeSavedText } from './saved-text.ts';
+import { withUmask } from './umask.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
 
@@ -166,7 +167,8 @@ export function syncDirectory(directory: string): void {
 
 /** Creates a directory and its parents. An existing directory gets the owner and the mode. A gid of -1 leaves the group unchanged. */
 export function makeDirectory(directory: string, as: FileOwner & { readonly mode: number }): void {
-  mkdirSync(directory, { recursive: true });
+  // With root's umask 077, the owner could not pass the new parents.
+  withUmask(0o022, () => mkdirSync(directory, { recursive: true }));
   setOwnerAndMode(directory, as);
 }
 

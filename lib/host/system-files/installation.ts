@@ -13,9 +13,10 @@ export type UnitInstallation = Readonly<{
 // shellcheck disable=SC2086 -- the name of a unit has no blanks
 const installScript = `${testFilesFunction}enable=$1 start=$2 restart=$3; shift 3
 test_files "$@"
+umask 022
 while [ $# -gt 0 ]; do
   has_text "$2" "$3" || {
-    printf %s "$3" | install -D -m 0644 /dev/stdin "$2.cfha-new"
+    mkdir -p -- "\${2%/*}"; rm -f -- "$2.cfha-new"; printf %s "$3" >"$2.cfha-new"
     sync -- "$2.cfha-new"; mv -fT -- "$2.cfha-new" "$2"; sync -- "\${2%/*}"
   }
   shift 3

@@ -4,8 +4,9 @@ import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { clusterStackCases } from './cluster-stack.ts';
+import { systemFileCases } from './system-files/cases.ts';
 
-const cases: readonly Case<Server>[] = [...clusterStackCases];
+const cases: readonly Case<Server>[] = [...clusterStackCases, ...systemFileCases];
 
 await runSuite({
   cases,
