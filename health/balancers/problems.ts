@@ -9,10 +9,8 @@ import { formatKeepalivedConfiguration, type KeepalivedOptions } from './keepali
 import type { LoadBalancerRegion } from './region.ts';
 
 export async function findHaproxyProblem(region: LoadBalancerRegion): Promise<string | undefined> {
-  const { port, appliances } = region;
-  if (port === 65535) return 'HAProxy serves readers at the port after postgres.port, and there is none after 65535';
-  if (appliances.length > 0 && [port, port + 1].includes(443))
-    return `HAProxy needs port 443 for --appliance, but serves PostgreSQL at ${port} and ${port + 1}`;
+  if (region.port === 65535)
+    return 'HAProxy serves readers at the port after postgres.port, and there is none after 65535';
   // The certificates may be installed later, or on another host.
   return askReader('haproxy', '/etc/haproxy/haproxy.cfg', formatHaproxyConfiguration({ ...region, healthTls: 'none' }));
 }

@@ -5,8 +5,9 @@ import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { libpqCases } from './files/libpq.ts';
 import { regionFileCases } from './files/region-file.ts';
+import { balancerCases } from './balancers.ts';
 
-const cases: readonly Case<Server>[] = [...libpqCases, ...regionFileCases];
+const cases: readonly Case<Server>[] = [...libpqCases, ...regionFileCases, ...balancerCases];
 
 await runSuite({
   cases,
