@@ -2,7 +2,8 @@
 import fs from 'node:fs';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
-import { formatError } from './outcome.ts';
+import { formatLimit, limits } from '../lib/limits.ts';
+import { ExpectedError, formatError } from './outcome.ts';
 
 export type FileSystem = Pick<
   typeof fs,
@@ -72,6 +73,14 @@ export function readFirstBytes(disk: FileSystem, path: string, bytes: number): B
     const buffer = Buffer.alloc(bytes);
     return buffer.subarray(0, fillBuffer(disk, handle, buffer));
   });
+}
+
+/** Returns the text of a small file, such as a timeline history. Throws `ExpectedError` if the file is too large to be one. */
+export function readSmallText(disk: FileSystem, path: string): string {
+  const limit = limits.archiveTextFile;
+  const bytes = readFirstBytes(disk, path, limit.max + 1);
+  if (bytes.length > limit.max) throw new ExpectedError(`${path} is larger than ${formatLimit(limit)}`);
+  return bytes.toString();
 }
 
 export function readFileSize(disk: FileSystem, path: string): number {

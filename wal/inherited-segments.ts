@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { buildSegmentName, type EarlierTimeline } from '../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../lib/postgres/wal/wal-names.ts';
 import { parseAncestors } from './archive-contents/lineage.ts';
-import { readFileSize, type FileSystem } from './disk.ts';
+import { readFileSize, readSmallText, type FileSystem } from './disk.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { formatError } from './outcome.ts';
 
@@ -19,7 +19,7 @@ export function queueInheritedSegments(history: string, archive: string, disk: F
   const wal = dirname(history);
   if (!disk.existsSync(join(wal, 'archive_status'))) return undefined;
   try {
-    const ancestors = parseAncestors(disk.readFileSync(history, 'utf8'));
+    const ancestors = parseAncestors(readSmallText(disk, history));
     if (ancestors === undefined)
       return 'archived, but it is no valid timeline history, so no restore can reach this timeline from an earlier one. Take a new base backup';
     const names = disk

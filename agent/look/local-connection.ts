@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { isPrivateFile } from '../../lib/host/files/disk.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { limits } from '../../lib/limits.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { PidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
@@ -66,15 +67,15 @@ export function findServerPassword(user: string, context: ActionContext, passfil
   return found[0];
 }
 
-const maxPassfileBytes = 1024 * 1024;
-
 /**
  * Returns the text of the password file, or an empty string if the file cannot be read. Like libpq, the function ignores a ~/.pgpass that
  * other users may read.
  */
 export function readPassfile({ call: { parameters: p }, user }: Pick<ActionContext, 'call' | 'user'>): string {
   const file = p.passfile === '' ? join(user.home, '.pgpass') : p.passfile;
-  return p.passfile === '' && !isPrivateFile(file, user.uid) ? '' : (readTextIfSmall(file, maxPassfileBytes) ?? '');
+  return p.passfile === '' && !isPrivateFile(file, user.uid)
+    ? ''
+    : (readTextIfSmall(file, limits.credentialFile.max) ?? '');
 }
 
 type HostParameters = Pick<ActionContext['call']['parameters'], 'pghost' | 'socketdir'>;

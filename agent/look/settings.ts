@@ -7,6 +7,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { readArguments } from '../../lib/host/processes/processes.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
+import { limits } from '../../lib/limits.ts';
 import {
   readConfigFiles,
   parseServerOptions,
@@ -26,8 +27,6 @@ import { formatRepModeConf } from '../rules/sync/sync-names.ts';
 import type { ActionContext } from '../context.ts';
 import type { ConfiguredSettings, Snapshot } from '../snapshot.ts';
 import { calculateControlDataTimeoutMs } from './control-file.ts';
-
-const maxConfigBytes = 1024 * 1024;
 
 export async function addConfiguredSettings(context: ActionContext, snapshot: Snapshot): Promise<Snapshot> {
   if (!needsConfiguredSettings(context.action, snapshot, context.call)) return snapshot;
@@ -93,7 +92,7 @@ function extractServerOptions(ctlOptions: string): string {
   return [...` ${ctlOptions}`.matchAll(/\s-o\s*(\S+)/g)].map(([, option = '']) => option).join(' ');
 }
 
-const readConfigFile: ConfigReader['read'] = (file) => readBoundedText(file, maxConfigBytes);
+const readConfigFile: ConfigReader['read'] = (file) => readBoundedText(file, limits.agentSettingsFile.max);
 
 /** Lists the files of an included directory. Like the server, the function skips subdirectories. */
 function listConfigFiles(directory: string): readonly string[] {

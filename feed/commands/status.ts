@@ -5,6 +5,7 @@ import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
+import { limits } from '../../lib/limits.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { formatBacklogPage } from '../picture/page.ts';
 import { addSamples, parseSamples } from '../picture/samples.ts';
@@ -39,12 +40,11 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
   return watch === undefined ? runReportingErrors(output, report) : repeatWork(report, watch, output);
 }
 
-const maxPageBytes = 16 * 1024 * 1024;
-
 /** Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be written. */
 function updateBacklogPage(path: string, streams: readonly StreamFacts[]): void {
-  const read = readBoundedText(path, maxPageBytes);
-  const earlier = 'missing' in read ? [] : parseSamples('text' in read ? read.text : '');
+  const read = readBoundedText(path, limits.feedPage.max);
+  if ('problem' in read) throw new OperationalError(`${path} ${read.problem}`);
+  const earlier = 'missing' in read ? [] : parseSamples(read.text);
   if (earlier === undefined)
     throw new OperationalError(`--html ${path} exists, but was not written by cfha feed status. Name another file`);
   const page = formatBacklogPage(streams.map(computeFeedStatus), addSamples(earlier, streams, timeOfDayMs()));

@@ -4,6 +4,7 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import { limits } from '../../lib/limits.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import {
@@ -132,8 +133,6 @@ function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, r
 
 /** The time limit of a query that reads a whole table. */
 const queryTimeoutMs = 3_600_000;
-/** The size of the largest row that a repair copies, in bytes of JSON. */
-const maxRowBytes = 200_000_000;
 
 async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Promise<void> {
   const { file, facts, io } = comparison;
@@ -142,9 +141,9 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   requirePublishedTables(candidate, facts);
   const renewsSlot = needsNewSlot(candidate, comparison);
   requireServerIsFeedSource(candidate, renewsSlot);
-  const limits = { timeoutMs: queryTimeoutMs, maxBytes: maxRowBytes };
-  await withSession({ ...buildRegionLogin(file, region), ...limits }, (source) =>
-    withSession({ ...buildGlobalLogin(file), ...limits }, async (global) => {
+  const bounds = { timeoutMs: queryTimeoutMs, maxBytes: limits.feedRows.max };
+  await withSession({ ...buildRegionLogin(file, region), ...bounds }, (source) =>
+    withSession({ ...buildGlobalLogin(file), ...bounds }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
       if (renewsSlot && comparison.options.plan === true) return printSlotRenewalPlan(feed, candidate, comparison);

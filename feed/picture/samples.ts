@@ -1,6 +1,7 @@
 // The backlog samples that a page of `cfha feed status --html` shows. The page itself stores the samples, and each run appends new ones.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
+import { limits } from '../../lib/limits.ts';
 import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
 
 const sampleSchema = z.object({
@@ -16,10 +17,7 @@ const sampleSchema = z.object({
 
 export type BacklogSample = z.infer<typeof sampleSchema>;
 
-/** The number of samples that a page stores: one week for two regions, at one sample per minute. */
-const maxSamples = 20_160;
-
-/** Returns `earlier` with one new sample for each feed. Drops the oldest samples if there are more than `maxSamples`. */
+/** Returns `earlier` with one new sample for each feed. Drops the oldest samples beyond the limit. */
 export function addSamples(
   earlier: readonly BacklogSample[],
   streams: readonly StreamFacts[],
@@ -30,7 +28,7 @@ export function addSamples(
     const timeline = 'readError' in stream.publisher ? undefined : stream.publisher.timeline;
     return { atMs, region, state, bytes, timeline, globalTimeline: stream.subscriber?.timeline };
   });
-  return [...earlier, ...added].slice(-maxSamples);
+  return [...earlier, ...added].slice(-limits.feedSamples.max);
 }
 
 const samplesStartTag = '<script type="application/json" id="cfha-feed-samples">';

@@ -7,11 +7,12 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { limits } from '../../lib/limits.ts';
 import { findNode, findPrimaryNode, isPrimary, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { createMonitorContext } from '../local-query.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { StorageReports } from '../storage/rules.ts';
-import { buildPrimaryTarget, maxCredentialBytes } from './primary-target.ts';
+import { buildPrimaryTarget } from './primary-target.ts';
 import { testCommit, type CommitResult } from './test-commit.ts';
 
 /** PostgreSQL logs each refused login, so a service that asks every few seconds repeats the last refusal for this time. */
@@ -48,7 +49,8 @@ async function commitFromNode(view: View, context: ActionContext): Promise<Commi
 }
 
 async function commitOverNetwork({ call, user }: ActionContext): Promise<CommitResult> {
-  const read = (file: string) => Promise.resolve(asServiceUser(user, () => readTextIfSmall(file, maxCredentialBytes)));
+  const read = (file: string) =>
+    Promise.resolve(asServiceUser(user, () => readTextIfSmall(file, limits.credentialFile.max)));
   try {
     return await testCommit(await buildPrimaryTarget(call.parameters, user, read));
   } catch (error) {

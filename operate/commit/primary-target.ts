@@ -8,8 +8,6 @@ import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
 
-export const maxCredentialBytes = 1024 * 1024;
-
 /** Reads a file with the rights of the service user; undefined if there is none. */
 type ReadFile = (file: string) => Promise<string | undefined>;
 

@@ -10,14 +10,13 @@ import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
 import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { runInOwnUnitArgv } from '../../lib/host/processes/systemd.ts';
+import { limits } from '../../lib/limits.ts';
 import { deliveryFailureFile, monitoringFile, statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { findEvents, type EventFacts, type EventMemory, type RegionEvent } from './events.ts';
 import { readJsonFile, writeJsonIfChanged } from './saved-files.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 
 const outboxFile = `${statusStateDirectory}/events.json`;
-/** Beyond this number the oldest waiting events are dropped. The journal still has all events. */
-const maxWaitingEvents = 1000;
 const deliveryTimeoutSeconds = 30;
 /** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
 const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
@@ -53,7 +52,7 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
         text: cleanLine(`${region}: ${event.text}`, 1000),
       }));
       for (const { code, text } of named) log(`[${code}] ${text}\n`);
-      saved = { memory, waiting: [...saved.waiting, ...named].slice(-maxWaitingEvents) };
+      saved = { memory, waiting: [...saved.waiting, ...named].slice(-limits.waitingEvents.max) };
       writeJsonIfChanged(outboxFile, saved);
     },
     deliver: async () => {

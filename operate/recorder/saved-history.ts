@@ -4,6 +4,7 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
+import { limits } from '../../lib/limits.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
 import type { TimelineEnd } from '../../lib/pacemaker/status-record.ts';
@@ -17,8 +18,6 @@ import { writeJsonIfChanged } from './saved-files.ts';
 
 /** How long the saved log lines are retained: one year. */
 export const retentionMs = 366 * 86_400_000;
-/** The maximum number of saved log lines. A failover causes about twenty lines. */
-const maxSavedLines = 20_000;
 /**
  * A repeated message of the agent is saved once in this interval. The agent logs a refusal, such as a refused promotion, again at each
  * monitor.
@@ -87,7 +86,7 @@ export function selectHistoryLines(
     .filter(({ atMs, text }) => Math.abs(nowMs - atMs) < retentionMs && text.length < 2000)
     .toSorted((a, b) => a.atMs - b.atMs)
     .filter(isNeeded)
-    .slice(-maxSavedLines);
+    .slice(-limits.savedHistory.max);
 }
 
 /**

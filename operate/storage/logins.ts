@@ -5,15 +5,15 @@ import { buildAgentConnectionTarget } from '../../agent/look/local-connection.ts
 import type { User } from '../../lib/host/identity.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { ignoreMissing } from '../../lib/host/system-error.ts';
+import { limits } from '../../lib/limits.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { openSession, type Session } from '../../lib/postgres/client/session.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
 import type { ParameterValues } from '../../meta/parameters.ts';
-import { maxCredentialBytes } from '../commit/primary-target.ts';
 
 export async function readOwnFile(file: string): Promise<string | undefined> {
   const found = await stat(file).catch(ignoreMissing);
-  return found?.isFile() === true && found.size <= maxCredentialBytes ? readFile(file, 'utf8') : undefined;
+  return found?.isFile() === true && found.size <= limits.credentialFile.max ? readFile(file, 'utf8') : undefined;
 }
 
 /** Returns how many bytes of WAL before this position the local standby has not received. Throws if the standby does not answer. */

@@ -3,6 +3,7 @@ import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { hasCertificate } from '../../lib/host/network/named-ca.ts';
+import { limits } from '../../lib/limits.ts';
 import type { Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { ConnectionTarget } from '../../lib/postgres/client/session.ts';
 import type { PairSpec } from './schema.ts';
@@ -12,11 +13,9 @@ export function buildTlsConninfo({ database: { ca } }: PairSpec): Conninfo {
   return ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca };
 }
 
-const maxCertificateBytes = 1024 * 1024;
-
 /** Reads the certificate file of a CA as the service user. Returns the text; undefined if the file contains no certificate. */
 export function readCaCertificate(file: string, user: User): string | undefined {
-  const text = asServiceUser(user, () => readTextIfSmall(file, maxCertificateBytes));
+  const text = asServiceUser(user, () => readTextIfSmall(file, limits.credentialFile.max));
   return hasCertificate(text ?? '') ? text : undefined;
 }
 

@@ -1,6 +1,7 @@
 // Limits how many connections a voter accepts, in total and from each address, and how long a connection lasts. A voter is the TCP service
 // that votes on which site may accept clients.
 import type { Server, Socket } from 'node:net';
+import { limits } from '../../lib/limits.ts';
 
 export type ConnectionLimits = {
   readonly total: number;
@@ -11,7 +12,12 @@ export type ConnectionLimits = {
   readonly deadlineMs: number;
 };
 
-export const defaultConnectionLimits: ConnectionLimits = { total: 256, ofPair: 32, ofOther: 4, deadlineMs: 3000 };
+export const defaultConnectionLimits: ConnectionLimits = {
+  total: limits.voterConnections.max,
+  ofPair: limits.voterSiteConnections.max,
+  ofOther: limits.voterOtherConnections.max,
+  deadlineMs: limits.voterTime.max * 1000,
+};
 
 type OpenConnection = {
   readonly socket: Socket;

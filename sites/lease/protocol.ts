@@ -4,6 +4,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
+import { limits } from '../../lib/limits.ts';
 import { deriveHmacKey, protocolVersion, type MessageDirection } from './voter-keys.ts';
 import { siteNames, type SiteName } from '../config/site-name.ts';
 import type { LeaseRequest, VoterAnswer, VoterRecord } from './voter.ts';
@@ -80,7 +81,7 @@ export function parseVoterRecord(text: string): VoterRecord | undefined {
 
 const signedLineSchema = z.strictObject({ body: z.string().max(1000), seal: z.string().regex(/^[0-9a-f]{64}$/) });
 
-export const maxLineLength = 2000;
+export const maxLineLength = limits.voterLine.max;
 
 /** The inputs of a message's HMAC, apart from the message text. `voter`: the voter's address in global.yaml. `key`: that voter's key. */
 export type HmacInputs = {

@@ -4,6 +4,7 @@ import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { localExec, type CommandWithInputFile } from '../../lib/host/processes/local.ts';
 import { buildSshTarget, openSshConnections } from '../../lib/host/processes/ssh.ts';
+import { limits } from '../../lib/limits.ts';
 import { listSiteHosts, type SiteHost } from '../config/site-hosts.ts';
 import { siteNames } from '../config/site-name.ts';
 import { findOwnHost, type PairHost } from '../config/site.ts';
@@ -42,13 +43,12 @@ export async function withBothSites<T>(
  * margin for the witnesses and ssh.
  */
 const statusTimeoutMs = 35_000;
-const maxStatusChars = 64 * 1024;
 
 /** Returns the status that a site reports, or why there is none. */
 export async function querySiteStatus({ run }: Pick<SiteAccess, 'run'>, host: string): Promise<SiteReport> {
   const result = await run(host, {
     ...{ argv: [...remoteCommand, 'status', '--json'], env: { [ownStatusVariable]: '1' } },
-    ...{ timeoutMs: statusTimeoutMs, maxOutputChars: maxStatusChars },
+    ...{ timeoutMs: statusTimeoutMs, maxOutputChars: limits.siteStatus.max },
   });
   const status = parseStatus(result.stdout);
   if (status === undefined) return { host, silent: describeMissingStatus(result) };

@@ -1,5 +1,6 @@
 // Opens the database connections for the test clients of a drill, which is a failure that `cfha verify` causes on purpose.
 import { getOwnIdentity } from '../../lib/host/identity.ts';
+import { limits } from '../../lib/limits.ts';
 import type { PasswordMethod } from '../../lib/postgres/client/authentication.ts';
 import { openSession as openGuardedSession, type Session } from '../../lib/postgres/client/session.ts';
 
@@ -21,9 +22,6 @@ export type DatabaseTarget = Readonly<{
 const connectTimeoutMs = 1000;
 const queryTimeoutMs = 2000;
 
-/** The size limit of a query result. The limit is high because one query reads all rows of a drill. */
-const maxResultBytes = 256 * 1024 * 1024;
-
 export function openDrillSession(target: DatabaseTarget): Promise<Session> {
   return openGuardedSession({
     ...target,
@@ -31,6 +29,6 @@ export function openDrillSession(target: DatabaseTarget): Promise<Session> {
     application: 'cfha verify',
     timeoutMs: queryTimeoutMs,
     connectMs: connectTimeoutMs,
-    maxBytes: maxResultBytes,
+    maxBytes: limits.drillResult.max,
   });
 }

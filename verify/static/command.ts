@@ -8,6 +8,7 @@ import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { fingerprintFile, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
+import { limits } from '../../lib/limits.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
 import { collectFacts } from './facts-collection.ts';
@@ -64,7 +65,7 @@ async function readStaticFacts(
   err: Terminal['err'],
 ): Promise<VerifyFacts | undefined> {
   if (cib !== undefined) {
-    const read = readSmallFile(resolve(cib), 64 * 1024 * 1024);
+    const read = readSmallFile(resolve(cib), limits.cibFile.max);
     if ('text' in read)
       return { cib: parseCibFacts(read.text, resource, timeOfDayMs()), nodes: [], silent: {}, drift: undefined };
     err(`cfha: ${cib} ${read.problem}\n`);

@@ -11,7 +11,7 @@ import {
   type EarlierTimeline,
 } from '../../lib/postgres/wal/timeline-history.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
-import type { FileSystem } from '../disk.ts';
+import { readSmallText, type FileSystem } from '../disk.ts';
 
 /** Returns the timeline history that a server follows: the newest one in its pg_wal. */
 export function readServerHistory(disk: FileSystem, data: string): HistoryFile {
@@ -31,9 +31,7 @@ function listHistoryTimelines(disk: FileSystem, directory: string): readonly num
 /** Returns the history of a timeline; undefined if the directory has no such file. */
 export function readHistory(disk: FileSystem, directory: string, timeline: number): HistoryFile | undefined {
   const file = join(directory, buildHistoryFileName(timeline));
-  return disk.existsSync(file)
-    ? { timeline, ancestors: parseFollowedHistory(disk.readFileSync(file, 'utf8')) }
-    : undefined;
+  return disk.existsSync(file) ? { timeline, ancestors: parseFollowedHistory(readSmallText(disk, file)) } : undefined;
 }
 
 /** Returns the earlier timelines in the text of a history file; undefined if the text is no timeline history. */
@@ -49,7 +47,7 @@ export function parseAncestors(text: string): readonly EarlierTimeline[] | undef
 /** Returns the history that a restore from the archive follows. Without a valid history file, no earlier timeline leads to this one. */
 export function readArchivedHistory(disk: FileSystem, archive: string, timeline: number): HistoryFile {
   const file = join(archive, buildHistoryFileName(timeline));
-  return { timeline, ancestors: parseAncestors(disk.existsSync(file) ? disk.readFileSync(file, 'utf8') : '') ?? [] };
+  return { timeline, ancestors: parseAncestors(disk.existsSync(file) ? readSmallText(disk, file) : '') ?? [] };
 }
 
 /**

@@ -2,7 +2,7 @@
 // mark, no file is archived or restored, because the mount point of an unmounted archive would look like an empty archive.
 import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
-import { readFirstBytes, replaceTextFile, type FileSystem } from '../disk.ts';
+import { readFirstBytes, readSmallText, replaceTextFile, type FileSystem } from '../disk.ts';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 import { ExpectedError } from '../outcome.ts';
 
@@ -22,7 +22,7 @@ export function readArchiveMark(disk: FileSystem, directory: string): ArchiveMar
 
 function readMarkText(disk: FileSystem, directory: string): string {
   try {
-    return disk.readFileSync(join(directory, markFileName), 'utf8');
+    return readSmallText(disk, join(directory, markFileName));
   } catch (error) {
     if (getErrorCode(error) !== 'ENOENT') throw error;
     if (!disk.existsSync(directory))

@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../../lib/json.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
-import { nodeFileSystem, replaceTextFile } from '../disk.ts';
+import { nodeFileSystem, readSmallText, replaceTextFile } from '../disk.ts';
 import { getErrorCode } from '../../lib/host/system-error.ts';
 
 /** `from`: the LSN from which the standby would need WAL after a restart. `at`: when the note was written, in ms since 1970. */
@@ -32,7 +32,7 @@ export function removeNoteFile(directory: string, node: string): void {
 export function readStandbyNotes(directory: string): readonly StandbyNote[] {
   return readdirSync(directory).flatMap((name) => {
     const node = noteNamePattern.exec(name)?.[1];
-    return node === undefined ? [] : parseNote(node, nodeFileSystem.readFileSync(join(directory, name), 'utf8'));
+    return node === undefined ? [] : parseNote(node, readSmallText(nodeFileSystem, join(directory, name)));
   });
 }
 

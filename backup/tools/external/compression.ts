@@ -1,10 +1,13 @@
 // Decompresses an archived WAL segment in the formats for which cfha needs no other program.
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { describeError } from '../../../lib/jobs/job.ts';
+import { limits } from '../../../lib/limits.ts';
 import { decompressLz4 } from './lz4.ts';
 import { ToolError } from './program.ts';
 
-const formats: readonly { readonly magic: string; readonly decompress: (bytes: Buffer) => Buffer }[] = [
+type Format = Readonly<{ magic: string; decompress: (bytes: Buffer, options: { maxOutputLength: number }) => Buffer }>;
+
+const formats: readonly Format[] = [
   { magic: '1f8b08', decompress: gunzipSync },
   { magic: '28b52ffd', decompress: zstdDecompressSync },
   { magic: '04224d18', decompress: decompressLz4 },
@@ -14,7 +17,11 @@ const formats: readonly { readonly magic: string; readonly decompress: (bytes: B
 export function decompress(bytes: Buffer): Buffer {
   const start = bytes.toString('hex', 0, 4);
   try {
-    return formats.find(({ magic }) => start.startsWith(magic))?.decompress(bytes) ?? bytes;
+    return (
+      formats
+        .find(({ magic }) => start.startsWith(magic))
+        ?.decompress(bytes, { maxOutputLength: limits.walSegment.max }) ?? bytes
+    );
   } catch (error) {
     throw new ToolError(`the compressed file is damaged (${describeError(error)})`);
   }

@@ -1,5 +1,6 @@
 // Decompresses the LZ4 frame format. Node.js lacks it, and pgBackRest links the library, so a node need not have the program lz4.
 // https://github.com/lz4/lz4/blob/dev/doc/lz4_Frame_format.md and lz4_Block_format.md
+import { formatLimit, limits } from '../../../lib/limits.ts';
 
 const flags = { blockChecksum: 0x10, contentSize: 0x08 };
 const storedBlockBit = 2 ** 31;
@@ -20,6 +21,8 @@ export function decompressLz4(frame: Buffer): Buffer {
       output.bytes = Buffer.concat([output.bytes], 2 * (output.length + maxBlockBytes));
     if (header >= storedBlockBit) output.length += block.copy(output.bytes, output.length);
     else appendBlock(block, output);
+    if (output.length > limits.walSegment.max)
+      throw new RangeError(`its content is larger than ${formatLimit(limits.walSegment)}`);
     at += 4 + block.length + checksumBytes;
   }
   return output.bytes.subarray(0, output.length);

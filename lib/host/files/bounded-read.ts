@@ -1,6 +1,7 @@
 // Reads files that another user can write. Every read has a size limit, and refuses pipes and devices. As root, a read follows no symbolic
 // link that the other user could have created.
 import { type Stats, closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { formatSize } from '../../units/size.ts';
 import { isRootControlledPath } from './as-owner.ts';
 import { decodeLosslessly } from './lossless-text.ts';
 
@@ -112,5 +113,5 @@ function readTextUpTo(handle: number, maxBytes: number): BoundedText {
     chunks.push(chunk);
     done += chunk.length;
   }
-  return { problem: `is larger than ${String(maxBytes)} bytes` };
+  return { problem: `is larger than ${formatSize(maxBytes)}` };
 }

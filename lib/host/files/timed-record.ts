@@ -1,6 +1,7 @@
 // Reads a status record: a JSON file with a timestamp. A service that runs as root replaces the file every few seconds, so that
 // unprivileged programs can read the status (docs/decisions/0025).
 import { parseJson } from '../../json.ts';
+import { limits } from '../../limits.ts';
 import { readBoundedText } from './bounded-read.ts';
 
 /** Why there is no status. `at`: when the file was written (monotonic clock, ms). */
@@ -8,9 +9,6 @@ export type RecordProblem = { readonly at: number; readonly problem: string };
 
 /** `format`: the version of the file format. `writer`: the systemd unit that writes the file. */
 type RecordSource = { readonly file: string; readonly format: number; readonly writer: string };
-
-/** The size limit of the file. The record of a region takes about 4 kB for three nodes, plus 1 kB for each event, such as a failover. */
-const maxBytes = 256 * 1024;
 
 /** The age limit of a record. An older record shows that the service that writes the file has stopped or hangs. */
 const maxAgeMs = 20_000;
@@ -20,7 +18,7 @@ export function readTimedRecord(
   { file, format, writer }: RecordSource,
   nowMs: number,
 ): { readonly at: number } | RecordProblem | undefined {
-  const read = readBoundedText(file, maxBytes);
+  const read = readBoundedText(file, limits.statusRecord.max);
   if ('missing' in read) return undefined;
   const record = parseJson('text' in read ? read.text : '') as { at: number; format?: unknown } | null | undefined;
   if (record?.format !== format)

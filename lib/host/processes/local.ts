@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { execa } from 'execa';
+import { limits } from '../../limits.ts';
 import { programPath, type Command, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
@@ -16,9 +17,6 @@ export type CommandWithInputFile = Command & {
 /** Runs commands whose input may be a file. */
 export type ExecWithInputFile = (command: CommandWithInputFile) => Promise<Result>;
 
-/** The size limit of the output, the same as in spawn.ts. */
-const defaultMaxOutputChars = 64 * 1024 * 1024;
-
 /**
  * Runs a command on this host. The program has its own process group, so Ctrl-C at the terminal reaches only cfha. cfha can then let the
  * program finish before stopping.
@@ -32,7 +30,7 @@ export const localExec: ExecWithInputFile = async (command) => {
     extendEnv: false,
     env: { PATH: programPath, LC_ALL: 'C', ...command.env },
     cwd: command.cwd ?? '/',
-    maxBuffer: command.maxOutputChars ?? defaultMaxOutputChars,
+    maxBuffer: command.maxOutputChars ?? limits.programOutput.max,
     ...selectInput(command),
     ...(command.timeoutMs === undefined ? {} : { timeout: command.timeoutMs, killSignal: 'SIGKILL' as const }),
     ...command.as,

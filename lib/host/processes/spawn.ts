@@ -1,6 +1,7 @@
 // Runs programs on this host for the agent, with node:child_process alone. Loading execa would take 20 ms, which is as much as all other
 // work of a monitor action (docs/decisions/0003). cfha uses local.ts for most other programs.
 import { spawn, type ChildProcess } from 'node:child_process';
+import { limits } from '../../limits.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
@@ -9,9 +10,6 @@ import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
-
-/** The size limit of the output in characters. Every expected output is much smaller, and unlimited output could fill the memory. */
-const defaultMaxOutputChars = 64 * 1024 * 1024;
 
 /**
  * Returns an Exec for this host. The programs get PATH, LC_ALL and the variables that `env` returns. `env` is called again for each
@@ -69,7 +67,7 @@ function runCommand(command: Command, env: Readonly<Record<string, string>>, lau
     child.on('error', reject);
     if (child.pid === undefined) return; // the error follows, and the pipes may be missing
     const out = { stdout: '', stderr: '' };
-    const most = command.maxOutputChars ?? defaultMaxOutputChars;
+    const most = command.maxOutputChars ?? limits.programOutput.max;
     let timedOut = false;
     const timer =
       command.timeoutMs === undefined

@@ -2,6 +2,7 @@
 // that violate PostgreSQL's protocol close the connection, and do not crash this process.
 import type { EventEmitter } from 'node:events';
 import { Socket } from 'node:net';
+import { formatSize } from '../../units/size.ts';
 import { AuthenticationReader, formatAuthRefusal, type PasswordMethod } from './authentication.ts';
 
 /** The error of a session that was ended because the server has sent invalid data or too much data. */
@@ -71,7 +72,7 @@ export class GuardedSocket extends Socket {
   #problemIn(data: Uint8Array): Error | undefined {
     const { maxBytes, passwords, where } = this.#guard;
     this.#bytes += data.byteLength;
-    if (this.#bytes > maxBytes) return new InvalidServerDataError(`the server sent more than ${maxBytes} bytes`);
+    if (this.#bytes > maxBytes) return new InvalidServerDataError(`the server sent more than ${formatSize(maxBytes)}`);
     const problem = this.#authentication.read(data);
     if (problem === undefined) return undefined;
     return 'insecure' in problem

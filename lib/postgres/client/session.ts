@@ -5,6 +5,7 @@ import type pg from 'pg';
 import type { Client } from 'pg';
 import { withEffectiveUser } from '../../host/identity.ts';
 import { requireCa } from '../../host/network/named-ca.ts';
+import { limits } from '../../limits.ts';
 import type { PasswordMethod } from './authentication.ts';
 import { describeSessionFailure, readSqlState, type SessionFailure } from './failure.ts';
 import { GuardedSocket } from './guarded-socket.ts';
@@ -66,9 +67,6 @@ export type Session = {
   /** Closes the connection at once, for a server that does not answer. */
   readonly destroy: () => void;
 };
-
-/** The default size limit of one answer. Every expected answer is far smaller. */
-const maxAnswerBytes = 16 * 1024 * 1024;
 
 let loadedPg: typeof pg | undefined;
 
@@ -146,7 +144,7 @@ async function connectClient(
   broken: (session: Session) => void,
 ): Promise<Session> {
   const socket = new GuardedSocket({
-    maxBytes: target.maxBytes ?? maxAnswerBytes,
+    maxBytes: target.maxBytes ?? limits.queryResult.max,
     passwords: target.passwords ?? 'scram-sha-256',
     where: `${target.host} port ${target.port}`,
   });

@@ -2,9 +2,10 @@
 // pg_basebackup would replace these files by the primary's files. All commands run as the service user, with GNU find(1) and tar(1), which
 // preserve links.
 import type { Argv } from '../../host/processes/exec.ts';
+import { limits } from '../../limits.ts';
 
 /** The size limit for saved files. A larger file is assumed to be a log and is not saved. */
-const maxFileKilobytes = 1024;
+const maxFileKilobytes = limits.keptNodeFile.max / 1024;
 
 // A shell function that lists the node's own files. The function leaves out the files that PostgreSQL manages:
 // https://www.postgresql.org/docs/current/storage-file-layout.html

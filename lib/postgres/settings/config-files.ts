@@ -4,6 +4,7 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import type { BoundedText } from '../../host/files/bounded-read.ts';
 import { splitCommandLine } from '../../host/processes/shell.ts';
+import { limits } from '../../limits.ts';
 import { getOwn } from '../../own-property.ts';
 import { parseConfigText, type ConfigLine } from './config-text.ts';
 
@@ -33,11 +34,6 @@ export class UnreadableSettings extends Error {
   override readonly name = 'UnreadableSettings';
 }
 
-/** PostgreSQL's own limit for nested includes. */
-const maxDepth = 10;
-/** The limit for the total number of files that are read, because a file can be included repeatedly. */
-const maxFiles = 1000;
-
 type ConfigReadState = { readonly disk: ConfigReader; readonly found: Map<string, SettingSource>; files: number };
 
 /**
@@ -52,8 +48,10 @@ export function readConfigFiles(config: string, data: string, disk: ConfigReader
 }
 
 function readConfigFile(file: string, depth: number, reading: ConfigReadState): void {
-  if (depth > maxDepth) throw new UnreadableSettings(`${file} is included more than ${maxDepth} levels deep`);
-  if (++reading.files > maxFiles) throw new UnreadableSettings(`more than ${maxFiles} files are included`);
+  if (depth > limits.includeDepth.max)
+    throw new UnreadableSettings(`${file} is included more than ${limits.includeDepth.max} levels deep`);
+  if (++reading.files > limits.includedFiles.max)
+    throw new UnreadableSettings(`more than ${limits.includedFiles.max} files are included`);
   for (const one of parseConfigText(readFileText(file, reading.disk))) {
     if (includeDirectives.includes(one.name))
       listIncludedFiles(one, file, reading.disk).forEach((next) => readConfigFile(next, depth + 1, reading));

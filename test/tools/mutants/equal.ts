@@ -119,12 +119,6 @@ export const equal: readonly Equal[] = [
     why: 'a voter ignores the epoch of a read',
   },
   {
-    file: 'sites/lease/connections.ts',
-    code: 'export const defaultConnectionLimits: ConnectionLimits = { total: 256, ofPair: 32, ofOther: 4, deadlineMs: 3000 };',
-    change: '3000 -> 3001',
-    why: 'the limit only bounds an idle connection',
-  },
-  {
     file: 'sites/lease/voter.ts',
     code: 'function cancelGrant({ previous, previousUntilMs = 0 }: Voter, nowMs: number): Voter | undefined {',
     change: '0 -> 1',

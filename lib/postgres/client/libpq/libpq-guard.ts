@@ -7,6 +7,7 @@ import { OperationalError, type Argv, type Result } from '../../../host/processe
 import { isPrivateFile, replaceFile } from '../../../host/files/disk.ts';
 import type { User } from '../../../host/identity.ts';
 import { asServiceUser } from '../../../host/files/as-owner.ts';
+import { limits } from '../../../limits.ts';
 import { formatAuthRefusal, requireAuthByMethod, type PasswordMethod } from '../authentication.ts';
 import type { Conninfo } from '../conninfo.ts';
 import { findPassword } from '../passfile.ts';
@@ -184,7 +185,7 @@ function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
 const buildLibpqFilePath = (user: User, name: string): string => join(user.home, '.postgresql', name);
 
 function readOptionalFile(file: string): string | undefined {
-  const found = readBoundedText(file, 1024 * 1024);
+  const found = readBoundedText(file, limits.credentialFile.max);
   return 'text' in found ? found.text : undefined;
 }
 

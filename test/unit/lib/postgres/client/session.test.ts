@@ -134,7 +134,7 @@ describe('a hostile server', () => {
       flood();
     }); // prettier-ignore
     const [result] = await ask({ maxBytes: 1024 * 1024, timeoutMs: 20_000 });
-    expect(result).toEqual({ failure: { kind: 'failed', message: 'the server sent more than 1048576 bytes' } });
+    expect(result).toEqual({ failure: { kind: 'failed', message: 'the server sent more than 1 MB' } });
   });
 
   it('that stops answering is disconnected after the time limit', async () => {
