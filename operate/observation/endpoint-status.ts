@@ -137,9 +137,8 @@ function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): rea
 }
 
 function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedProblem[] {
-  return problems.filter(
-    (one, n) => problems.findIndex(({ code, node }) => code === one.code && node === one.node) === n,
-  );
+  const alike = Map.groupBy(problems, ({ code, node }) => JSON.stringify([code, node]));
+  return [...alike.values()].flatMap((group) => group.slice(0, 1));
 }
 
 /** Returns the status of a pair of sites, or of a region whose cluster is stopped, from the state of the PostgreSQL servers alone. */

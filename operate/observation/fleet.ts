@@ -4,11 +4,13 @@ import { dirname } from 'node:path';
 import { filePath, mapping, text, valueList, valueMap } from '../../lib/config-file/values.ts';
 import { formatProblem, parseConfigText } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
+import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { isAddress, formatUrlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
 import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
 import { formatRegion } from '../watch/screen.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus, type FailedEndpoint } from './endpoint-status.ts';
 import type { RemoteRegion } from './remote-status.ts';
@@ -93,11 +95,18 @@ async function queryEndpoint(
   tls: ClientTls | undefined,
 ): Promise<NodeStatus | FailedEndpoint> {
   const answer = await sendRequest(href, { timeoutMs: answerTimeoutMs, connectMs, tls });
-  if ('problem' in answer) return { host, ...answer };
-  return (
-    nodeStatusSchema.safeParse(parseJson(answer.text)).data ?? {
-      host,
-      problem: 'the response is not a cfha status report',
-    }
-  );
+  const status = 'problem' in answer ? answer : parseAnswer(answer.text);
+  return 'problem' in status ? { host, ...status } : status;
+}
+
+/** Makes each text one line, so that an endpoint cannot add lines of its own to the status. */
+function parseAnswer(json: string): NodeStatus | { readonly problem: string } {
+  let longestList = 0;
+  const answer = parseJson(json, (_, value) => {
+    if (Array.isArray(value)) longestList = Math.max(longestList, value.length);
+    return typeof value === 'string' ? cleanLine(value, value.length) : value;
+  });
+  if (longestList > limits.endpointList.max)
+    return { problem: `a list in the response has more than ${formatLimit(limits.endpointList)}` };
+  return nodeStatusSchema.safeParse(answer).data ?? { problem: 'the response is not a cfha status report' };
 }
