@@ -1,10 +1,10 @@
 // Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who tests by hand.
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { formatLimit, limits } from '../lib/limits.ts';
 import { getOwn } from '../lib/own-property.ts';
 
 export const allowedMethods = ['GET', 'HEAD', 'OPTIONS'];
-export const maxHeaderSize = 4096;
 
 /** An error of Node's HTTP parser, with the bytes that the parser has received. https://nodejs.org/api/http.html#event-clienterror */
 type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
@@ -12,8 +12,11 @@ type ParserError = NodeJS.ErrnoException & { readonly rawPacket?: Buffer };
 const responsesByErrorCode: Readonly<Record<string, readonly [status: number, says: string]>> = {
   HPE_INVALID_METHOD: [501, `unknown method: use one of ${allowedMethods.join(', ')}, in upper case`],
   HPE_INVALID_VERSION: [505, 'HTTP/1.0 and HTTP/1.1 are supported, with lines that end in CR LF'],
-  HPE_HEADER_OVERFLOW: [431, `the headers are too large: the limit is ${String(maxHeaderSize)} bytes`],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, 'the request is incomplete: the headers must end with an empty line'],
+  HPE_HEADER_OVERFLOW: [431, `the headers are too large: the limit is ${formatLimit(limits.requestHeaders)}`],
+  ERR_HTTP_REQUEST_TIMEOUT: [
+    408,
+    `the request is incomplete: the headers must end with an empty line, within ${formatLimit(limits.headersTime)}`,
+  ],
 };
 
 function selectErrorResponse({ code = '', rawPacket }: ParserError): readonly [status: number, says: string] {
@@ -25,7 +28,11 @@ function selectErrorResponse({ code = '', rawPacket }: ParserError): readonly [s
 /** Sends the answer to an invalid request and closes the connection. */
 export function refuseRequest(error: ParserError, socket: Duplex): void {
   if (error.code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
-  const [status, says] = selectErrorResponse(error);
+  sendRefusal(socket, ...selectErrorResponse(error));
+}
+
+/** Writes the last answer of a connection, in place of all answers that have not begun. */
+export function sendRefusal(socket: Duplex, status: number, says: string): void {
   const text = `${JSON.stringify({ ok: false, reason: 'BAD_REQUEST', says })}\n`;
   const lines = [
     `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}`,

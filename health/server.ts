@@ -12,30 +12,29 @@ import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { cleanLine } from '../lib/host/foreign-text.ts';
+import { limits } from '../lib/limits.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
 import { buildHealthAnswer, type HealthCheckResult } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
 import { buildBadRequestAnswer, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
-import { maxHeaderSize, allowedMethods, refuseRequest } from './invalid-request.ts';
+import { allowedMethods, refuseRequest } from './invalid-request.ts';
+import { limitPipelining } from './pipelining.ts';
 import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';
 
 // HAProxy sends HTTP/1.1 requests without a Host header, so the header is not required.
 const serverOptions = {
-  ...{ maxHeaderSize, headersTimeout: 2000, requestTimeout: 3000, keepAliveTimeout: 30_000 },
-  ...{ connectionsCheckingInterval: 1000, requireHostHeader: false },
+  maxHeaderSize: limits.requestHeaders.max,
+  headersTimeout: limits.headersTime.max * 1000,
+  requestTimeout: limits.requestTime.max * 1000,
+  keepAliveTimeout: limits.idleTime.max * 1000,
+  connectionsCheckingInterval: 1000,
+  requireHostHeader: false,
 };
 
-/** The limits for connections, in total and per address. Both limits are far above what a load balancer needs. */
-const maxConnections = 512;
-const maxConnectionsPerAddress = 32;
-
-/** The size limit of a request's body. A valid request has no body. */
-const maxBodyBytes = 4096;
-
 /** A client's connection is closed if the client has not read its answer within this time. */
-const sendTimeoutMs = 5000;
+const sendTimeoutMs = limits.answerTime.max * 1000;
 
 /** Returns an HTTP server that calls `checkServer` for each valid request. `checkServer` must have its own timeout. */
 export function createHealthServer(
@@ -43,8 +42,13 @@ export function createHealthServer(
   allow?: ConnectionLimits['allow'],
   identity?: TlsIdentity,
 ): Server {
-  const connections = createConnectionBudget({ ofAll: maxConnections, ofAddress: maxConnectionsPerAddress, allow });
+  const connections = createConnectionBudget({
+    ofAll: limits.serveConnections.max,
+    ofAddress: limits.serveAddressConnections.max,
+    allow,
+  });
   const server: Server = identity === undefined ? createServer(serverOptions) : createEncryptedServer(identity);
+  limitPipelining(server, identity === undefined ? 'connection' : 'secureConnection');
   server.on('request', (request, response) => {
     const { socket } = request;
     connections.begin(socket);
@@ -88,7 +92,7 @@ function discardRequestBody(request: IncomingMessage): void {
   let bytes = 0;
   request.on('data', (data: Buffer) => {
     bytes += data.length;
-    if (bytes > maxBodyBytes) request.socket.destroy();
+    if (bytes > limits.requestBody.max) request.socket.destroy();
   });
 }
 

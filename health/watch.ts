@@ -1,5 +1,6 @@
 // Checks the PostgreSQL server: queries it in a persistent session, and tests whether the postmaster answers. In a pair of sites, the check
 // also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests share one check.
+import { limits } from '../lib/limits.ts';
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
 import { probePostmaster } from '../lib/postgres/server/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
@@ -43,9 +44,6 @@ export type ServerCheckerOptions = {
  */
 const maxCheckMs = 10_000;
 
-/** The size limit of one query result. On a primary with 100 standbys, the result is about 20 kB. */
-const maxAnswerBytes = 256 * 1024;
-
 /**
  * The settings of the session that checks PostgreSQL. With synchronous_commit=local, the test write waits for no standby. The session must
  * not set default_transaction_read_only, because the check needs the server's own value of that setting.
@@ -67,7 +65,7 @@ export function createServerChecker({
     ...target,
     settings: healthSessionSettings,
     timeoutMs: maxCheckMs,
-    maxBytes: maxAnswerBytes,
+    maxBytes: limits.healthResult.max,
   });
   const querySession = shareConcurrentCalls(
     createStateAndWriteCheck(session, { testWriteValidMs, testWriteSql: selectTestWriteSql(target.user) }),

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
@@ -62,6 +63,29 @@ describe('the HTTP side', () => {
     finding = () => Promise.resolve(findingWith(standbyState));
     expect(await said(text)).toMatch(/^(HTTP\/1\.1 100 Continue\r\n\r\n)?HTTP\/1\.1 503 /);
   }); // prettier-ignore
+
+  it('refuses a burst of questions before it looks at any', async () => {
+    let looks = 0;
+    server.on('request', () => looks++);
+    expect(await said('GET / HTTP/1.1\r\n\r\n'.repeat(1000))).toMatch(/^HTTP\/1\.1 429 [^]*32 unanswered requests/);
+    expect(looks).toBe(0);
+  });
+
+  it.each([
+    ['refuses the 33rd question while none is answered', 'request', /^HTTP\/1\.1 429 /, 33],
+    ['answers any number of questions in turn', 'data', /^HTTP\/1\.1 200 /, 100],
+  ])('%s', async (...[, nextAfter, last, count]) => {
+    if (nextAfter === 'request') finding = () => new Promise(() => undefined);
+    const socket = connect(port(), '127.0.0.1');
+    const ask = () => socket.write('HEAD / HTTP/1.1\r\n\r\n');
+    for (let asked = 1; asked < count; asked++) {
+      ask();
+      await once(nextAfter === 'request' ? server : socket, nextAfter);
+    }
+    ask();
+    expect(String(await once(socket, 'data'))).toMatch(last);
+    socket.destroy();
+  });
 
   it('answers several questions in one connection', async () => {
     const one = 'GET /primary HTTP/1.1\r\n\r\n';
