@@ -5,6 +5,7 @@ import type { Certificates } from '../certificates/certificate.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { authorityFilePath, certificateFilePath } from '../inventory/paths.ts';
 import { usesTls, type Node, type RegionSpec } from '../region-file/schema.ts';
+import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 
 /** Returns the lines of cfha.conf that enable TLS; empty without TLS in the region file. */
 export function formatTlsSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
@@ -21,7 +22,7 @@ ssl_min_protocol_version = 'TLSv1.2'
 
 /** Returns the libpq options that encrypt a connection to another node and verify its certificate; empty without TLS. */
 export function formatTlsConninfo(spec: RegionSpec, layout: NodeLayout): string {
-  return usesTls(spec) ? ` sslmode=verify-full sslrootcert=${authorityFilePath(layout)}` : '';
+  return usesTls(spec) ? ` sslmode=verify-full sslrootcert=${quoteConninfoValue(authorityFilePath(layout))}` : '';
 }
 
 /** Returns ca.pem and server.pem of a node. The content of both files is empty until cfha has issued the certificate. */

@@ -12,6 +12,7 @@ import { tarFunctions, tarInspectionFunction, tarInspectionVariables, tarVariabl
 import { formatUpgradeProbe } from '../files/source/upgrade/probe.ts';
 import { parseStarters, findStartersScript, starterVariables, type PostgresStarter } from './postgres-starters.ts';
 import { automaticUpdatesScript, parseAutomaticUpdates, type AutomaticUpdates } from './automatic-updates.ts';
+import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 
 /** The results of the probe script on one host. This probe is part of the preflight, and is not a Pacemaker probe. */
 export type HostProbe = AutomaticUpdates & {
@@ -148,7 +149,7 @@ export function formatConnectionString({
   port: number;
   user: string;
 }): string {
-  return `host=${address} port=${port} user=${user} connect_timeout=10`;
+  return formatConninfo({ host: address, port: String(port), user, connect_timeout: '10' });
 }
 
 /** Parses the output of the probe script. */

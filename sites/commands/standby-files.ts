@@ -56,7 +56,7 @@ export function writeStandbyFiles(site: Pick<Site, 'spec' | 'site' | 'user'>, da
   const file = `${data}/postgresql.auto.conf`;
   const settings = {
     primary_conninfo:
-      `host=${getOtherSiteSpec(site).address} port=${postgres.port} user=${database.replication_user} passfile=${database.passfile} application_name=${site.spec[site.site].host} connect_timeout=5${buildRequireAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
+      `host=${getOtherSiteSpec(site).address} port=${postgres.port} ${formatConninfo({ user: database.replication_user, passfile: database.passfile })} application_name=${site.spec[site.site].host} connect_timeout=5${buildRequireAuthOption(data, database.password_auth)} ${formatConninfo(buildTlsConninfo(site.spec))}`.trimEnd(),
     ...(restore === undefined ? {} : { restore_command: restore }),
     recovery_target_timeline: 'latest',
   };

@@ -1,6 +1,7 @@
 // Finds the secrets of a region, so that a report can mask them wherever they occur. No function here does I/O.
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import { decodeEntities } from '../../lib/pacemaker/cib/xml-parser.ts';
+import { listPossiblePasswords } from '../../lib/postgres/client/passfile.ts';
 
 /** Returns the secrets in a password file: the password field of each line in .pgpass format, and every other line as a whole. */
 export function parseSecretFile(text: string): readonly string[] {
@@ -9,8 +10,8 @@ export function parseSecretFile(text: string): readonly string[] {
     .map((line) => line.trim())
     .filter((line) => line !== '' && !line.startsWith('#'))
     .flatMap((line) => {
-      const [, password] = /^(?:(?:\\.|[^:\\])*:){4}((?:\\.|[^:\\])*)$/.exec(line) ?? [];
-      return password === undefined ? [line] : [password.replaceAll(/\\(.)/g, '$1')];
+      const passwords = listPossiblePasswords(line);
+      return passwords.length === 0 ? [line] : passwords;
     });
 }
 

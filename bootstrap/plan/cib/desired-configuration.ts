@@ -24,6 +24,7 @@ import {
 } from '../../region-file/schema/agent.ts';
 import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
 import { formatAgentName, ownAgent } from '../../../meta/agent-names.ts';
+import { quoteConninfoValue } from '../../../lib/postgres/client/conninfo.ts';
 
 export const postgresAgent = formatAgentName(ownAgent);
 
@@ -159,7 +160,7 @@ function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredRes
     node_list: spec.nodes.map((node) => node.name).join(' '),
     master_ip: findReplicationAddress(spec),
     repuser: replication.user,
-    primary_conninfo_opt: `passfile=${layout.passfile} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatTcpUserTimeout(spec)}${usesSlotSync(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
+    primary_conninfo_opt: `passfile=${quoteConninfoValue(layout.passfile)} connect_timeout=10 keepalives_idle=10 keepalives_interval=3 keepalives_count=3${formatTcpUserTimeout(spec)}${usesSlotSync(spec) ? ' dbname=postgres' : ''}${formatTlsConninfo(spec, layout)}`,
     tmpdir: layout.agentFolder,
     check_wal_receiver: 'false',
     restart_on_promote: 'false',

@@ -1,7 +1,6 @@
 // Finds the passwords that are readable in the CIB of a running cluster. The derived region file refers to password files instead of
 // containing these passwords.
-import { OperationalError } from '../../../lib/host/processes/exec.ts';
-import { parseConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 import { hiddenValue } from '../../../lib/pacemaker/fencing/agent-call.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import type { NamedResource } from './cluster-facts.ts';
@@ -29,10 +28,5 @@ export function findCibPasswords(database: NamedResource, fences: readonly Named
 }
 
 function parseReplicationPassword({ attributes }: NamedResource): string | undefined {
-  try {
-    return parseConninfo(attributes['primary_conninfo_opt'] ?? '')['password'];
-  } catch (error) {
-    if (error instanceof OperationalError) return undefined;
-    throw error;
-  }
+  return parseConninfoOrEmpty(attributes['primary_conninfo_opt'])['password'];
 }

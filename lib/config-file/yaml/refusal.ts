@@ -20,6 +20,7 @@ export class YamlRefusal extends Error {
   }
 }
 
+/** Returns the fault of an input that is beyond a limit. */
 export function describeExcess(given: string, limit: Limit): Fault {
   return { given, expected: `at most ${formatLimit(limit)}` };
 }

@@ -1,6 +1,6 @@
 // Parses a YAML text into the nodes of its one document. The limits are checked token by token, so a huge text is refused early.
 import { Composer, CST, isScalar, Lexer, Parser, type Document, type ErrorCode, type YAMLError } from 'yaml';
-import { describeCharacter } from '../../host/files/saved-text.ts';
+import { describeCharacter, undecodedByte } from '../../host/files/saved-text.ts';
 import { limits } from '../../limits.ts';
 import { findPasteFault } from './pasted-text.ts';
 import { describeExcess, YamlRefusal, type Fault } from './refusal.ts';
@@ -70,7 +70,7 @@ function checkToken(source: string, { offset }: Parser): void {
 }
 
 function checkEncoding(source: string, offset: number): void {
-  const found = /[\0\p{Cs}]/u.exec(source);
+  const found = undecodedByte.exec(source);
   if (found !== null)
     throw new YamlRefusal(
       { given: describeCharacter(found[0]), expected: 'a file saved as UTF-8' },

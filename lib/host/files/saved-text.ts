@@ -18,9 +18,12 @@ function decodeUnicode(bytes: Buffer): string {
   return decodeLosslessly(bytes);
 }
 
+/** Matches what `decodeSavedText` leaves of bytes that are not text. */
+export const undecodedByte = /[\0\p{Cs}]/u;
+
 /** Returns why a result of `decodeSavedText` is not the text that was typed; undefined if it is. */
 export function findEncodingFault(text: string): string | undefined {
-  const index = text.search(/[\0\p{Cs}]/u);
+  const index = text.search(undecodedByte);
   if (index < 0) return undefined;
   return `is not UTF-8 text (line ${text.slice(0, index).split('\n').length})`;
 }
@@ -28,11 +31,9 @@ export function findEncodingFault(text: string): string | undefined {
 /** Matches a character that is invisible, or that only looks like a blank. */
 export const hiddenCharacter = /(?![ \t\r\n])[\p{Cc}\p{Cs}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
 
-/** Returns the name of a blank or a hidden character for a message, such as `a no-break space (U+00A0)`. */
+/** Returns the name of a hidden character for a message, such as `a no-break space (U+00A0)`. */
 export function describeCharacter(character: string): string {
-  if (character === ' ') return 'a blank';
-  if (character === '\t') return 'a tab';
-  if (/[\0\p{Cs}]/u.test(character)) return 'a byte that is not UTF-8 text';
+  if (undecodedByte.test(character)) return 'a byte that is not UTF-8 text';
   const kind = /[\u00A0\u2007\u202F]/.test(character) ? 'a no-break space' : 'an invisible character';
   return `${kind} (${formatCodePoint(character)})`;
 }

@@ -12,6 +12,13 @@ export function findPassword(text: string, { host, port, database, user }: Passw
   return password && removeEscapes(password);
 }
 
+/** Returns each field that may be a password: the fifth of a line, and the last, which it is after an IPv6 address without escapes. */
+export function listPossiblePasswords(text: string): readonly string[] {
+  return splitEntries(text)
+    .flatMap((fields) => [...fields.slice(4, 5), ...fields.slice(5).slice(-1)])
+    .map(removeEscapes);
+}
+
 /** Returns the fields of each line, with their escapes. Blanks belong to the fields; a CR at the end of a line does not. */
 function splitEntries(text: string): readonly (readonly string[])[] {
   return text

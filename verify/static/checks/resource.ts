@@ -9,6 +9,7 @@ import { readOperationTimeout } from '../cib-queries.ts';
 import { findRequiredTimeoutSeconds } from '../../../meta/actions.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
+import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 
 const promotableCloneCitation =
   'Pacemaker Explained, promotable clones; the agents rely on Pacemaker’s notify actions to elect a primary';
@@ -174,7 +175,7 @@ export const resourceChecks: readonly Check[] = [
       const { monitor_password: monitor, primary_conninfo_opt: conninfo = '', restore_command: restore = '' } = cib.postgres.attributes;
       return failIfProblems([
         ...(monitor === undefined ? [] : ['monitor_password is set']),
-        ...(/(^|\s)password\s*=/.test(conninfo) ? ['primary_conninfo_opt has password='] : []),
+        ...('password' in parseConninfoOrEmpty(conninfo) ? ['primary_conninfo_opt has password='] : []),
         ...(maskSecretForms(restore) !== restore ? ['restore_command seems to contain a secret, which is also visible in ps'] : []),
       ], 'no password was found');
     },

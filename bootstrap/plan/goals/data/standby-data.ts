@@ -12,6 +12,7 @@ import { hasPostgresResource } from '../../cib/desired-configuration.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { isRegionCluster } from '../cluster.ts';
 import { listProblemsOnNodes, listNodeNames } from '../nodes.ts';
+import { quoteConninfoValue } from '../../../../lib/postgres/client/conninfo.ts';
 
 /** Returns the command that runs a program as the user postgres, in the directory /. */
 export function asServiceUserArgv(...argv: Argv): Argv {
@@ -72,7 +73,7 @@ export function listBaseBackupCommands(
 ): Command[] {
   const { spec, layout } = context;
   const { building, bindir, data, passfile } = layout;
-  const conninfo = `host=${from.address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${passfile} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
+  const conninfo = `host=${from.address} port=${String(spec.postgres.port)} user=${spec.postgres.replication.user} passfile=${quoteConninfoValue(passfile)} connect_timeout=10${formatTlsConninfo(spec, layout)}`;
   const { discard, take } = firstCloneArgvs({ bindir, conninfo, data, copy: building });
   return [
     {

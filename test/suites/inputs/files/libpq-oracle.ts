@@ -1,6 +1,7 @@
 // Asks the installed libpq what a connection string means. Nothing connects.
 import type { Conninfo } from '../../../../lib/postgres/client/conninfo.ts';
 import { must } from '../../../harness/bootstrap/server.ts';
+import { installPackages } from '../../../harness/suite/debian-packages.ts';
 
 // libpq reads the service file and the password file before it refuses the sslmode.
 const program = `import json, sys
@@ -28,6 +29,7 @@ def password(text):
 print(json.dumps([globals()[sys.argv[1]](text.encode()) for text in json.load(sys.stdin.buffer)]))`;
 
 async function ask<T>(question: 'parse' | 'password', texts: readonly string[]): Promise<readonly T[]> {
+  installPackages({ python3: '/usr/bin/python3' });
   return JSON.parse(await must(['python3', '-c', program, question], JSON.stringify(texts))) as readonly T[];
 }
 

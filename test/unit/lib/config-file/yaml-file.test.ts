@@ -14,6 +14,7 @@ import {
 } from '../../../../lib/config-file/values.ts';
 import { formatProblem, parseConfigText } from '../../../../lib/config-file/yaml-file.ts';
 import { formatYaml } from '../../../../lib/config-file/yaml/writer.ts';
+import { formatCommentedFile } from '../../../../bootstrap/region-file/init/commented-file.ts';
 
 const options = valueMap(z.string(), scalar, 'options');
 const schema = mapping({
@@ -156,6 +157,14 @@ describe('for any input', () => {
       expect(read(formatYaml(value, { collectionStyle }), z.unknown())).toEqual(value);
     });
     fc.assert(property, seeded);
+  });
+
+  it('the file of cfha init reads back equal', () => {
+    const property = fc.property(awkward, awkward, (identity, username) => {
+      const file = { ssh: { identity }, fencing: { options: { username } } };
+      expect(read(formatCommentedFile(file), z.unknown())).toMatchObject(file);
+    });
+    fc.assert(property, { ...seeded, numRuns: 20 });
   });
 
   it('the reader gives the content, or problems with their lines', () => {
