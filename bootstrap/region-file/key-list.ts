@@ -4,7 +4,9 @@ import { regionFileSchema } from './schema.ts';
 
 export type RegionFileKey = FileKey;
 
+const keys = listFileKeys(regionFileSchema);
+
 /** Returns all keys of the region file. A mapping comes before its inner keys. */
 export function listRegionFileKeys(): readonly RegionFileKey[] {
-  return listFileKeys(regionFileSchema);
+  return keys;
 }

@@ -72,7 +72,7 @@ export const regionFileCases: readonly Case<Server>[] = [
   ...Object.entries(readings).map(([behaviour, check]): Case<Server> => ({
     name: `a region file ${behaviour}`,
     level: 'default',
-    play: (server) => Promise.resolve(server).then(check),
+    play: (server): Promise<void> => Promise.resolve(server).then(check),
   })),
   {
     name: 'a region file gives PostgreSQL its settings as they were typed',
