@@ -72,7 +72,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
   {
     section: 'C.3',
     says: 'the nodes have the same settings, and PostgreSQL has loaded them',
-    codes: ['SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT', 'SETTINGS_UNFIT', 'PRIMARY_UNFIT', 'RESTART_PENDING', 'SOFTWARE_MISSING', 'COLLATIONS_DIFFER'],
+    codes: ['CONFIGURATION_LOADS', 'SETTINGS_ALIKE', 'SETTINGS_OUTRANKED', 'SETTINGS_RUNNING', 'SETTINGS_DRIFT', 'SETTINGS_UNFIT', 'PRIMARY_UNFIT', 'RESTART_PENDING', 'SOFTWARE_MISSING', 'COLLATIONS_DIFFER'],
     command: 'cfha bootstrap REGION --check',
   },
   {

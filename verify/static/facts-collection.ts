@@ -12,15 +12,21 @@ import {
   calculateNodeScriptSeconds,
   clockScript,
   createNodeScript,
+  createScriptVariables,
   createWalRestoreTestScript,
   createTablespacesScript,
 } from './node-script.ts';
 import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
-import { listFenceDevices } from './cib-queries.ts';
+import { listFenceDevices, readParameter } from './cib-queries.ts';
 import { parseCibFacts } from './cib-facts.ts';
 import { parseClock, parseNodeFacts, parseConnectionTest, type ClockReading } from './node-facts.ts';
 import { parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
+import {
+  buildConfigurationTest,
+  parseConfigurationVerdict,
+  type ConfigurationVerdict,
+} from '../../bootstrap/files/configuration-test.ts';
 
 /** Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on all nodes. */
 export async function readCibFromAnyNode(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
@@ -41,6 +47,14 @@ export async function queryClock(hosts: ReachableHosts, node: string): Promise<C
 
 type NodeAnswer = { readonly node: NodeFacts } | { readonly name: string; readonly silent: string };
 
+/** Lets PostgreSQL test the configuration files of a node, whether its server runs or not. */
+async function testConfiguration(hosts: ReachableHosts, name: string, cib: CibFacts): Promise<ConfigurationVerdict> {
+  const { bindir = '', user = '', pgdata: data = '', config = '' } = createScriptVariables(cib);
+  const startOptions = readParameter(cib.postgres, 'start_opt');
+  const command = buildConfigurationTest({ bindir, user, instance: { data, config }, startOptions });
+  return parseConfigurationVerdict(await hosts.run(name, { ...command, timeoutMs: 70_000 }));
+}
+
 async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts): Promise<NodeAnswer> {
   try {
     // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
@@ -50,7 +64,7 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
     const node = parseNodeFacts(name, await runScript(hosts, name, script), clock);
     const secrets = listFenceSecrets(listFenceDevices(cib));
     const fencing = node.fencing.map((test) => ({ ...test, says: maskSecrets(test.says, secrets) }));
-    return { node: { ...node, fencing } };
+    return { node: { ...node, fencing, configuration: await testConfiguration(hosts, name, cib) } };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { name, silent: error.message };

@@ -3,6 +3,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { PlatformFacts } from './platform-facts.ts';
+import type { ConfigurationVerdict } from '../../bootstrap/files/configuration-test.ts';
 
 export type PrimitiveOperation = Values & { readonly name: string };
 
@@ -87,6 +88,8 @@ export type NodeFacts = {
   readonly agent: string;
   readonly versions: Values;
   readonly corosyncConf: { readonly hash: string; readonly text: string };
+  /** Whether PostgreSQL would start with the node's configuration files. */
+  readonly configuration?: ConfigurationVerdict;
   readonly runsSbd?: boolean;
   /** The configuration values with which corosync runs, by their keys in corosync-cmapctl. */
   readonly corosync: Values;

@@ -19,6 +19,7 @@ import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { calculatePowerQuerySeconds, formatPowerQueries } from './power-script.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
+import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
@@ -51,9 +52,9 @@ const certificatePathQuery = `SELECT CASE WHEN setting LIKE '/%' THEN setting EL
 `;
 
 // Finds environment files that only pg_ctlcluster reads. The script runs as the service user, who owns these files.
-const findEnvironmentFilesScript = `for file in "\${1%/*}/environment" /etc/postgresql/*/*/environment; do
+const findEnvironmentFilesScript = `${configValuesFunction}for file in "\${1%/*}/environment" /etc/postgresql/*/*/environment; do
   [ -f "$file" ] || continue
-  [ "\${file%/*}" = "\${1%/*}" ] || grep -D skip -qs "^[[:space:]]*data_directory[^/]*'$2'" "\${file%/*}/postgresql.conf" || continue
+  [ "\${file%/*}" = "\${1%/*}" ] || head -c 16777216 -- "\${file%/*}/postgresql.conf" | config_values data_directory | grep -qxF "data_directory $2" || continue
   grep -D skip -qs '^[[:space:]]*[^#[:space:]]' "$file" && echo "environment $file"
 done`;
 

@@ -117,6 +117,13 @@ export const faults: readonly PlantedFault[] = [
       shell(stage, standby, `sed -i '/192[.]0[.]2[.]0/d' "$(${settings} -c 'show hba_file')"`),
   },
   {
+    name: 'the standby’s pg_hba.conf has a line that prevents a start',
+    found: { check: 'CONFIGURATION_LOADS' },
+    plant: (stage, { standby }) =>
+      shell(stage, standby, `echo 'local all all pear' >>"$(${settings} -c 'show hba_file')"`),
+    remove: (stage, { standby }) => shell(stage, standby, `sed -i '/ pear$/d' "$(${settings} -c 'show hba_file')"`),
+  },
+  {
     name: 'the standby replays nothing',
     found: { check: 'REPLAY' },
     plant: (stage, { standby }) => shell(stage, standby, `${settings} -c 'select pg_wal_replay_pause()'`),

@@ -69,6 +69,7 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
       corosyncConf: { hash: 'c'.repeat(64), text: conf },
       links: [yes('2')].map((one) => ({ ...one, says: 'connected' })),
     },
+    configuration: { state: 'accepted', because: '' },
     corosync: {
       ...{ 'runtime.config.totem.token': '3000', 'totem.transport': 'knet' },
       'runtime.config.totem.consensus': '1200',

@@ -1,4 +1,4 @@
-// Checks of access to the server: passwords must use SCRAM, and the health endpoint must not connect as a superuser.
+// Checks of access to the server: its files must load, passwords must use SCRAM, and the health endpoint must not connect as a superuser.
 import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import type { WeakPasswords } from '../facts.ts';
@@ -21,6 +21,20 @@ function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string
 
 // prettier-ignore
 export const accessChecks: readonly Check[] = [
+  {
+    code: 'CONFIGURATION_LOADS',
+    severity: 'critical',
+    asks: 'nodes',
+    says: 'PostgreSQL accepts postgresql.conf, pg_hba.conf and their included files on every node',
+    source: 'a running server ignores a file with an error, but its next start fails',
+    judge: ({ nodes }) => {
+      const list = (state: 'refused' | 'untested') => nodes.flatMap(({ node, configuration }) => (configuration?.state === state ? `${node}: ${configuration.because}` : []));
+      const isAccepted = nodes.every(({ configuration }) => configuration?.state === 'accepted');
+      if (!isAccepted && list('refused').length === 0) return createUnknownVerdict(`not tested: ${list('untested').join('; ')}`);
+      return failIfProblems(list('refused'), 'a trial start has loaded the files');
+    },
+    remedy: 'correct the named file before the server stops, then select pg_reload_conf()',
+  },
   {
     code: 'PASSWORD_METHODS',
     severity: 'warning',
