@@ -177,7 +177,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
       path: accessFilePath(layout),
       mode: '0600',
       owner: 'postgres',
-      content: formatNewAccessFile(spec),
+      content: formatNewAccessFile(spec, passwords.access),
       description: 'the server’s access rules',
     }),
   };

@@ -19,7 +19,7 @@ export function selectMethod({ type, method }: AccessKeys): NonNullable<AccessKe
 }
 
 /** Returns the pg_hba.conf line for an access rule. An address without a prefix gets /32 or /128. */
-export function formatAccessLine(rule: AccessKeys, isEncrypted: boolean): string {
+export function formatAccessLine(rule: AccessKeys, isEncrypted: boolean, password = ''): string {
   const { database, role, address, options } = rule;
   const type = selectConnectionType(rule, isEncrypted);
   const fields = [
@@ -29,9 +29,22 @@ export function formatAccessLine(rule: AccessKeys, isEncrypted: boolean): string
     ...(address === undefined ? [] : [findEnclosingNetwork(address)]),
     selectMethod(rule),
     ...Object.entries(options).map(([name, value]) => `${name}=${formatOptionValue(value)}`),
+    ...(password === '' ? [] : [formatPasswordOption(rule, password)]),
   ];
   return fields.join(' ');
 }
 
 /** Outside quotes, a comma would begin another option. */
 const formatOptionValue = (value: string): string => (/^[\w.:=/@*-]+$/.test(value) ? value : quoteToken(value));
+
+/** The value of radiussecrets is a list, whose items have quotes of their own. */
+function formatPasswordOption({ method }: AccessKeys, password: string): string {
+  return method === 'radius'
+    ? `radiussecrets=${quoteToken(quoteToken(password))}`
+    : `ldapbindpasswd=${quoteToken(password)}`;
+}
+
+/** Returns a line of `formatAccessLine` for a message. */
+export function hideAccessPassword(line: string): string {
+  return line.replace(/ (ldapbindpasswd|radiussecrets)=.*/s, ' $1=…');
+}

@@ -10,9 +10,15 @@ import { mergeRegionAccess } from './region-rules.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
 export function mergeHostAccess(context: RegionContext, host: HostFacts): AccessMergeResult {
-  const { spec, layout, removeForeign = false } = context;
+  const { spec, layout, passwords, removeForeign = false } = context;
   const { access: text = '', invalidAccess: invalid = [] } = host;
-  return mergeRegionAccess(spec, { text, invalid, removeForeign, version: layout.version });
+  return mergeRegionAccess(spec, {
+    text,
+    invalid,
+    removeForeign,
+    version: layout.version,
+    passwords: passwords.access,
+  });
 }
 
 /** Whether the host's data directory belongs to a region already, or `cfha adopt` is taking it over. */

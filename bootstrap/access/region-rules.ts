@@ -3,14 +3,15 @@ import { findEnclosingNetwork, findAddressFamily } from '../../lib/host/network/
 import { findReplicationAddress, listNodeSourceAddresses } from '../inventory/virtual-ips.ts';
 import { healthHbaLine } from '../../lib/postgres/server/health-role.ts';
 import { usesTls, type RegionSpec } from '../region-file/schema.ts';
-import { formatAccessLine } from './access-line.ts';
+import type { Passwords } from '../region-file/passwords.ts';
+import { formatAccessLine, hideAccessPassword } from './access-line.ts';
 import type { RegionRule } from './conflicts.ts';
 import { mergeAccess, type AccessMergeResult, type AccessMergeOptions } from './access-merge.ts';
 import { parseAccessRule } from './access-file.ts';
 
 function buildRegionRule(text: string, isForCluster: boolean): RegionRule {
   const rule = parseAccessRule(text);
-  if (typeof rule !== 'object') throw new Error(`not a line of pg_hba.conf: ${text}`);
+  if (typeof rule !== 'object') throw new Error(`not a line of pg_hba.conf: ${hideAccessPassword(text)}`);
   return { text, rule, isForCluster };
 }
 
@@ -18,7 +19,7 @@ function buildRegionRule(text: string, isForCluster: boolean): RegionRule {
  * Returns the access rules of a region in the order of pg_hba.conf. The rules for the resource agent, replication and the health endpoint
  * come before the rules for clients.
  */
-export function listRegionRules(spec: RegionSpec): RegionRule[] {
+export function listRegionRules(spec: RegionSpec, passwords: Passwords['access'] = []): RegionRule[] {
   const { replication, database, clients, access } = spec.postgres;
   const isEncrypted = usesTls(spec);
   const host = isEncrypted ? 'hostssl' : 'host';
@@ -35,7 +36,7 @@ export function listRegionRules(spec: RegionSpec): RegionRule[] {
     ),
   ];
   const others = [
-    ...access.map((rule) => formatAccessLine(rule, isEncrypted)),
+    ...access.map((rule, index) => formatAccessLine(rule, isEncrypted, passwords[index])),
     ...clients.map((network) => `${host} ${database.name} ${database.owner} ${network} scram-sha-256`),
   ];
   return [
@@ -64,14 +65,20 @@ const listHeaderLines = (spec: RegionSpec): string[] => [
   '# TYPE  DATABASE  USER  ADDRESS  METHOD',
 ];
 
-type PresentAccessFile = Omit<AccessMergeOptions, 'head' | 'rules'> & { readonly text: string };
+type PresentAccessFile = Omit<AccessMergeOptions, 'head' | 'rules'> & {
+  readonly text: string;
+  readonly passwords?: Passwords['access'];
+};
 
 /** Merges the region file's access rules into a node's present pg_hba.conf. */
-export function mergeRegionAccess(spec: RegionSpec, { text, ...given }: PresentAccessFile): AccessMergeResult {
-  return mergeAccess(text, { ...given, head: listHeaderLines(spec), rules: listRegionRules(spec) });
+export function mergeRegionAccess(
+  spec: RegionSpec,
+  { text, passwords, ...given }: PresentAccessFile,
+): AccessMergeResult {
+  return mergeAccess(text, { ...given, head: listHeaderLines(spec), rules: listRegionRules(spec, passwords) });
 }
 
 /** Returns pg_hba.conf for a new instance. PostgreSQL refuses every connection that the file does not list. */
-export function formatNewAccessFile(spec: RegionSpec): string {
-  return mergeRegionAccess(spec, { text: '', invalid: [], removeForeign: false }).text;
+export function formatNewAccessFile(spec: RegionSpec, passwords?: Passwords['access']): string {
+  return mergeRegionAccess(spec, { text: '', invalid: [], removeForeign: false, passwords }).text;
 }

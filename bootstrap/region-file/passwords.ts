@@ -7,6 +7,7 @@ import { singleDeviceName } from '../inventory/fence-devices.ts';
 import {
   buildDevicePasswordKeyPath,
   buildRolePasswordKeyPath,
+  listAccessPasswordKeyPaths,
   singleDevicePasswordKeyPath,
   passwordKeyPaths,
   type KeyPath,
@@ -28,11 +29,15 @@ export type Passwords = {
   readonly quorum: string;
   /** Password of `poolers.user`. */
   readonly poolers: string;
+  /** Passwords of the rules in `postgres.access`, in their order; empty for a rule without one. */
+  readonly access?: readonly string[];
 };
 
 /** Returns all non-empty passwords of the region file. */
-export function listPasswords({ fencing, roles, ...others }: Passwords): string[] {
-  return [...Object.values(fencing), ...Object.values(roles), ...Object.values(others)].filter((one) => one !== '');
+export function listPasswords({ fencing, roles, access = [], ...others }: Passwords): string[] {
+  return [...Object.values(fencing), ...Object.values(roles), ...access, ...Object.values(others)].filter(
+    (one) => one !== '',
+  );
 }
 
 const sshFileKeys = [
@@ -92,7 +97,12 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
   };
   const devices = listDevicePasswordKeys(file);
   const roles = listRolePasswordKeys(file);
-  for (const path of [...[...devices, ...roles].map(([, where]) => where), ...Object.values(passwordKeyPaths)])
+  const access = listAccessPasswordKeyPaths(file);
+  for (const path of [
+    ...[...devices, ...roles].map(([, where]) => where),
+    ...access,
+    ...Object.values(passwordKeyPaths),
+  ])
     secret(path);
   problems.push(
     ...[...sshFileKeys, ...listCertificateKeyPaths(file)].flatMap((path) =>
@@ -119,6 +129,7 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     return {
       fencing: named(devices),
       roles: named(roles),
+      access: access.map(taken),
       replication: taken(passwordKeyPaths.replication),
       owner: taken(passwordKeyPaths.owner),
       source: taken(passwordKeyPaths.source) || taken(passwordKeyPaths.dump),

@@ -1,4 +1,5 @@
 // Paths of the region-file keys that contain passwords.
+import { findValueAt } from '../../lib/config-file/yaml-file.ts';
 
 export type KeyPath = readonly (string | number)[];
 
@@ -19,3 +20,9 @@ export const buildRolePasswordKeyPath = (index: number): KeyPath => ['postgres',
 
 /** Returns the key path of a fence device's password. `index`: the device's position in `fencing.devices`. */
 export const buildDevicePasswordKeyPath = (index: number): KeyPath => ['fencing', 'devices', index, 'password'];
+
+/** Returns the key path of the password of each rule in `postgres.access`. */
+export function listAccessPasswordKeyPaths(file: unknown): readonly KeyPath[] {
+  const rules = findValueAt(file, ['postgres', 'access']);
+  return (Array.isArray(rules) ? rules : []).map((_, index) => ['postgres', 'access', index, 'password']);
+}

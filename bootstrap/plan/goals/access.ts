@@ -8,6 +8,7 @@ import type { Command, Goal } from '../goal.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
+import { hideAccessPassword } from '../../access/access-line.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;
 
@@ -19,7 +20,7 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
   if (host.access === undefined) return [`${path} is missing or cannot be read`];
   const { text, missing, former, removed } = mergeHostAccess(context, host);
   const found = [
-    ...missing.map((line) => `${path} lacks "${line}"`),
+    ...missing.map((line) => `${path} lacks "${hideAccessPassword(line)}"`),
     ...former.map((record) => `${path}, ${describeRecord(record)} is no longer in the region file`),
     ...removed.map(
       ({ record, because }) =>

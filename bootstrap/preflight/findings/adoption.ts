@@ -68,7 +68,7 @@ function listAccessChangeFindings(context: RegionContext, { hosts }: Facts): Mes
       ...one,
       because: `${one.because}, so it is removed`,
     }));
-    return [...removed, ...findWeakenedLines(present, listRegionRules(context.spec))].map(
+    return [...removed, ...findWeakenedLines(present, listRegionRules(context.spec, context.passwords.access))].map(
       ({ record, because }): Message => ({
         code: 'ADOPT_ACCESS',
         host,

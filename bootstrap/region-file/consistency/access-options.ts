@@ -21,13 +21,17 @@ const optionsByMethod: ReadonlyMap<string, readonly string[]> = new Map([
   ['gss', ['map', 'krb_realm', 'include_realm']],
   ['pam', ['pamservice', 'pam_use_hostname']],
   ['ldap', [...ldapServerOptions, ...ldapModeOptions, ...ldapSearchOptions]],
+  ['radius', ['radiusservers', 'radiusports', 'radiusidentifiers']],
 ]);
 
 /** A rule with the method needs at least one of the options. */
-const requiredOptions: ReadonlyMap<string, readonly string[]> = new Map([['ldap', ldapModeOptions]]);
+const requiredOptions: ReadonlyMap<string, readonly string[]> = new Map([
+  ['ldap', ldapModeOptions],
+  ['radius', ['radiusservers']],
+]);
 
 export function findOptionProblems(rule: Rule): Problem[] {
-  return [...findUnsuitableOptions(rule), ...findMissingOptions(rule)];
+  return [...findUnsuitableOptions(rule), ...findMissingOptions(rule), ...findPasswordProblems(rule)];
 }
 
 function findUnsuitableOptions({ path, type, keys }: Rule): Problem[] {
@@ -51,4 +55,17 @@ function findMissingOptions({ path, keys }: Rule): Problem[] {
   return [
     { path: `${path}.method`, given: method, expected: `this method only with the option ${required.join(' or ')}` },
   ];
+}
+
+function findPasswordProblems({ path, keys: { method, password } }: Rule): Problem[] {
+  if (method === 'ldap' || (method === 'radius') === (password !== undefined)) return [];
+  return password === undefined
+    ? [
+        {
+          path: `${path}.method`,
+          given: 'radius',
+          expected: 'this method only with the shared secret in the key password',
+        },
+      ]
+    : [{ path: `${path}.password`, given: 'a password', expected: 'this key only with the method ldap or radius' }];
 }

@@ -4,6 +4,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import {
   buildDevicePasswordKeyPath,
   buildRolePasswordKeyPath,
+  listAccessPasswordKeyPaths,
   singleDevicePasswordKeyPath,
   passwordKeyPaths,
 } from '../secret-paths.ts';
@@ -12,7 +13,8 @@ import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 export function findSecretProblems(top: UntypedMapping): Problem[] {
   const devices = toList(toMapping(top['fencing'])['devices']).map((_, i) => buildDevicePasswordKeyPath(i));
   const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => buildRolePasswordKeyPath(i));
-  return [singleDevicePasswordKeyPath, ...devices, ...roles, ...Object.values(passwordKeyPaths)].flatMap((path) => {
+  const listed = [...devices, ...roles, ...listAccessPasswordKeyPaths(top)];
+  return [singleDevicePasswordKeyPath, ...listed, ...Object.values(passwordKeyPaths)].flatMap((path) => {
     const secret = findValueAt(top, path);
     const ways = ['file', 'env', 'prompt'].filter((way) => getOwn(toMapping(secret), way) !== undefined);
     // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.

@@ -6,6 +6,7 @@ import {
   key,
   mapping,
   oneOf,
+  passwordSourceSchema,
   text,
   textOrList,
   valueList,
@@ -26,6 +27,7 @@ export const accessMethods = [
   'ident',
   'gss',
   'ldap',
+  'radius',
   'pam',
   'md5',
   'password',
@@ -54,7 +56,7 @@ export function isHostNameOrDomain(address: string): boolean {
  * passwords in clear text.
  */
 const optionName = text(
-  'the name of an option that contains no password',
+  'the name of an option that contains no password; the rule has the key password for that',
   /^(?!ldapbindpasswd$|radiussecrets$)[a-z_]+$/,
 );
 
@@ -90,7 +92,12 @@ export const accessRuleSchema = mapping({
   ),
   options: key(
     valueMap(optionName, text('a text without quotes', /^[^"\n\r\0]+$/), 'a mapping of options').default({}),
-    'options of the method, such as `clientcert: verify-full`',
+    'options of the method, such as `ldapserver: ldap.example.com`, or with TLS `clientcert: verify-full`',
+    'none',
+  ),
+  password: key(
+    passwordSourceSchema.optional(),
+    'with `ldap`, the password of `ldapbinddn`; with `radius`, the shared secret. PostgreSQL needs it in `pg_hba.conf`',
     'none',
   ),
 });

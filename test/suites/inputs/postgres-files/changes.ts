@@ -1,11 +1,15 @@
 // Bootstrap changes the files of a real server: what PostgreSQL refuses replaces nothing, and an edit keeps all other bytes.
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import type { RegionContext } from '../../../../bootstrap/context.ts';
+import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { includeCfhaConfArgv } from '../../../../bootstrap/files/data-directory.ts';
 import { buildAccessWrittenGoal } from '../../../../bootstrap/plan/goals/access.ts';
 import { buildSettingsWrittenGoal } from '../../../../bootstrap/plan/goals/server.ts';
 import {
+  asClient,
   asSuperuser,
   contextOf,
   create,
@@ -15,7 +19,9 @@ import {
   reach,
   type Server,
 } from '../../../harness/bootstrap/server.ts';
-import type { Case } from '../../../harness/suite/case.ts';
+import { Skip, type Case } from '../../../harness/suite/case.ts';
+import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/files/configuration-test.ts';
+import { localExec } from '../../../../lib/host/processes/local.ts';
 
 const anyone = { database: 'all', role: 'all', address: '10.9.0.0/16' };
 
@@ -60,15 +66,69 @@ async function keepOtherBytes(server: Server): Promise<void> {
   assert.equal(readFileSync(config, 'latin1'), `${settings}\ninclude_if_exists 'cfha.conf'\n`);
 }
 
-async function loadDirectoryRules(server: Server): Promise<void> {
+const secret = 'open, "sesame" #1';
+
+/** Adds a rule with `secret` as its password, and returns the options that the server reads. */
+async function addRuleWithPassword(server: Server, rule: object): Promise<string> {
   await create(server);
-  const options = { ldapserver: '127.0.0.1', ldapbasedn: 'dc=example,dc=com' };
-  await apply(contextOf(server, { access: [{ ...anyone, method: 'ldap', options }] }));
-  const loaded = await asSuperuser(server, 'SELECT unnest(options) FROM pg_hba_file_rules');
-  assert.match(loaded, /^ldapbasedn=dc=example,dc=com$/m);
+  const plain = contextOf(server, { access: [{ ...anyone, ...rule, password: { prompt: true } }] });
+  const context = buildRegionContext({ ...plain, passwords: { ...plain.passwords, access: [secret] } });
+  assert.doesNotMatch((await drift(context)).join(), /sesame/);
+  await apply(context);
+  return asSuperuser(server, 'SELECT unnest(options) FROM pg_hba_file_rules');
+}
+
+async function loadLdapRule(server: Server): Promise<void> {
+  if (!(await must([`${server.bindir}/pg_config`, '--libs', '--configure'])).includes('ldap'))
+    throw new Skip('this PostgreSQL is built without LDAP');
+  const options = { ldapserver: '127.0.0.1', ldapbasedn: 'dc=example,dc=com', ldapbinddn: 'cn=Data Base,dc=com' };
+  const loaded = (await addRuleWithPassword(server, { method: 'ldap', options })).split('\n');
+  for (const [name, value] of Object.entries({ ...options, ldapbindpasswd: secret }))
+    assert.ok(loaded.includes(`${name}=${value}`), name);
+}
+
+/** The mock answers each request with Access-Accept, which PostgreSQL believes only with the same secret. RFC 2865, section 3 */
+async function logInByRadius(server: Server): Promise<void> {
+  const radius = createSocket('udp4', (request, { port, address }) => {
+    const head = Buffer.from([2, request.readUInt8(1), 0, 20]);
+    const proof = createHash('md5').update(head).update(request.subarray(4, 20)).update(secret).digest();
+    radius.send([head, proof], port, address);
+  });
+  await once(radius.bind(0, '127.0.0.1'), 'listening');
+  try {
+    const options = { radiusservers: '127.0.0.1,127.0.0.1', radiusports: String(radius.address().port) };
+    await addRuleWithPassword(server, { address: '127.0.0.1', method: 'radius', options });
+    assert.equal(
+      await asClient(server, { role: 'cloudforms', password: 'any', database: 'postgres' }, 'SELECT 1'),
+      '1\n',
+    );
+  } finally {
+    radius.close();
+  }
+}
+
+async function testPresentFiles(server: Server): Promise<void> {
+  const { data, bindir } = (await create(server)).layout;
+  const [config, rules] = [`${server.root}/main server.conf`, `${server.root}/rules`];
+  const test = async (settings: string): Promise<string> => {
+    writeFileSync(config, settings);
+    const command = buildConfigurationTest({ bindir, user: 'postgres', instance: { data, config } });
+    return Object.values(parseConfigurationVerdict(await localExec(command))).join(': ');
+  };
+  writeFileSync(rules, 'local all all pear\n');
+  assert.equal(await test(''), 'accepted: ');
+  assert.match(await test(`hba_file = '${rules}'`), /^refused: invalid authentication method "pear"; line 1 /);
+  assert.match(await test('\ufeffport = 5432'), /^refused: unrecognized configuration parameter/);
+  appendFileSync(`${data}/postgresql.auto.conf`, 'shared_buffers = 4gb\n');
+  assert.match(await test(''), /^refused: invalid value for parameter "shared_buffers"/);
 }
 
 export const changeCases: readonly Case<Server>[] = [
+  {
+    name: 'PostgreSQL tests the present files of a server, wherever they are',
+    level: 'sampled',
+    play: testPresentFiles,
+  },
   {
     name: 'a file that PostgreSQL refuses replaces none, on a running and on a stopped server',
     level: 'default',
@@ -80,8 +140,9 @@ export const changeCases: readonly Case<Server>[] = [
     play: keepOtherBytes,
   },
   {
-    name: 'a server loads the rules of the region file for LDAP and RADIUS',
+    name: 'a server loads an LDAP rule with commas and a password',
     level: 'sampled',
-    play: loadDirectoryRules,
+    play: loadLdapRule,
   },
+  { name: 'a client logs in by a RADIUS rule of the region file', level: 'sampled', play: logInByRadius },
 ];

@@ -61,12 +61,20 @@ describe('access rules of a region file', () => {
     ['a certificate without TLS', [{ ...rule, options: { clientcert: 'verify-full' } }], 'postgres.access[0].options.clientcert', /only with TLS/],
     ['LDAP without options', [{ ...rule, method: 'ldap' }], 'postgres.access[0].method', /ldapbasedn or/],
     ['a misspelt option', [{ ...rule, method: 'pam', options: { pamservce: 'a' } }], 'postgres.access[0].options.pamservce', /did you mean pamservice/],
+    ['RADIUS without a secret', [{ ...rule, method: 'radius', options: { radiusservers: '10.9.0.1' } }], 'postgres.access[0].method', /shared secret/],
+    ['a password that the method does not use', [{ ...rule, password: { file: 'owner.password' } }], 'postgres.access[0].password', /ldap or radius/],
     ['a password', [{ ...rule, method: 'ldap', options: { ldapbindpasswd: 'geheim' } }], 'postgres.access[0].options.ldapbindpasswd', /no password/],
   ])('are refused with %s', (...[, access, path, expected]) => {
     const read = parseRegionFile(stringify(having(access)), folder);
     expect(read).toMatchObject({ problems: [{ path, expected: expect.stringMatching(expected) as unknown, at: { line: expect.any(Number) as unknown } }] });
     expect(JSON.stringify(read)).not.toContain('geheim');
   }); // prettier-ignore
+
+  it('get their password from a file', () => {
+    const radius = { method: 'radius', options: { radiusservers: '10.9.0.1' }, password: { file: 'owner.password' } };
+    const read = parseRegionFile(stringify(having([rule, { ...rule, ...radius, role: 'all' }])), folder);
+    expect(read).toMatchObject({ passwords: { access: ['', 'owner-secret'] } });
+  });
 
   it('open the firewall for their addresses, which are no names then', () => {
     const spec = aSpec(having([rule, { ...rule, address: '10.8.0.1', method: 'reject' }], firewall));
