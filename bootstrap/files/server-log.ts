@@ -1,4 +1,6 @@
 // Gives a log shipper access to PostgreSQL's log: through syslog, or in a directory that a group can read.
+import { quoted } from '../../lib/host/processes/shell.ts';
+import type { NodeLayout } from '../inventory/node-layout.ts';
 import { groupLogDirectory } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { serviceUser } from './data-directory.ts';
@@ -34,3 +36,19 @@ export const logDirectoryScript = `[ -e ${groupLogDirectory} ] && echo "log-dire
  */
 export const formatLogDirectoryRule = (group: string): string =>
   `d ${groupLogDirectory} ${directoryMode} ${serviceUser} ${group}\n`;
+
+/**
+ * Returns the script with which logrotate makes the server open a new log. The script signals the logger that works in the data directory,
+ * as the postmaster does for `pg_ctl logrotate`. With SELinux, logrotate can neither run pg_ctl nor read postmaster.pid.
+ */
+export function formatLogReopening({ data }: NodeLayout): string {
+  // shellcheck disable=SC3013 -- dash and bash have -ef
+  return `grep -Elsz '^postgres: (.*: )?logger *$' /proc/[0-9]*/cmdline | cut -d / -f 3 | while read -r pid; do
+      if [ "/proc/$pid/cwd" -ef ${quoted(data)} ]; then kill -USR1 "$pid"; fi
+    done`;
+}
+
+/** Returns the script that earlier releases wrote instead. Without SELinux it works, and is no drift. */
+export function formatFormerLogReopening({ data, bindir }: NodeLayout): string {
+  return `! [ -e ${data}/postmaster.pid ] || runuser -u postgres -- ${bindir}/pg_ctl logrotate -s -D ${data} || true`;
+}

@@ -1,11 +1,10 @@
 // Creates the content of cfha.conf (PostgreSQL's settings for a region) and of the logrotate configuration.
 import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import { formatLogShippingSettings } from './server-log.ts';
+import { formatLogReopening, formatLogShippingSettings } from './server-log.ts';
 import { formatTlsSettings } from './tls.ts';
 
 /** Returns the first line of cfha.conf. Bootstrap recognises the data directory of a region by this line. */
@@ -91,10 +90,14 @@ log_rotation_size = 0
 } as const;
 
 /** Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can lose lines. */
-export function listLogrotateFiles({ postgres: { log } }: RegionSpec, { data, bindir }: NodeLayout) {
+export function listLogrotateFiles(
+  { postgres: { log } }: RegionSpec,
+  layout: NodeLayout,
+  reopening = formatLogReopening(layout),
+) {
   if (log.rotate !== 'logrotate') return [];
   const [directory, mode, group] =
-    log.group === undefined ? [`${data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
+    log.group === undefined ? [`${layout.data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
   // shellcheck disable=all -- a file of logrotate
   const content = `# Written by cfha bootstrap: change the region file, not this one.
 ${quoteLogPath(`${directory}/postgresql.log`)} {
@@ -107,7 +110,7 @@ ${quoteLogPath(`${directory}/postgresql.log`)} {
   su postgres ${group}
   create ${mode} postgres ${group}
   postrotate
-    ! [ -e ${quoted(data)}/postmaster.pid ] || runuser -u postgres -- ${quoted(bindir)}/pg_ctl logrotate -s -D ${quoted(data)} || true
+    ${reopening}
   endscript
 }
 `;

@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
+import { withSizeAndHash } from '../../../../bootstrap/context.ts';
+import { formatFormerLogReopening } from '../../../../bootstrap/files/server-log.ts';
+import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
@@ -11,6 +14,7 @@ import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 const data = '/data/main';
 const spec = aSpec({ postgres: { ...aFile.postgres, data } });
 const context = aContext(spec);
+const rotating = aContext(aSpec({ postgres: { ...aFile.postgres, data, log: { rotate: 'logrotate' } } }));
 const run = (hosts: PretendHosts) => reachGoals(listGoals(context), hosts.facts, hosts);
 
 function enforcing(labels: NonNullable<HostFacts['labels']> = { [data]: { wanted: 'default_t' } }): PretendHosts {
@@ -49,6 +53,25 @@ describe('where SELinux enforces', () => {
     expect(of({ directory: '/srv/wal' })).toEqual(['/data', data, '/srv/wal']);
     expect(of({ directory: '/srv/wal', mount: { from: 'filer:/wal' } })).toEqual(['/data', data]);
   }); // prettier-ignore
+
+  it('the log and the port get their own types', () => {
+    const goal = listGoals(rotating).find(({ id }) => id === 'nodes/labels');
+    const { facts } = enforcing({ [`${data}/log`]: { wanted: 'postgresql_db_t' }, 'tcp/5433': { wanted: 'none' } });
+    const [log, port] = goal?.commands(facts) ?? [];
+    expect(log?.run).toContain('postgresql_log_t');
+    expect(port?.run.slice(-2)).toEqual(['postgresql_port_t', '5433']);
+  });
+
+  it('a log rotation that calls pg_ctl is drift, which it is not elsewhere', () => {
+    const goal = listGoals(rotating).find(({ id }) => id === 'postgres/logrotate');
+    const former = listLogrotateFiles(rotating.spec, rotating.layout, formatFormerLogReopening(rotating.layout));
+    const files = Object.fromEntries(former.map((file) => [file.path, withSizeAndHash(file)]));
+    const isOffer = (hosts: PretendHosts) => {
+      for (const host of Object.values(hosts.hosts)) host.files = files;
+      return goal?.isOffer?.(hosts.facts);
+    };
+    expect([enforcing(), new PretendHosts(rotating)].map(isOffer)).toEqual([false, true]);
+  });
 
   it('the rule holds for what is made beside the data, and for nothing else', () => {
     const rule = new RegExp(`^${formatLabelPattern('/data/v1.5')}$`);

@@ -122,7 +122,7 @@ describe('what is prepared', () => {
   it('has one log file for logrotate, and the server told to begin a new one', () => {
     expect(formatServerSettings(spec, context.layout)).toContain("log_filename = 'postgresql.log'");
     const [file] = context.logFiles;
-    expect(file?.content).toMatch(/rotate 30\n[^]*pg_ctl logrotate -s -D \/var\/lib\/postgresql\/15\/main/);
+    expect(file?.content).toMatch(/rotate 30\n[^]*-ef '?\/var\/lib\/postgresql\/15\/main/);
     expect(file?.content).not.toContain('copytruncate');
   });
 
