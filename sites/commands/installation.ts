@@ -11,6 +11,7 @@ import { writeInitialVoterRecord } from '../lease/voter-service.ts';
 import { parseWitnessAddress } from '../lease/voter-keys.ts';
 import { openFirewallPort } from '../gate/host-firewall.ts';
 import { createCheckJobLogs } from '../log.ts';
+import { setSelinuxType } from '../../lib/postgres/selinux.ts';
 import { voterFile, logFolder, findScriptName, jobsByScriptName, stateFolder } from '../paths.ts';
 import { readPassfilePrivacy } from '../config/passfile.ts';
 import { findOldScriptProblems, findUnfinishedMigration } from '../migration/reference-files.ts';
@@ -159,7 +160,9 @@ async function warnIfPostgresStartsAtBoot({ spec: { postgres }, exec, out }: Ins
  */
 async function prepareArchiving({ spec, exec, out }: InstallOptions): Promise<void> {
   const user = await findServiceUser(spec, exec);
-  createLogFile(`${logFolder}/${findScriptName('archive-wal')}.log`, user);
+  const log = `${logFolder}/${findScriptName('archive-wal')}.log`;
+  createLogFile(log, user);
+  await setSelinuxType(log, 'log', exec);
   const problem = spec.archive && (await findOwnArchiveProblem(spec.archive.write, { user, exec }));
   if (problem !== undefined) out(`${problem}\n`);
 }
