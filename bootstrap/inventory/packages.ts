@@ -1,6 +1,7 @@
 // Finds the required programs that a host lacks, and the packages that contain them.
 import { getOwn } from '../../lib/own-property.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
+import { needsPolicyRules } from '../files/selinux.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { selectServerVersion } from './node-layout.ts';
 import { listRequiredPrograms, type Survey } from './survey.ts';
@@ -32,6 +33,12 @@ const packagesByProgram: Readonly<Record<string, Readonly<Record<DistributionFam
   sha256sum: { debian: 'coreutils', redhat: 'coreutils' },
   install: { debian: 'coreutils', redhat: 'coreutils' },
   chpasswd: { debian: 'passwd', redhat: 'shadow-utils' },
+  semanage: { debian: 'policycoreutils-python-utils', redhat: 'policycoreutils-python-utils' },
+  'gnutls-cli': { debian: 'gnutls-bin', redhat: 'gnutls-utils' },
+  amttool: { debian: 'amtterm', redhat: 'amtterm' },
+  sg_persist: { debian: 'sg3-utils', redhat: 'sg3_utils' },
+  mpathpersist: { debian: 'multipath-tools', redhat: 'device-mapper-multipath' },
+  snmpget: { debian: 'snmp', redhat: 'net-snmp-utils' },
 };
 
 /**
@@ -44,11 +51,23 @@ function findPackage(program: string, family: Survey['family']): string {
   return getOwn(packagesByProgram, program)?.[family] ?? program;
 }
 
+/** Ubuntu 22.04 has split these packages of Debian. */
+const ubuntuPackages: ReadonlyMap<string, readonly string[]> = new Map([
+  ['resource-agents', ['resource-agents-base']],
+  ['fence-agents', ['fence-agents-base', 'fence-agents-extra']],
+]);
+
+function listPackages(program: string, { family, system }: Survey): readonly string[] {
+  const name = findPackage(program, family);
+  const isSplit = Number(/^ubuntu (\d+)/.exec(system)?.[1]) >= 22;
+  return (isSplit ? ubuntuPackages.get(name) : undefined) ?? [name];
+}
+
 export type MissingSoftware =
   | {
       readonly kind: 'program';
       readonly what: string;
-      /** The package that contains the program. */ readonly from: string;
+      /** The packages that provide the program. */ readonly from: readonly string[];
     }
   /** PostgreSQL itself is missing. The installation script determines the package name. */
   | { readonly kind: 'server'; readonly what: string };
@@ -59,9 +78,10 @@ export const isMissingProgram = (lack: MissingSoftware): lack is Extract<Missing
 /** Returns the required programs that this host lacks. The result includes PostgreSQL itself if the required version is not installed. */
 export function findMissingSoftware(spec: RegionSpec, survey: Survey): MissingSoftware[] {
   const { version } = spec.postgres;
-  const missing = listRequiredPrograms(spec).filter((program) => !survey.programs.includes(program));
+  const forLabels = survey.selinux === 'enforcing' && needsPolicyRules(spec) ? ['semanage'] : [];
+  const missing = [...listRequiredPrograms(spec), ...forLabels].filter((program) => !survey.programs.includes(program));
   return [
-    ...missing.map((what): MissingSoftware => ({ kind: 'program', what, from: findPackage(what, survey.family) })),
+    ...missing.map((what): MissingSoftware => ({ kind: 'program', what, from: listPackages(what, survey) })),
     ...(isPostgresInstalled(spec, survey)
       ? findMissingServerPrograms(spec, survey)
       : [{ kind: 'server', what: `PostgreSQL ${String(version ?? '')}`.trim() } as const]),
@@ -73,7 +93,7 @@ function findMissingServerPrograms(spec: RegionSpec, survey: Survey): MissingSof
   const programs = survey.servers[version] ?? '';
   const what = survey.absentServerPrograms.filter((path) => path.replace(/\/[^/]+$/, '') === programs);
   const { contrib } = findPackaging(programs, version);
-  return what.map((path) => ({ kind: 'program', what: path, from: path.endsWith('/pg_waldump') ? contrib : path }));
+  return what.map((path) => ({ kind: 'program', what: path, from: [path.endsWith('/pg_waldump') ? contrib : path] }));
 }
 
 function isPostgresInstalled({ postgres: { version } }: RegionSpec, { servers }: Survey): boolean {
@@ -82,7 +102,7 @@ function isPostgresInstalled({ postgres: { version } }: RegionSpec, { servers }:
 
 /** Returns the packages that contain the missing programs, without duplicates. */
 export function listMissingPackages(lacks: readonly MissingSoftware[]): string[] {
-  return [...new Set(lacks.filter(isMissingProgram).map(({ from }) => from))];
+  return [...new Set(lacks.filter(isMissingProgram).flatMap(({ from }) => from))];
 }
 
 // By default Debian's packages start their services and create a PostgreSQL instance. A temporary /usr/sbin/policy-rc.d prevents the start,
@@ -118,14 +138,17 @@ run_unlocked apt-get -q update
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
 // Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in their name. Otherwise
-// the script selects the version by Red Hat's dnf module.
+// it takes the distribution's default version, or selects another by its dnf module. It installs nothing if the version is not offered.
 const dnfScript = `version=$1; shift
+is_offered() { dnf -y -q repoquery --latest-limit=1 --queryformat '%{version}.' postgresql-server | grep -q "^\${version}[.]"; }
 if [ -n "$version" ]; then
-  if dnf -q list --available "postgresql$version-server" >/dev/null 2>&1; then
+  if dnf -y -q list --available "postgresql$version-server" >/dev/null 2>&1; then
     set -- "postgresql$version-server" "postgresql$version-contrib" "$@"
-  else
-    dnf -y -q module enable "postgresql:$version" >/dev/null 2>&1 || :
+  elif is_offered || { dnf -y -q module enable "postgresql:$version" && is_offered; }; then
     set -- postgresql-server postgresql-contrib "$@"
+  else
+    echo "dnf does not offer PostgreSQL $version. Choose a version of 'dnf module list postgresql', or add the repository of PGDG and disable that module" >&2
+    exit 1
   fi
 fi
 dnf -y -q --setopt=install_weak_deps=False install "$@" || {

@@ -5,6 +5,8 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
 import { firewallPrograms } from '../files/firewall.ts';
+import { listFencePrograms } from './fence-programs.ts';
+import { executablePath } from './paths.ts';
 import { listArchiveMounts } from './mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
@@ -40,6 +42,10 @@ export type Survey = {
   readonly clockSynchronised: boolean | undefined;
   /** SELinux mode: enforcing, permissive or disabled; empty without SELinux. */
   readonly selinux: string;
+  /** Whether the kernel is in FIPS mode. */
+  readonly fips: boolean;
+  /** Whether fapolicyd enforces its rules, and the host has no cfha that a user other than root can run. */
+  readonly fapolicydDenies: boolean;
   /** AppArmor profiles that confine PostgreSQL on this host. */
   readonly apparmor: readonly string[];
   /** Whether the host has a watchdog device. */
@@ -84,7 +90,15 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
   const sbd = (spec.fencing.sbd ?? spec.fencing.watchdog) === undefined ? [] : ['sbd'];
   const always = spec.pair === undefined ? alwaysRequiredPrograms : pairPrograms;
   return [
-    ...new Set([...always, ...listFenceAgents(spec), ...sbd, ...more, ...device, ...listStorageAndLogPrograms(spec)]),
+    ...new Set([
+      ...always,
+      ...listFenceAgents(spec),
+      ...listFencePrograms(spec),
+      ...sbd,
+      ...more,
+      ...device,
+      ...listStorageAndLogPrograms(spec),
+    ]),
   ];
 }
 
@@ -132,6 +146,10 @@ echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
 echo "machineid $(cat /etc/machine-id 2>/dev/null)"
 echo "clock $(timeout 10 timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 echo "selinux $(getenforce 2>/dev/null | tr A-Z a-z)"
+echo "fips $(sysctl -n crypto.fips_enabled 2>/dev/null)"
+if systemctl --quiet is-active fapolicyd.service 2>/dev/null && ! grep -Eqs '^ *permissive *= *1' /etc/fapolicyd/fapolicyd.conf; then
+  as_user "$as" timeout 60 ${executablePath} --version >/dev/null 2>&1 || echo 'fapolicyd denies'
+fi
 grep -i 'postgres.*(enforce)' /sys/kernel/security/apparmor/profiles 2>/dev/null | sed 's/^/apparmor /'
 for device in /dev/watchdog /dev/watchdog0; do [ -c "$device" ] && echo "watchdog $device"; done
 grep -q 'name="nodad"' ${virtualIpAgent} 2>/dev/null && echo 'vip nodad'
@@ -170,6 +188,8 @@ export function parseSurvey(result: Result): Survey {
     machineId: getTrimmedValue(answer, 'machineid'),
     clockSynchronised: getOwn(booleansByYesNo, getTrimmedValue(answer, 'clock')),
     selinux: getTrimmedValue(answer, 'selinux'),
+    fips: answer.one('fips') === '1',
+    fapolicydDenies: answer.one('fapolicyd') === 'denies',
     apparmor: answer.all('apparmor'),
     watchdog: answer.all('watchdog').length > 0,
     vipSupportsNodad: answer.one('vip') === 'nodad',

@@ -47,7 +47,8 @@ async function onEachNode<T>(names: HostNames, question: (name: string) => Promi
 
 /** Returns each node's distribution, programs and versions (its survey), or why commands cannot run there as root. */
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
-  const script = formatSurveyScript(listRequiredPrograms(spec), listFenceAgents(spec));
+  // Only the survey shows whether a node needs semanage.
+  const script = formatSurveyScript([...listRequiredPrograms(spec), 'semanage'], listFenceAgents(spec));
   return onEachNode(listNames(spec.nodes), async (name) => {
     const result = await runScript(hosts, name, script);
     try {

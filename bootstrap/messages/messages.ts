@@ -27,7 +27,7 @@ export const preflightErrors = {
   ],
   NOT_ROOT: (r: HostDetails & { because: string }): MessageText => [
     `commands do not run as root: ${r.because}`,
-    'Log in as root, or allow the user to run sudo without a password.',
+    'Log in as root, or allow the user to run sudo without a password and without a terminal (!requiretty).',
   ],
   WRONG_NAME: (r: HostDetails & { found: string }): MessageText => [
     `the host at this address has the name "${r.found}", which is another node of the region file`,
@@ -399,6 +399,10 @@ export const preflightWarnings = {
     `the nodes have different modes of SELinux: ${r.found}`,
     'Set the same mode in /etc/selinux/config on all nodes: otherwise a promoted standby may be denied access to its files.',
   ],
+  FAPOLICYD_DENIES: (_: HostDetails): MessageText => [
+    'fapolicyd is active, and the user postgres cannot run /usr/sbin/cfha',
+    'Install cfha’s .rpm on this host with dnf. fapolicyd does not trust the copy that bootstrap makes, so WAL archiving and cfha serve would fail.',
+  ],
   APPARMOR_ENFORCES: (r: HostDetails & { profile: string }): MessageText => [
     `AppArmor confines PostgreSQL: ${r.profile}`,
     'Check that the profile allows the data directory, the directory DATA.cfha-new in which cfha builds the data, and the agent’s tmpdir (~postgres/tmp).',
@@ -609,7 +613,11 @@ export const preflightNotes = {
   ],
   SELINUX_ENFORCES: (r: HostDetails & { port: string }): MessageText => [
     'SELinux is enforcing',
-    `cfha labels the data (semanage, restorecon). If PostgreSQL’s port is not 5432, run semanage port -a -t postgresql_port_t -p tcp ${r.port}. An archive on NFS needs the mount option context= of cfha’s default options (docs/wal.md, NFS). Debian’s policy needs two changes first (docs/bootstrap.md, SELinux).`,
+    `cfha labels PostgreSQL’s directories and the port ${r.port}. Your own archive_command, NFS options and Debian’s policy need your attention first (docs/bootstrap.md, SELinux).`,
+  ],
+  FIPS_MODE: (_: HostDetails): MessageText => [
+    'the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated',
+    'Check that your rules permit this. Give each role a SCRAM password, because PostgreSQL 14 and later cannot check md5 passwords in this mode.',
   ],
   FENCING_SLOW: (r: { device: string; allowed: number; needed: number }): MessageText => [
     `the fence device ${r.device} may need ${r.needed} s for a reboot, but Pacemaker begins the fencing again after ${r.allowed} s`,

@@ -33,6 +33,7 @@ export function listHostFindings(
     ...(missing.length === 0 ? [] : [buildMissingProgramsFinding(host, missing)]),
     ...listSystemFindings(host, survey),
     ...listPostgresPrerequisiteFindings(host, survey, spec),
+    ...listHardeningFindings(host, survey, spec),
   ];
 }
 
@@ -95,10 +96,16 @@ function listPostgresPrerequisiteFindings(host: string, survey: Survey, { postgr
   return [
     ...(installed && survey.postgresIds === undefined ? [{ code: 'NO_POSTGRES_USER', host } as const] : []),
     ...missing.map((locale) => ({ code: 'LOCALE_MISSING', host, locale }) as const),
-    ...survey.apparmor.map((profile) => ({ code: 'APPARMOR_ENFORCES', host, profile }) as const),
-    ...(survey.selinux === 'enforcing'
-      ? [{ code: 'SELINUX_ENFORCES', host, port: String(postgres.port) } as const]
-      : []),
+  ];
+}
+
+function listHardeningFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {
+  const { apparmor, selinux, fapolicydDenies, fips } = survey;
+  return [
+    ...apparmor.map((profile) => ({ code: 'APPARMOR_ENFORCES', host, profile }) as const),
+    ...(selinux === 'enforcing' ? [{ code: 'SELINUX_ENFORCES', host, port: String(postgres.port) } as const] : []),
+    ...(fapolicydDenies ? [{ code: 'FAPOLICYD_DENIES', host } as const] : []),
+    ...(fips ? [{ code: 'FIPS_MODE', host } as const] : []),
   ];
 }
 

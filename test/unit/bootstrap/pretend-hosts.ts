@@ -64,6 +64,8 @@ export const aSurvey: Survey = {
   machineId: 'a1',
   clockSynchronised: true,
   selinux: '',
+  fips: false,
+  fapolicydDenies: false,
   apparmor: [],
   watchdog: true,
   vipSupportsNodad: true,

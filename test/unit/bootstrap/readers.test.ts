@@ -58,7 +58,7 @@ describe('the survey', () => {
     expect(parseSurvey(printed(survey))).toEqual({
       name: 'db1', root: true, machine: 'x86_64', family: 'debian', programs: ['pcs'], servers: { 15: '/usr/lib/postgresql/15/bin' },
       serverVersions: { 15: '15.14' }, absentServerPrograms: [], system: 'debian 12', versions: { pacemaker: '2.1.5', pcs: '0.11.5' }, glibc: '2.36', machineId: 'a1', clockSynchronised: false,
-      selinux: '', apparmor: [], watchdog: false, vipSupportsNodad: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
+      selinux: '', fips: false, fapolicydDenies: false, apparmor: [], watchdog: false, vipSupportsNodad: true, postgresIds: '105:111', locales: ['C', 'C.utf8'], masked: ['pcsd.service'], fenceAgents: { fence_x: { options: [{ name: 'ip', required: true, deprecated: false, type: 'string', choices: [] }] } },
     }); // prettier-ignore
   });
 

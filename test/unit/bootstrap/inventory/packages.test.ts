@@ -4,6 +4,7 @@ import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts
 import type { Command } from '../../../../bootstrap/plan/goal.ts';
 import { buildPackagesInstalledGoals, type SurveysByHost } from '../../../../bootstrap/plan/goals/packages.ts';
 import { reachGoals, type SideEffects } from '../../../../bootstrap/apply/goal-loop.ts';
+import { findMissingSoftware, listMissingPackages } from '../../../../bootstrap/inventory/packages.ts';
 import { listRequiredPrograms, type Survey } from '../../../../bootstrap/inventory/survey.ts';
 import { aFile, aSpec, aSurvey } from '../pretend-hosts.ts';
 
@@ -59,6 +60,34 @@ describe('packages', () => {
       ['db1', '15', 'pcs', 'corosync', 'pacemaker', 'pacemaker-cli-utils', 'resource-agents', 'fence-agents'],
       ['db2', '15', 'pcs', 'corosync', 'pacemaker', 'pacemaker-cli', 'resource-agents', '/usr/sbin/fence_vmware_soap'],
     ]);
+  });
+
+  it.each([
+    ['ubuntu 20.04', ['resource-agents', 'fence-agents']],
+    ['ubuntu 24.04', ['resource-agents-base', 'fence-agents-base', 'fence-agents-extra']],
+  ])('of the agents have the names of %s', (system, names) => {
+    const packages = listMissingPackages(findMissingSoftware(spec, { ...bare, system }));
+    expect(packages.filter((name) => name.includes('agents'))).toEqual(names);
+  });
+
+  it.each([
+    ['fence_idrac', {}, ['ipmitool']],
+    ['fence_idrac', { ipmitool_path: '/opt/ipmitool' }, []],
+    ['fence_ilo4_ssh', {}, []],
+    ['fence_apc_snmp', {}, ['snmp']],
+  ])('include the programs that %s calls with the options %j', (agent, options, names) => {
+    const fenced = aSpec({ fencing: { ...aFile.fencing, agent, options } });
+    expect(listMissingPackages(findMissingSoftware(fenced, { ...complete, programs: [...all, agent] }))).toEqual(names);
+  });
+
+  it.each([
+    ['enforcing', { data: '/srv/main' }, true],
+    ['enforcing', { port: 5433 }, true],
+    ['enforcing', { data: '/var/lib/pgsql/main' }, false],
+    ['disabled', { data: '/srv/main' }, false],
+  ])('include semanage only if the policy needs rules: %s, %j', (selinux, keys, isNeeded) => {
+    const missing = findMissingSoftware(aSpec({ postgres: { ...aFile.postgres, ...keys } }), { ...complete, selinux });
+    expect(listMissingPackages(missing)).toEqual(isNeeded ? ['policycoreutils-python-utils'] : []);
   });
 
   it('of an unknown distribution are left to the administrator', () => {

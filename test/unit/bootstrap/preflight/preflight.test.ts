@@ -57,6 +57,8 @@ describe('a host', () => {
     ['without its server’s user', { postgresIds: undefined }, ['NO_POSTGRES_USER']],
     ['without server and user', { postgresIds: undefined, servers: {} }, []],
     ['with AppArmor', { apparmor: ['/usr/lib/postgresql/15/bin/postgres (enforce)'] }, ['APPARMOR_ENFORCES']],
+    ['in FIPS mode', { fips: true }, ['FIPS_MODE']],
+    ['whose fapolicyd denies cfha', { fapolicydDenies: true }, ['FAPOLICYD_DENIES']],
     ['with SELinux', { selinux: 'enforcing' }, ['SELINUX_ENFORCES']],
     ['with SELinux that only warns', { selinux: 'permissive' }, []],
     [
