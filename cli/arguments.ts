@@ -2,6 +2,7 @@
 // `--dry-run=yes` or `--no-why`. It reads `--port ""` as 0 and `--port 5 --port 1` as 6, and ignores all words after `--`.
 import type { Argv } from 'yargs';
 import { Parser } from 'yargs/helpers';
+import { getOwn } from '../lib/own-property.ts';
 import { parseBoolean } from '../lib/pacemaker/cib/values.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -45,9 +46,9 @@ export function settleArguments(parser: Argv, args: readonly string[]): Argv {
       const value = settleValue(
         option,
         own.map(({ text }) => text),
-        values[option.name],
+        getOwn(values, option.name),
       );
-      for (const key of option.keys) values[key] = value;
+      Object.assign(values, Object.fromEntries(option.keys.map((key) => [key, value])));
     }
   }, true);
 }
@@ -55,7 +56,7 @@ export function settleArguments(parser: Argv, args: readonly string[]): Argv {
 function listOptions({ key, alias, array, boolean, number, defaultDescription }: Declarations): readonly Option[] {
   return Object.keys(key).map((name) => ({
     name,
-    keys: [name, Parser.camelCase(name), ...(alias[name] ?? [])],
+    keys: [name, Parser.camelCase(name), ...(getOwn(alias, name) ?? [])],
     isSwitch: boolean.includes(name),
     isNumber: number.includes(name),
     isList: array.includes(name),

@@ -1,5 +1,6 @@
 // Parses the URL of a request to the health endpoint. The endpoint has Patroni's paths, with the same meaning, and a few of its own.
 // https://patroni.readthedocs.io/en/latest/rest_api.html Pure.
+import { getOwn } from '../lib/own-property.ts';
 import { parseDuration } from '../lib/units/duration.ts';
 import { parseSize } from '../lib/units/size.ts';
 
@@ -82,7 +83,7 @@ const requestsByPath: Readonly<Record<string, HealthRequest>> = {
  */
 export function parseHealthRequest(url: string): HealthRequest | HealthAnswer {
   const { path, query } = splitUrl(url);
-  const healthRequest = Object.hasOwn(requestsByPath, path) ? requestsByPath[path] : undefined;
+  const healthRequest = getOwn(requestsByPath, path);
   if (healthRequest === undefined)
     return buildBadRequestAnswer(404, `unknown path: use one of ${Object.keys(requestsByPath).join(', ')}`);
   // The query string is read only for paths on which a standby can get status 200. The other paths ignore it, because a load balancer might
@@ -128,7 +129,7 @@ function parseParameter(name: string, value: string): StandbyCondition | string 
   if (name.startsWith('tag_')) return { tag: name.slice('tag_'.length) };
   if (name === 'lag') return parseLag(value);
   const word = `${name}=${value}`;
-  const known = Object.hasOwn(fixedValueParameters, word) ? fixedValueParameters[word] : undefined;
+  const known = getOwn(fixedValueParameters, word);
   return known ?? invalidParameterText;
 }
 

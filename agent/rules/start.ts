@@ -1,5 +1,6 @@
 // Decides how the server starts: as a standby in replication modes and with rep_mode=slave; with rep_mode=none, in the role that the data
 // directory determines.
+import { getOwn } from '../../lib/own-property.ts';
 import type { AgentCall } from '../invocation.ts';
 import { isReplicated } from '../invocation.ts';
 import { exit, exitAfter, lookAgainAfter, type Decision } from '../decision.ts';
@@ -66,7 +67,7 @@ function buildRepModeSteps(call: AgentCall): readonly Step[] {
 /** Returns the names in node_list that are not nodes of the cluster. A misspelt node would never be promoted. */
 function findUnknownNodes(snapshot: Snapshot, call: AgentCall): readonly string[] {
   const known = snapshot.cluster?.nodes;
-  return known === undefined ? [] : call.members.filter((name) => known[name] === undefined);
+  return known === undefined ? [] : call.members.filter((name) => getOwn(known, name) === undefined);
 }
 
 /** The rule for a start of a stopped server, in replication modes. */

@@ -3,6 +3,7 @@ import type { AccessRecord, AccessRule } from './access-file.ts';
 import { formatRule } from './access-file.ts';
 import { findAddressOverlap, findNameListOverlap, findRuleOverlap, findTypeOverlap } from './rule-overlap.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
+import { getOwn } from '../../lib/own-property.ts';
 
 /** An access rule that the region file requires, as a line of pg_hba.conf. */
 export type RegionRule = {
@@ -58,7 +59,7 @@ const hasSameMethod = (a: AccessRule, b: AccessRule): boolean => normalizeMethod
 function describeUnwantedAccess(rule: AccessRule, all: readonly RegionRule[]): string | undefined {
   if (rule.type === 'local' || rule.method === 'reject') return undefined;
   const roles = [...new Set(all.flatMap((one) => one.rule.roles))].filter((role) => role !== 'all');
-  const weak = weaknessByMethod[rule.method];
+  const weak = getOwn(weaknessByMethod, rule.method);
   const opened = roles.filter((role) => findNameListOverlap(rule.roles, [role]) !== 'none');
   if (weak !== undefined && opened[0] !== undefined) return `this line admits ${opened.join(', ')} ${weak}`;
   const named = roles.filter((role) => rule.roles.includes(role));
@@ -120,7 +121,7 @@ export function findWeakenedLines(
 function isStricter(rule: AccessRule, other: AccessRule): boolean {
   if (other.type === 'local' || other.method === 'reject') return false;
   if (rule.type === 'hostssl' && other.type !== 'hostssl') return true;
-  return weaknessByMethod[rule.method] === undefined && !hasSameMethod(rule, other);
+  return getOwn(weaknessByMethod, rule.method) === undefined && !hasSameMethod(rule, other);
 }
 
 /** The authentication methods that count as weak, each with the words that describe the weakness in a message. */

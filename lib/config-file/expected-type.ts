@@ -1,5 +1,6 @@
 // Finds what the schema of a configuration file expects at a key.
 import * as z from 'zod';
+import { getOwn } from '../own-property.ts';
 import { readingRules } from './values.ts';
 
 /** The Zod types of which a value must have one, without wrappers such as `optional`. Empty for a key that the schema lacks. */
@@ -21,7 +22,7 @@ function findInnerType(type: z.core.$ZodType, key: string | number): z.core.$Zod
   if (typeof key === 'number') return type instanceof z.ZodArray ? type.element : undefined;
   if (type instanceof z.ZodRecord) return type.valueType;
   const shape: z.core.$ZodShape = type instanceof z.ZodObject ? type.shape : {};
-  return Object.hasOwn(shape, key) ? shape[key] : undefined;
+  return getOwn(shape, key);
 }
 
 export function acceptsValue(types: ExpectedTypes, value: unknown): boolean {

@@ -3,6 +3,7 @@ import type { z } from 'zod';
 import { revealHiddenCharacters } from '../host/files/saved-text.ts';
 import { parseJson } from '../json.ts';
 import { limits } from '../limits.ts';
+import { getOwn } from '../own-property.ts';
 import { describeGivenValue } from './given-value.ts';
 import { convertDocument } from './yaml/conversion.ts';
 import { removeMarkdownFence } from './yaml/pasted-text.ts';
@@ -96,7 +97,7 @@ function adviseOnQuotes(value: unknown, expectedType: string): string {
 export function findValueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>(
     (inner, key) =>
-      typeof inner === 'object' && inner !== null ? (inner as Record<PropertyKey, unknown>)[key] : undefined,
+      typeof inner === 'object' && inner !== null ? getOwn(inner as Record<string, unknown>, String(key)) : undefined,
     value,
   );
 }

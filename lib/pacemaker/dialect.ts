@@ -5,6 +5,7 @@
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
 //   Pacemaker 2.0 (Debian 11, EL 8 before 8.5): a rule with the role Promoted is accepted, and then ignored.
 //   Pacemaker 3.0.2: the properties stonith-… are called fencing-…; both names are accepted.
+import { getOwn } from '../own-property.ts';
 import type { Values } from './cib/element.ts';
 import { findClusterOption, parseRole, renamedOptions } from './cib/values.ts';
 
@@ -27,8 +28,8 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
   const former = isEarlierVersion(pcs, [0, 11]);
   const renamed = !isEarlierVersion(pacemaker, [3, 0, 2]);
   return {
-    role: (ours) => (former ? (legacyRoleNames[ours] ?? ours) : ours),
-    property: (ours) => (renamed ? (renamedOptions[ours] ?? ours) : ours),
+    role: (ours) => (former ? (getOwn(legacyRoleNames, ours) ?? ours) : ours),
+    property: (ours) => (renamed ? (getOwn(renamedOptions, ours) ?? ours) : ours),
     target: (node) => (former ? [node] : ['target', node]),
     defaults: isEarlierVersion(pcs, [0, 10, 7]) ? ['resource', 'defaults'] : ['resource', 'defaults', 'update'],
   };
@@ -60,7 +61,9 @@ function normalizeRoleName(role: string): string {
  * in Pacemaker.
  */
 export function normalizePropertyNames(properties: Values): Values {
-  const former = Object.entries(renamedOptions).filter(([name, now]) => name in properties || now in properties);
+  const former = Object.entries(renamedOptions).filter(
+    ([name, now]) => Object.hasOwn(properties, name) || Object.hasOwn(properties, now),
+  );
   const others = Object.entries(properties).filter(([name]) => !Object.values(renamedOptions).includes(name));
   return Object.fromEntries([
     ...others,

@@ -17,11 +17,11 @@ async function readSecret(path: string): Promise<string | undefined> {
 
 /** Returns the device with those options of cibsecret that can be read, and every secret that its agent might print. */
 export async function revealSecrets(hidden: Device): Promise<{ device: Device; secrets: readonly string[] }> {
-  const revealed: Record<string, string> = {};
-  for (const { name, path } of listHiddenOptions(hidden)) revealed[name] = (await readSecret(path)) ?? hiddenValue;
-  const device = { ...hidden, attributes: { ...hidden.attributes, ...revealed } };
+  const revealed = new Map<string, string>();
+  for (const { name, path } of listHiddenOptions(hidden)) revealed.set(name, (await readSecret(path)) ?? hiddenValue);
+  const device = { ...hidden, attributes: { ...hidden.attributes, ...Object.fromEntries(revealed) } };
   const password = await readBootstrapPassword(device);
-  return { device, secrets: [...listFenceSecrets([device]), ...Object.values(revealed), password].filter(Boolean) };
+  return { device, secrets: [...listFenceSecrets([device]), ...revealed.values(), password].filter(Boolean) };
 }
 
 /** Returns the password that bootstrap has put beside its `password_script`; empty for another script. */

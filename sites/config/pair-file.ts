@@ -1,6 +1,7 @@
 // Parses global.yaml, the configuration of a pair of sites, and reads the secret file that global.yaml names.
 import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/transfer.ts';
 import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../lib/own-property.ts';
 import { pairSchema, type PairSpec } from './schema.ts';
 import { hasRegion } from './site-hosts.ts';
 import { siteNames } from './site-name.ts';
@@ -55,7 +56,7 @@ function findFailoverConflicts({ failover, witnesses }: Pick<PairSpec, 'failover
 
 function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Problem[] {
   if (fencing === undefined) return [];
-  const machines = new Set([first, second].flatMap(({ host }) => fencing.hosts[host] ?? []));
+  const machines = new Set([first, second].flatMap(({ host }) => getOwn(fencing.hosts, host) ?? []));
   const expected = `a different machine for each of ${first.host} and ${second.host}`;
   return machines.size === 2 ? [] : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
 }

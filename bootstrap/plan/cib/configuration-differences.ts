@@ -3,6 +3,7 @@
 // virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { hideSecretsInSetting, isSecretName } from '../../../lib/host/log.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
@@ -30,7 +31,7 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
     ...findNvpairDifferences('resource default', [wanted.defaults, found.resourceDefaults], (pcs, pairs) =>
       pcs.defaults(pairs),
     ),
-    ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, found.resources[resource.id])),
+    ...wanted.resources.flatMap((resource) => findResourceDifferences(resource, getOwn(found.resources, resource.id))),
     ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
     ...findFencePlacementDifferences(wanted, found),
     ...findCloneDifferences(wanted.clone, found),
@@ -65,7 +66,7 @@ function findMigrationThresholdDifferences(
   id: string,
   { resources, resourceDefaults }: Configuration,
 ): CibDifference[] {
-  const meta = { ...resourceDefaults, ...resources[id]?.meta };
+  const meta = { ...resourceDefaults, ...getOwn(resources, id)?.meta };
   if (readMigrationThreshold(meta) === undefined) return [];
   return findNvpairDifferences(`resource ${id}: meta`, [{ 'migration-threshold': 'INFINITY' }, meta], (pcs, pairs) =>
     pcs.meta(id, pairs),
@@ -75,7 +76,7 @@ function findMigrationThresholdDifferences(
 /** Returns the resources that have the expected id but not the expected agent. cfha does not change these resources. */
 export function findResourcesWithOtherAgent(wanted: DesiredConfiguration, found: Configuration) {
   return wanted.resources.flatMap(({ id, agent }) => {
-    const there = found.resources[id]?.agent;
+    const there = getOwn(found.resources, id)?.agent;
     const isSame = there === agent || (isOwnAgent(there) && isOwnAgent(agent));
     return there === undefined || isSame ? [] : [{ resource: id, found: there, wanted: agent }];
   });
@@ -162,8 +163,8 @@ function listParametersToRemove(wanted: DesiredResource, { attributes }: Configu
   if (!isOwnAgent(wanted.agent)) return {};
   const declared: Readonly<Record<string, ParameterDeclaration | undefined>> = parameters;
   const removed = Object.entries(attributes).filter(([name, value]) => {
-    const usual = declared[name]?.default;
-    return usual !== undefined && value !== usual && wanted.attributes[name] === undefined;
+    const usual = getOwn(declared, name)?.default;
+    return usual !== undefined && value !== usual && getOwn(wanted.attributes, name) === undefined;
   });
   return Object.fromEntries(removed.map(([name]) => [name, '']));
 }
@@ -234,14 +235,14 @@ function isSameOperation(wanted: ResourceOperation, found: ResourceOperation): b
 }
 
 function findCloneDifferences({ id, of, meta }: DesiredConfiguration['clone'], found: Configuration): CibDifference[] {
-  const there = found.clones[id];
+  const there = getOwn(found.clones, id);
   if (there === undefined)
     return [{ descriptions: [`no clone ${id}`], commands: (pcs) => [pcs.promotable(id, of, meta)] }];
   return findNvpairDifferences(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
 }
 
 function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {
-  const text = (key: string) => given[key] ?? '';
+  const text = (key: string) => getOwn(given, key) ?? '';
   if (given['constraint'] === 'colocation') return pcs.withPromoted(text('rsc'), text('with-rsc'));
   const first = [text('first-action'), text('first')] as const;
   const then = [text('then-action'), text('then')] as const;
@@ -259,11 +260,13 @@ export function findNvpairDifferences(
   buildCommand: (pcs: CibEditor, pairs: Values) => Argv,
 ): CibDifference[] {
   const same = what.endsWith(':') ? (value: string, other = '') => other === value : isSameValue;
-  const missing = Object.entries(wanted).filter(([name, value]) => !same(value, found[name]));
+  const missing = Object.entries(wanted).filter(([name, value]) => !same(value, getOwn(found, name)));
   if (missing.length === 0) return [];
   return [
     {
-      descriptions: missing.map(([name, value]) => `${what} ${describeNvpairDifference(name, value, found[name])}`),
+      descriptions: missing.map(
+        ([name, value]) => `${what} ${describeNvpairDifference(name, value, getOwn(found, name))}`,
+      ),
       commands: (pcs) => [buildCommand(pcs, Object.fromEntries(missing))],
     },
   ];
@@ -279,5 +282,5 @@ function describeNvpairDifference(name: string, wanted: string, found = 'not set
 }
 
 function hasWantedValues(wanted: Values, found: Values): boolean {
-  return Object.entries(wanted).every(([name, value]) => isSameValue(value, found[name]));
+  return Object.entries(wanted).every(([name, value]) => isSameValue(value, getOwn(found, name)));
 }

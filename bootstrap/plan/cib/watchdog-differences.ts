@@ -1,4 +1,5 @@
 // The part of Pacemaker's configuration that makes it rely on the nodes' watchdogs. See docs/decisions/0044.
+import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
@@ -26,7 +27,7 @@ const setAll = (names: readonly string[], value: string): Values =>
 const deviceDefaults = { ...setAll(deviceTimeoutNames, String(deviceSeconds)), pcmk_action_limit: '2' };
 
 const listDeviceSeconds = ({ options }: FenceDevice): number[] =>
-  deviceTimeoutNames.map((name) => Math.max(1, parseDurationSeconds(options[name]) ?? deviceSeconds));
+  deviceTimeoutNames.map((name) => Math.max(1, parseDurationSeconds(getOwn(options, name)) ?? deviceSeconds));
 
 /** A node resets itself at once if it loses quorum, or learns that it counts as fenced. So it cannot return while the others wait. */
 const resetProperties = { 'no-quorum-policy': 'suicide', 'fence-reaction': 'panic' };
@@ -51,8 +52,8 @@ export function findWatchdogDifferences(spec: RegionSpec, level: WatchdogLevel, 
 
 /** Returns what must be removed so that Pacemaker no longer relies on the watchdogs. */
 export function findWatchdogRemains(spec: RegionSpec, found: Configuration): CibDifference[] {
-  const names = [...Object.keys(resetProperties), 'stonith-watchdog-timeout'].filter(
-    (name) => name in found.properties,
+  const names = [...Object.keys(resetProperties), 'stonith-watchdog-timeout'].filter((name) =>
+    Object.hasOwn(found.properties, name),
   );
   const added = listFencingLevels(spec).length === 0 ? listDeviceLevels(spec) : [];
   const others = found.levels.filter(({ devices }) => !devices.split(',').includes(watchdogDeviceId));
@@ -104,9 +105,11 @@ function findDeviceDifferences(spec: RegionSpec, defaults: Values, found: Config
   return listFenceDevices(spec)
     .map(toPacemakerDevice)
     .flatMap(({ id, agent, attributes: options }) => {
-      const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in options)));
-      return findNvpairDifferences(`resource ${id}:`, [wanted, found.resources[id]?.attributes ?? {}], (pcs, pairs) =>
-        pcs.update({ id, agent }, pairs),
+      const wanted = Object.fromEntries(Object.entries(defaults).filter(([name]) => !Object.hasOwn(options, name)));
+      return findNvpairDifferences(
+        `resource ${id}:`,
+        [wanted, getOwn(found.resources, id)?.attributes ?? {}],
+        (pcs, pairs) => pcs.update({ id, agent }, pairs),
       );
     });
 }

@@ -2,6 +2,7 @@
 // configuration back. PostgreSQL is not restarted and its clients stay connected, because `cfha migrate` changes Pacemaker's configuration
 // in maintenance mode.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { setAgentInFileArgv } from '../../../lib/pacemaker/cib/migration.ts';
@@ -73,7 +74,7 @@ export function buildDataAdoptedGoals(context: RegionContext): Goal[] {
 }
 
 const findCurrentAgent = ({ spec }: RegionContext, facts: Facts): string | undefined =>
-  findClusterFacts(facts)?.configuration.resources[spec.cluster.resources.postgresql]?.agent;
+  getOwn(findClusterFacts(facts)?.configuration.resources, spec.cluster.resources.postgresql)?.agent;
 
 /** Returns the CIB differences that `cfha adopt` corrects in the same step in which it replaces the resource agent. */
 function findDifferencesFixedByAdoption({ spec, layout }: RegionContext, facts: Facts): CibDifference[] {
@@ -169,7 +170,8 @@ export function buildAgentReleasedGoal(context: RegionContext): Goal {
     ]),
   ];
   const isAdopted = (facts: Facts) => isOwnAgent(findCurrentAgent(context, facts));
-  const isSaved = (facts: Facts) => getHostFacts(facts, layout.first.name).files[adoptionFiles.former] !== undefined;
+  const isSaved = (facts: Facts) =>
+    getOwn(getHostFacts(facts, layout.first.name).files, adoptionFiles.former) !== undefined;
   return {
     id: 'adopt/released',
     title: 'Pacemaker has its configuration from before cfha adopt',

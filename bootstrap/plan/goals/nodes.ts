@@ -3,6 +3,7 @@ import { findAddressFamily } from '../../../lib/host/network/address.ts';
 import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { addHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
 import { withReader } from '../../../lib/host/system-files/readers.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import type { RegionContext, WantedFile } from '../../context.ts';
 import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import { listHostsToResolve } from '../../region-file/schema.ts';
@@ -69,7 +70,8 @@ export function buildNamesResolvedGoal(context: RegionContext): Goal {
   // A name counts as resolved only if it has an address of the expected IP family.
   const isKnown = (found: readonly string[] = [], address = '') =>
     found.some((one) => findAddressFamily(one) === findAddressFamily(address));
-  const missing = ({ names: known }: HostFacts) => hosts.filter(({ name, address }) => !isKnown(known[name], address));
+  const missing = ({ names: known }: HostFacts) =>
+    hosts.filter(({ name, address }) => !isKnown(getOwn(known, name), address));
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
     listProblemsOnNodes(all, facts, (host) => missing(host).map(({ name }) => `the name ${name} does not resolve`));
@@ -89,7 +91,7 @@ export function buildNamesResolvedGoal(context: RegionContext): Goal {
 }
 
 export function isFileUpToDate(wanted: WantedFile, { files }: HostFacts): boolean {
-  const file = files[wanted.path];
+  const file = getOwn(files, wanted.path);
   return file?.sha256 === wanted.sha256 && file.mode === wanted.mode && file.owner === wanted.owner;
 }
 
@@ -121,7 +123,9 @@ export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
   const all = listNodeNames(context);
   const lacks: Goal['lacks'] = (facts) =>
-    listProblemsOnNodes(all, facts, ({ units }) => (units[unit]?.enabled === true ? [`${unit} is enabled`] : []));
+    listProblemsOnNodes(all, facts, ({ units }) =>
+      getOwn(units, unit)?.enabled === true ? [`${unit} is enabled`] : [],
+    );
   return {
     id: 'postgres/service',
     title: `${unit} does not start PostgreSQL at boot, only the cluster starts it`,

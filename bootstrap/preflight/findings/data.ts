@@ -1,4 +1,5 @@
 // Findings about the data directory: files that cfha did not create, too little space, an unsuitable file system.
+import { getOwn } from '../../../lib/own-property.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
@@ -30,7 +31,7 @@ export function listDataFindings(
       const found = describeOtherInstance(
         context,
         data,
-        host === layout.first.name ? undefined : facts.hosts[layout.first.name]?.data,
+        host === layout.first.name ? undefined : getOwn(facts.hosts, layout.first.name)?.data,
       );
       return found === undefined ? [] : [{ code: 'DATA_OF_OTHER', ...path, found }];
     }

@@ -1,5 +1,6 @@
 // Findings about the size of the nodes. A finding is a warning only if a node has less memory or disk space than the region file requires.
 // All other findings are notes.
+import { getOwn } from '../../../lib/own-property.ts';
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import { formatSize } from '../../../lib/units/size.ts';
 import type { Capacity } from '../../inventory/capacity.ts';
@@ -25,7 +26,7 @@ export function listSizingFindings(spec: RegionSpec, capacities: CapacitiesByHos
       ...(capacity.processors === 1 ? [{ code: 'PROCESSORS_FEW', host } as const] : []),
       ...listMemoryFindings(spec, host, capacity),
       ...listSystemSpaceNotes(host, capacity),
-      ...(hosts[host]?.storage?.state === 'blank' ? listDeviceSizeFindings(spec, host, capacity) : []),
+      ...(getOwn(hosts, host)?.storage?.state === 'blank' ? listDeviceSizeFindings(spec, host, capacity) : []),
       ...listArchiveSpaceFindings(spec, host, capacity),
     ]),
     ...listSizeDifferenceNotes(capacities),

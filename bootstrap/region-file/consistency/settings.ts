@@ -1,6 +1,7 @@
 // Checks `postgres.settings`. Refuses values that break replication, crash safety or the next start, and settings that other keys of the
 // region file determine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
@@ -16,7 +17,7 @@ const kilobytesPerUnit: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB
 /** Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next start fails. */
 const isAtLeastTwoWalSegments = (value: string): boolean => {
   const [, size, unit = 'MB'] = /^\s*(\d+)\s*([kMGT]B)?\s*$/.exec(value) ?? [];
-  return size === undefined || Number(size) * (kilobytesPerUnit[unit] ?? 1) >= 2 * 16 * 1024;
+  return size === undefined || Number(size) * (getOwn(kilobytesPerUnit, unit) ?? 1) >= 2 * 16 * 1024;
 };
 const walSizeRule: SettingRule = {
   fits: isAtLeastTwoWalSegments,
@@ -71,7 +72,7 @@ const logrotateRules: Readonly<Record<string, SettingRule>> = {
 function buildLogRules(log: UntypedMapping): Readonly<Record<string, SettingRule>> {
   const refuse = (key: string, names: readonly string[]) => {
     const rule: SettingRule = { fits: () => false, expected: `nothing: postgres.log.${key} determines this setting` };
-    return log[key] === undefined ? {} : Object.fromEntries(names.map((name) => [name, rule]));
+    return getOwn(log, key) === undefined ? {} : Object.fromEntries(names.map((name) => [name, rule]));
   };
   return {
     ...(log['rotate'] === 'logrotate' ? logrotateRules : {}),
@@ -107,7 +108,7 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
     ...(isEncrypted ? rulesWithTls : settings['ssl_cert_file'] === undefined ? rulesWithoutTls : {}),
   };
   const wrong = Object.entries(settings).flatMap(([name, value]): Problem[] => {
-    const rule = applied[name];
+    const rule = getOwn(applied, name);
     const given = toScalarText(value);
     if (rule === undefined || given === undefined || rule.fits(given)) return [];
     return [{ path: `postgres.settings.${name}`, given, expected: rule.expected }];
@@ -120,7 +121,7 @@ export function findSettingProblems(postgres: UntypedMapping, isEncrypted: boole
  */
 function findReservedConnectionProblems(settings: UntypedMapping): Problem[] {
   const valueOf = (name: string, otherwise: number) =>
-    parseIntegerSetting(toScalarText(settings[name]) ?? '') ?? otherwise;
+    parseIntegerSetting(toScalarText(getOwn(settings, name)) ?? '') ?? otherwise;
   const reserved = valueOf('superuser_reserved_connections', 3) + valueOf('reserved_connections', 0);
   const connections = valueOf('max_connections', 100);
   if (reserved < connections) return [];

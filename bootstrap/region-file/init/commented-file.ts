@@ -1,5 +1,6 @@
 // Formats a region file with a comment for every key. Keys without a value are commented out.
 import { formatYaml } from '../../../lib/config-file/yaml/writer.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { listRegionFileKeys, type RegionFileKey } from '../key-list.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -16,8 +17,9 @@ export function formatCommentedFile(file: Mapping, above: readonly string[] = []
 function formatMapping(values: Mapping, path: string, indent: string): string[] {
   return listDirectKeys(path).flatMap((key) => {
     const name = key.path.slice(path === '' ? 0 : path.length + 1);
+    const given = getOwn(values, name);
     // An empty mapping is treated as a missing value, because YAML would read a key with only comments below it as null.
-    const value = isMapping(values[name]) && Object.keys(values[name]).length === 0 ? undefined : values[name];
+    const value = isMapping(given) && Object.keys(given).length === 0 ? undefined : given;
     const comment = `${indent}# ${formatComment(key)}`;
     if (value === undefined) return [comment, `${indent}${isRequired(key) ? `${name}: # required` : `# ${name}:`}`];
     const inner = listDirectKeys(key.path);

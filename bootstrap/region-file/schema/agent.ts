@@ -4,6 +4,7 @@ import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
 import { formatSuggestion, integer, key, valueMap, mapping, scalarWith } from '../../../lib/config-file/values.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 
 /** The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is determined by …". */
 export const derivedParameters: Partial<Record<ParameterName, string>> = {
@@ -23,21 +24,30 @@ export const derivedParameters: Partial<Record<ParameterName, string>> = {
   monitor_user: 'no key: the agent connects as the user postgres',
   monitor_password: 'no key: it would be readable in the CIB',
 };
-export const settableParameterNames = Object.keys(parameters).filter((name) => !(name in derivedParameters));
+export const settableParameterNames = Object.keys(parameters).filter((name) => !Object.hasOwn(derivedParameters, name));
 const parameterName = z.string().regex(new RegExp(`^(${settableParameterNames.join('|')})$`), {
   error: ({ input }) => {
-    const by = derivedParameters[String(input) as ParameterName];
+    const by = getOwn(derivedParameters, String(input));
     if (by !== undefined) return `nothing: this parameter is determined by ${by}`;
     const meant = formatSuggestion(findClosestWord(String(input), settableParameterNames));
     return `a parameter that the region file does not determine${meant}; these can be set: ${settableParameterNames.join(', ')}`;
   },
 });
 
+const unfitPaths = [
+  { name: 'socketdir', pattern: /,/, message: 'a path without a comma, at which libpq would split it' },
+  { name: 'logfile', pattern: /"/, message: 'a path without ", because pg_ctl passes it to a shell without escapes' },
+] as const;
+
 function checkParameterValues(given: Readonly<Record<string, string>>, context: z.RefinementCtx): void {
-  for (const [name, value] of Object.entries(given)) {
-    const kind = parameterTypes[parameters[name as ParameterName].type];
-    if (kind.read(value) === undefined) context.addIssue({ code: 'custom', path: [name], message: kind.expects });
+  for (const [name, { type }] of Object.entries(parameters)) {
+    const value = getOwn(given, name);
+    const kind = parameterTypes[type];
+    if (value !== undefined && kind.read(value) === undefined)
+      context.addIssue({ code: 'custom', path: [name], message: kind.expects });
   }
+  for (const { name, pattern, message } of unfitPaths)
+    if (pattern.test(given[name] ?? '')) context.addIssue({ code: 'custom', path: [name], message });
 }
 
 const numericAndBooleanNames = Object.entries(parameters)

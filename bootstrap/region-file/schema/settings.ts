@@ -2,6 +2,7 @@
 // the installed PostgreSQL checks the names and values of all other settings.
 import * as z from 'zod';
 import { valueMap, scalarWith } from '../../../lib/config-file/values.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 
 /** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
 // prettier-ignore
@@ -47,7 +48,7 @@ const settingName = z
   .string()
   .regex(new RegExp(`^(?!(${reservedNamesPattern})$)${namePartPattern}(\\.${namePartPattern})?$`), {
     error: ({ input }) => {
-      const by = reservedSettings[String(input).toLowerCase()];
+      const by = getOwn(reservedSettings, String(input).toLowerCase());
       return by === undefined
         ? 'the name of a setting of PostgreSQL, in lower case. A configuration file permits only letters, digits, _ and one dot; set other names with ALTER DATABASE … SET'
         : `nothing: this setting is determined by ${by}`;

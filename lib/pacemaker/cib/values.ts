@@ -2,6 +2,7 @@
 // CIB as text; test/unit/lib/pacemaker/cib/values.test.ts checks this rule. Sources in Pacemaker: lib/common/strings.c, crm_str_to_boolean
 // (booleans); utils.c, crm_get_msec, and iso8601.c (times); scores.c, char2score (scores). Pacemaker 3.0.2 has renamed the options
 // `stonith-…` to `fencing-…`, and prefers the new names.
+import { getOwn } from '../../own-property.ts';
 import { parseDurationIn } from '../../units/duration.ts';
 import type { Values } from './element.ts';
 
@@ -39,7 +40,7 @@ const scoreWords: Readonly<Record<string, number>> = {
 /** Returns a score; undefined if the text is not a score. A score of a million or more is infinite. */
 export function parseScore(value: string | undefined): number | undefined {
   const text = value?.trim().toLowerCase() ?? '';
-  const word = scoreWords[text];
+  const word = getOwn(scoreWords, text);
   if (word !== undefined) return word;
   if (!/^[+-]?\d+$/.test(text)) return undefined;
   const score = Number(text);
@@ -55,7 +56,7 @@ const rolesByName: Readonly<Record<string, Role>> = {
 
 /** Returns the name of a role in current Pacemaker, such as Promoted for Master; undefined if the text is not a role. */
 export function parseRole(value: string | undefined): Role | undefined {
-  return rolesByName[value?.toLowerCase() ?? ''];
+  return getOwn(rolesByName, value?.toLowerCase() ?? '');
 }
 
 /** The cluster options that Pacemaker 3.0.2 has renamed: from the former name to the present one. */
@@ -68,7 +69,7 @@ export const renamedOptions: Values = Object.fromEntries(
 
 /** Returns the value of a cluster option, whether it is set as fencing-… or as stonith-…. `name`: the name before Pacemaker 3.0.2. */
 export function findClusterOption(properties: Values, name: string): string | undefined {
-  return properties[renamedOptions[name] ?? name] ?? properties[name];
+  return getOwn(properties, getOwn(renamedOptions, name) ?? name) ?? getOwn(properties, name);
 }
 
 /** Returns true if fencing is enabled, which is the default. */

@@ -1,5 +1,6 @@
 // Reads the options of a fence agent from its metadata (`AGENT -o metadata`).
 // https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
+import { getOwn } from '../../own-property.ts';
 import { child, descendants, type Element } from '../cib/element.ts';
 import { parseXmlIgnoringText } from '../cib/xml-parser.ts';
 
@@ -52,5 +53,5 @@ export function describeExpectedValue({ type, choices }: FenceOption, value: str
     return choices.some((one) => one.toLowerCase() === value.toLowerCase())
       ? undefined
       : `one of ${choices.join(', ')}`;
-  return valuePatterns[type]?.test(value) === false ? `of type ${type}` : undefined;
+  return getOwn(valuePatterns, type)?.test(value) === false ? `of type ${type}` : undefined;
 }

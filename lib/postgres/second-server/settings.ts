@@ -1,6 +1,7 @@
 // Derives the settings of a second server (confinement.ts) from its data. The settings must fit whatever the data and their WAL contain,
 // and the server must fit into the memory beside a live one.
 import type { Result } from '../../host/processes/exec.ts';
+import { getOwn } from '../../own-property.ts';
 import { quoteConfigValue } from '../settings/config-text.ts';
 import { parseIntegerSetting, parsePrimaryLimits } from '../settings/standby-limits.ts';
 
@@ -37,7 +38,7 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
   const { major, control, configured, relations = 0 } = facts;
   const limits = parsePrimaryLimits(control);
   const atLeast = (least: number, name: string): number =>
-    Math.max(least, parseIntegerSetting(configured[name] ?? '') ?? 0);
+    Math.max(least, parseIntegerSetting(getOwn(configured, name) ?? '') ?? 0);
   const connections = Math.max(limits.max_connections, 25);
   const prepared = atLeast(Math.max(leastSlots, limits.max_prepared_transactions), 'max_prepared_transactions');
   // The lock table has max_locks_per_transaction entries for each connection and for each prepared transaction.

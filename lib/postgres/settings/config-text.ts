@@ -1,6 +1,7 @@
 // Parses the lines of a PostgreSQL configuration file like the server's own scanner, and edits them.
 // https://www.postgresql.org/docs/current/config-setting.html; src/backend/utils/misc/guc-file.l
 import { decodeLosslessly, encodeLosslessly } from '../../host/files/lossless-text.ts';
+import { getOwn } from '../../own-property.ts';
 
 export type ConfigLine = {
   /** The name in lower case, because names are case-insensitive. */
@@ -48,7 +49,7 @@ function unescapeConfigValue(text: string): string {
     if (escape === undefined) return "'";
     return /^[0-7]/.test(escape)
       ? String.fromCharCode(parseInt(escape, 8) & 0xff)
-      : (escapeSequences[escape] ?? escape);
+      : (getOwn(escapeSequences, escape) ?? escape);
   });
   return decodeLosslessly(Buffer.from(unescaped.replace(/\0.*/s, ''), 'latin1'));
 }

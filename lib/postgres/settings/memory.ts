@@ -1,4 +1,5 @@
 // Estimates from its settings how much memory a server needs. https://www.postgresql.org/docs/current/runtime-config-resource.html
+import { getOwn } from '../../own-property.ts';
 import { parseIntegerSetting, standbyLimitDefaults } from './standby-limits.ts';
 
 export type MemoryDemand = {
@@ -19,13 +20,14 @@ const bytesPerUnit: Readonly<Record<string, number>> = { B: 1, kB, MB, GB: 2 ** 
 /** Returns the bytes of a value such as `1.5GB`; undefined for other text, such as -1. `plainUnit`: the unit of a plain number. */
 function parseMemorySetting(value: string | undefined, plainUnit: number): number | undefined {
   const [, amount, unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*([kMGT]?B)?\s*$/.exec(value ?? '') ?? [];
-  return amount === undefined ? undefined : Number(amount) * (bytesPerUnit[unit] ?? plainUnit);
+  return amount === undefined ? undefined : Number(amount) * (getOwn(bytesPerUnit, unit) ?? plainUnit);
 }
 
 /** Returns the memory that a server with these settings needs. PostgreSQL's default replaces a missing or invalid setting. */
 export function estimateMemoryDemand(settings: Readonly<Record<string, string>>): MemoryDemand {
-  const size = (name: string, otherwise: number, unit = kB) => parseMemorySetting(settings[name], unit) ?? otherwise;
-  const count = (name: string, otherwise: number) => parseIntegerSetting(settings[name] ?? '') ?? otherwise;
+  const size = (name: string, otherwise: number, unit = kB) =>
+    parseMemorySetting(getOwn(settings, name), unit) ?? otherwise;
+  const count = (name: string, otherwise: number) => parseIntegerSetting(getOwn(settings, name) ?? '') ?? otherwise;
   const shared = size('shared_buffers', 128 * MB, 8 * kB);
   const sessions = count('max_connections', standbyLimitDefaults.max_connections) * size('work_mem', 4 * MB);
   const vacuum =

@@ -6,6 +6,7 @@ import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
 import { listNodeNames, listProblemsOnNodes } from '../nodes.ts';
 import { editFileFunctions } from '../../../../lib/host/system-files/foreign-file.ts';
+import { getOwn } from '../../../../lib/own-property.ts';
 
 /** Prints a corosync.conf in which the first `links` links have the `options`, which are words of the form NAME=VALUE. */
 export const linkOptionsAwk = String.raw`function put(i) { for (i = 1; i < count; i += 2) print "        " word[i] ": " word[i + 1] cr }
@@ -46,7 +47,7 @@ export function buildLinkTimersGoal(context: RegionContext): Goal {
   const options = timers.map((pair) => pair.join('=')).join(' ');
   const listProblems = (host: HostFacts): string[] =>
     (host.corosync?.lacksKnet === true ? [] : listLinks(host))
-      .filter((link) => timers.some(([name, value]) => host.corosync?.links?.[link]?.[name] !== value))
+      .filter((link) => timers.some(([name, value]) => getOwn(host.corosync?.links, link)?.[name] !== value))
       .map((link) => `link ${link} lacks ${options}`);
   return {
     id: 'cluster/link-timers',

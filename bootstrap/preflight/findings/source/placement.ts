@@ -1,4 +1,5 @@
 // Findings about the places that the data of `postgres.source` need on the nodes, and about what the move will leave behind.
+import { getOwn } from '../../../../lib/own-property.ts';
 import { findInnerTablespace } from '../../../../lib/postgres/data/layout.ts';
 import { formatSize } from '../../../../lib/units/size.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -35,7 +36,7 @@ export function listPlacementFindings(context: RegionContext, { source, places }
   if (way === undefined) return [];
   const { first, data } = context.layout;
   // A dump can do without tablespaces, as dump.ts does if the first node has no place for one.
-  const isFlat = way === 'dump' && places[first.name]?.some(({ canHold }) => !canHold) === true;
+  const isFlat = way === 'dump' && getOwn(places, first.name)?.some(({ canHold }) => !canHold) === true;
   const lost = [...lostKinds[way], ...(isFlat ? ['tablespace'] : [])];
   const stdout = source.stdout.replaceAll(/^may\t([^\t\n]*)\t([^\t\n]*)\t.*/gm, (_, kind: string, name: string) =>
     lost.includes(kind) ? `remark lost ${kind}\t${name}` : '',
