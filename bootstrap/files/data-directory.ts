@@ -18,7 +18,7 @@ if [ -d "$building" ] && [ ! -L "$building" ]; then
   as_user "$user" sh -uc '
     if [ -f "$1/postmaster.pid" ]; then timeout 90 "$2" -D "$1" -m immediate -t 60 stop; fi
     find "$1" -xdev -mindepth 1 -delete' empty "$building" "$pg_ctl" || {
-    echo "$building contains files that $user cannot remove. Check them, then run rm -rf $building" >&2
+    echo "$building contains files that $user cannot remove. Check them, then remove that directory" >&2
     exit 1
   }
 fi

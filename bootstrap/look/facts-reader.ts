@@ -110,7 +110,7 @@ function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
   const all = answer.all('label').map(splitWords);
   if (all.length === 0) return {};
   const of = all.map(([folder = '', wanted = '', is]): [string, LabelFacts] => [
-    folder,
+    decodeMountText(folder),
     { wanted, ...(is === undefined ? {} : { is }) },
   ]);
   return { labels: Object.fromEntries(of) };

@@ -165,7 +165,7 @@ export function formatHostFactsScript(
 ): string {
   const archiveFiles = listArchiveConfigFiles(spec, layout).map(({ path }) => path);
   const variables = {
-    files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)].join(' '),
+    files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)].join('\n'),
     ...listArchiveVariables(spec),
     ...listExtensionVariables(spec, layout),
     executable: executablePath,

@@ -29,17 +29,21 @@ const hashFilesProgram = `for path; do
   printf "file %s %s %s\\n" "$hash" "$(stat -c "0%a %U" -- "$path")" "$path"
 done`;
 
-/** Prints a line `file SHA256 MODE OWNER PATH` for each file in the shell variable `files`. Needs the functions of owner-script.ts. */
+/** Prints a line `file SHA256 MODE OWNER PATH` for each line of the shell variable `files`. Needs the functions of owner-script.ts. */
 export const fileFactsScript = `
-ours='' theirs=''
-for path in $files; do
-  if roots_alone "$path"; then ours="$ours $path"; else theirs="$theirs $path"; fi
-done
-# shellcheck disable=SC2086
-sh -c "$hashing" hashing $ours
-# shellcheck disable=SC2086
-[ -z "$theirs" ] || as_user "$user" timeout ${ownerProgramTimeoutSeconds} sh -c "$hashing" hashing $theirs 2>/dev/null |
-  awk -v theirs="$theirs " '/^file [0-9a-f]+ 0[0-7]+ [^ ]+ [^ ]+$/ && index(theirs, " " $5 " ")'
+(
+  set -f; IFS='
+'
+  ours='' theirs=''
+  for path in $files; do
+    if roots_alone "$path"; then ours=$ours$IFS$path; else theirs=$theirs$IFS$path; fi
+  done
+  # shellcheck disable=SC2086
+  sh -c "$hashing" hashing $ours
+  # shellcheck disable=SC2086
+  [ -z "$theirs" ] || as_user "$user" timeout ${ownerProgramTimeoutSeconds} sh -c "$hashing" hashing $theirs 2>/dev/null |
+    asked=$theirs$IFS awk 'match($0, /^file [0-9a-f]+ 0[0-7]+ [^ ]+ /) && index(ENVIRON["asked"], RS substr($0, RLENGTH + 1) RS)'
+)
 `;
 
 // Prints the state of the data directory. The program runs as the service user. The program reads only regular files, because a read from a

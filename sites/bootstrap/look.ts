@@ -54,7 +54,7 @@ export function formatMemberScript(context: PairContext, name: string, known = '
   const { inputs = [], units = [] } = getOwn(installations, name) ?? {};
   const files = [...inputs, ...units, ...(isSite(context, name) ? secretFiles : [])].map(({ path }) => path);
   const variables = {
-    files: [...files, installationRecordPath, agentPath].join(' '),
+    files: [...files, installationRecordPath, agentPath].join('\n'),
     units: [serviceUnit, ...units.flatMap(({ enable }) => enable ?? [])].join(' '),
     user: serviceUser,
     hashing: serviceUserFactsPrograms.hashing,
