@@ -29,6 +29,7 @@ import type { Certificates } from './certificates/certificate.ts';
 import { usesTls, type RegionSpec } from './region-file/schema.ts';
 import { listMonitoringFiles } from './files/monitoring.ts';
 import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';
+import { formatPassfileLine } from '../lib/postgres/client/passfile.ts';
 
 /** A file that bootstrap must put on a node: path, owner, mode and content. */
 export type WantedFile = FileDestination & {
@@ -113,8 +114,6 @@ type RegionContextInput = Pick<
 export function buildRegionContext({ certificates = {}, ...given }: RegionContextInput): RegionContext {
   const { spec, layout, passwords } = given;
   const { replication, port } = spec.postgres;
-  // The database field of the password file is `*`, so that one entry serves both pg_rewind and replication connections.
-  const pgpass = [String(port), '*', replication.user, passwords.replication].map(escapePassfileField).join(':');
   return {
     ...given,
     hacluster: randomBytes(24).toString('base64url'),
@@ -148,7 +147,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
         path: layout.passfile,
         mode: '0600',
         owner: 'postgres',
-        content: `*:${pgpass}\n`,
+        content: formatPassfileLine({ port: String(port), user: replication.user, password: passwords.replication }),
         description: 'the replication password',
         folderMode: '0700',
       }),
@@ -218,9 +217,4 @@ function listFirewallFiles(spec: RegionSpec): WantedFile[] {
 
 export function withSizeAndHash(file: Omit<WantedFile, 'sha256' | 'bytes'>): WantedFile {
   return { ...file, bytes: Buffer.byteLength(file.content), sha256: hashText(file.content) };
-}
-
-/** Escapes colons and backslashes in a field of a libpq password file. */
-export function escapePassfileField(field: string): string {
-  return field.replaceAll(/[\\:]/g, '\\$&');
 }

@@ -1,7 +1,7 @@
 // Builds the input for all goals (desired states) of `cfha sites bootstrap`. To reuse the goals of `cfha bootstrap`, which builds a
 // Pacemaker cluster (a region), the input treats the two sites as two nodes. The input also lists the files that each site and witness
 // needs.
-import { escapePassfileField, withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
+import { withSizeAndHash, type RegionContext, type WantedFile } from '../../bootstrap/context.ts';
 import type { NodeLayout } from '../../bootstrap/inventory/node-layout.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Node, RegionSpec } from '../../bootstrap/region-file/schema.ts';
@@ -17,6 +17,7 @@ import { buildWitnessSpec, formatWitnessFile } from '../witness/witness-file.ts'
 import { installationRecordPath, passfilePath, serviceName, serviceUnit, voterSecretPath } from './paths.ts';
 import type { SitesFileKeys } from './schema.ts';
 import { formatPairConfig, type SitesFile } from './sites-file.ts';
+import { formatPassfileLine } from '../../lib/postgres/client/passfile.ts';
 
 /** The files that one site or witness must have. */
 export type Installation = {
@@ -89,12 +90,12 @@ function buildInstallationRecord(files: readonly { readonly sha256: string }[]):
 
 function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext): WantedFile {
   const logins = [
-    [postgres.replication.user, passwords.replication],
-    [postgres.database.owner, passwords.owner],
+    { user: postgres.replication.user, password: passwords.replication },
+    { user: postgres.database.owner, password: passwords.owner },
   ];
   return withSizeAndHash({
     ...{ path: passfilePath(layout), mode: '0600', owner: 'postgres', folderMode: '0700' },
-    content: logins.map((login) => `*:${postgres.port}:*:${login.map(escapePassfileField).join(':')}\n`).join(''),
+    content: logins.map((login) => formatPassfileLine({ ...login, port: String(postgres.port) })).join(''),
     description: 'the passwords for the other site',
   });
 }

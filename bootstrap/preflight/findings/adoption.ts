@@ -15,6 +15,7 @@ import { listRegionRules } from '../../access/region-rules.ts';
 import { mergeHostAccess } from '../../access/host-access.ts';
 import { listAgentParameters, usesTls } from '../../region-file/schema.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
+import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
 
 /**
  * Returns the findings that block or affect `cfha adopt`, or `cfha adopt --release`, which undoes the adoption. `isBuilt`: whether the
@@ -54,9 +55,8 @@ function buildMaintenanceModeFinding(resource: string, isAdopted: boolean): Mess
 
 /** Returns ADOPT_TLS if the standbys require TLS now, and the region file has none. */
 function listEncryptionFindings({ spec }: RegionContext, { attributes }: ConfiguredResource): Message[] {
-  const [, sslmode] =
-    /\bsslmode\s*=\s*'?(require|verify-ca|verify-full)/.exec(attributes['primary_conninfo_opt'] ?? '') ?? [];
-  return sslmode === undefined || usesTls(spec) ? [] : [{ code: 'ADOPT_TLS', sslmode }];
+  const { sslmode = '' } = parseConninfoOrEmpty(attributes['primary_conninfo_opt']);
+  return /^(require|verify-)/.test(sslmode) && !usesTls(spec) ? [{ code: 'ADOPT_TLS', sslmode }] : [];
 }
 
 /** Returns a warning for each line of pg_hba.conf that the adoption would remove or override with a less strict rule. */
