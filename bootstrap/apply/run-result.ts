@@ -1,6 +1,6 @@
 // Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the run ended. Returns
 // the exit code.
-import { maskSecrets } from '../../lib/host/log.ts';
+import { redactSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { withReaderTests } from '../plan/reader-tests.ts';
 import type { RegionContext } from '../context.ts';
@@ -18,6 +18,7 @@ import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 import { readStatusObjection } from './final-status.ts';
+import { moveSecretsToInput } from './secret-parameters.ts';
 
 /**
  * The exit codes. 0 done, 1 failed, 2 invalid region file or failed preflight, 3 differences from the region file remain, 130 interrupted.
@@ -105,8 +106,8 @@ export function printDrift(
 async function readCibDifference(context: RegionContext, hosts: Hosts, facts: Facts): Promise<string> {
   let shown = '';
   for (const command of listCibDiffCommands(context, facts))
-    shown = (await hosts.run(command.on, { argv: command.run })).stdout;
-  return maskSecrets(shown, listSecrets(context));
+    shown = (await hosts.run(command.on, moveSecretsToInput(command.run))).stdout;
+  return redactSecrets(shown, listSecrets(context));
 }
 
 /** Prints whether the run succeeded, failed or was interrupted, and returns the exit code. */

@@ -1,11 +1,11 @@
 // The variables of the Ansible role ha_cluster (linux-system-roles) that describe the cluster of a region: Corosync, fencing, resources and
 // constraints. The variables are derived from the configuration that bootstrap pushes to Pacemaker, so the role and bootstrap build the
 // same cluster.
+import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import { listCorosyncTimeouts, listLinkTimers } from '../inventory/corosync-timeouts.ts';
-import { isSecretName } from '../../lib/host/log.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';

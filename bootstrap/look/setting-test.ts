@@ -64,10 +64,13 @@ printf '%s\\n' "$tls_files" | while read -r name file; do
 done
 `;
 
+/** Commands and the settings of extensions may have secrets, which belong in no argument. `postgres -C` accepts any text for them. */
+const omitFreeText = (name: string, value: string): string => (/\.|_command$|_conninfo$/i.test(name) ? '' : value);
+
 /** Returns the script that tests `postgres.settings` on a host. The script changes nothing. */
 export function formatSettingTest({ spec, layout }: RegionContext): string {
   const { settings } = spec.postgres;
-  const options = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
+  const options = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${omitFreeText(name, value)}`]);
   const variables = {
     bindir: layout.bindir,
     libraries: listLibraries(settings).join(' '),

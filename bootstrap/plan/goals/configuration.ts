@@ -70,6 +70,8 @@ function listCibCopyEditCommands(
 ): Command[] {
   const run = (summary: string, argv: Argv): Command => ({ on: layout.first.name, summary, run: argv });
   return [
+    // The CIB may have secrets, and pcs would create a file that every user can read.
+    run('create a private file', ['install', '-m', '0600', '/dev/null', original]),
     run('save the CIB to a file', pcs.saveCibArgv(original)),
     run('copy the saved CIB', ['cp', '-f', original, changed]),
     ...listEditCommands(all, pcs.createCibEditor(changed, dialect)).map((argv) =>

@@ -1,4 +1,5 @@
 // Derives the region-file key `fencing` from the fence devices of a running cluster.
+import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import {
   findFixedMachine,
   findHostArgument,
@@ -6,7 +7,6 @@ import {
   getAgentName,
   type Device,
 } from '../../../lib/pacemaker/fencing/device.ts';
-import { isSecretName } from '../../../lib/host/log.ts';
 import { singleDeviceName } from '../../inventory/fence-devices.ts';
 import { fencePasswordFile } from './present-passwords.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';

@@ -1,5 +1,5 @@
 // What the options of a fence device say: which nodes it fences, and by which names.
-import { isSecretName } from '../../host/log.ts';
+import { isSecretName } from '../../host/secrets/names.ts';
 import { getOwn } from '../../own-property.ts';
 import type { Primitive } from '../cib/sections.ts';
 import { isEarlierVersion } from '../dialect.ts';

@@ -3,6 +3,7 @@ import { describe, expect, it } from '@jest/globals';
 import { createPrinter } from '../../../../bootstrap/apply/printer.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { printPlan } from '../../../../bootstrap/apply/run-result.ts';
+import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
 import { createCommandSideEffects } from '../../../../bootstrap/apply/side-effects.ts';
 import type { Hosts } from '../../../../bootstrap/hosts/connections.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
@@ -102,4 +103,29 @@ describe('a secret option of a fence device', () => {
     expect(listSecrets(context)).toContain('canary new');
     expect(listSecrets(context)).not.toContain('10.77.0.1');
   });
+});
+
+it('no command of bootstrap has a secret of the region file in an argument', () => {
+  const ldap = { ldapserver: 'ldap.example.com', ldapbasedn: 'dc=example', ldapbindpasswd: 'canary' };
+  const full = aContext(
+    aSpec({
+      fencing: { ...aFile.fencing, options: { ip: '10.77.0.1', hexadecimal_kg: 'canary' } },
+      monitoring: { events: { url: 'https://hooks.example.com/canary' } },
+      postgres: {
+        ...aFile.postgres,
+        archive: {
+          archive_command: '/usr/bin/push --key=canary %p %f',
+          restore_command: '/usr/bin/fetch --key=canary %f %p',
+        },
+        settings: { 'app.jwt_secret': 'canary' },
+        access: [{ database: 'all', role: 'all', address: '10.9.0.0/16', method: 'ldap', options: ldap }],
+      },
+    }),
+  );
+  const { facts } = new PretendHosts(full);
+  const sent = listGoals(full)
+    .flatMap((goal) => goal.commands(facts))
+    .map(({ run }) => moveSecretsToInput(run));
+  expect(sent.flatMap(({ argv }) => argv).filter((word) => word.includes('canary'))).toEqual([]);
+  expect(sent.filter(({ input }) => input?.includes('canary') === true)).toHaveLength(2);
 });
