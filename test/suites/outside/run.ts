@@ -4,9 +4,10 @@ import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { clusterStackCases } from './cluster-stack.ts';
+import { confinedOutputCase } from './confined-output.ts';
 import { systemFileCases } from './system-files/cases.ts';
 
-const cases: readonly Case<Server>[] = [...clusterStackCases, ...systemFileCases];
+const cases: readonly Case<Server>[] = [confinedOutputCase, ...clusterStackCases, ...systemFileCases];
 
 await runSuite({
   cases,

@@ -1,0 +1,131 @@
+// Runs scripts and commands that have secrets under strace(1), which records the arguments of every program.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { moveSecretsToInput } from '../../../../bootstrap/apply/secret-parameters.ts';
+import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
+import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
+import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
+import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
+import { createBundleScript } from '../../../../verify/bundle/node-script.ts';
+import type { CibFacts } from '../../../../verify/static/facts.ts';
+import { createLoginVariables, loginShellFunction } from '../../../../verify/static/login-test.ts';
+import { createNodeScript, createWalRestoreTestScript } from '../../../../verify/static/node-script.ts';
+import { expectEqual } from '../../../harness/bootstrap/goals.ts';
+import { asSuperuser, contextOf, create, must, type Server } from '../../../harness/bootstrap/server.ts';
+import { inRelease } from '../../../harness/platforms/in-release.ts';
+import type { Case } from '../../../harness/suite/case.ts';
+import { installPackages } from '../../../harness/suite/debian-packages.ts';
+import { expect } from '../../../harness/waiting.ts';
+import { facts } from '../../../unit/verify/pretend-nodes.ts';
+
+/** Keeps a program from this machine's network, from the sockets of its services, and from root's files. */
+const isolation = [
+  'unshare',
+  '--net',
+  '--mount',
+  'sh',
+  '-ec',
+  'mount -t tmpfs run /run; mount -t tmpfs root /root; exec "$@"',
+  'isolate',
+] as const;
+
+/** Returns the output of a script. Throws if a program has had `canary` in an argument. */
+async function traceScript({ root }: Server, text: string): Promise<string> {
+  installPackages({ strace: '/usr/bin/strace' });
+  const file = join(root, 'trace');
+  const output = await must(
+    [...isolation, 'strace', '-fqq', '--seccomp-bpf', '-eexecve', '-s99999', `-o${file}`, 'sh', '-s'],
+    text,
+  );
+  const calls = readFileSync(file, 'utf8').split('\n');
+  expect(
+    calls.some((call) => call.includes('runuser')),
+    'strace has recorded the programs',
+  );
+  expectEqual(
+    calls.filter((call) => call.includes('canary')),
+    [],
+    'calls with a secret',
+  );
+  return output;
+}
+
+function buildCibWithSecrets({ root, bindir }: Server): CibFacts {
+  const { cib } = facts();
+  const attributes = {
+    pgctl: `${bindir}/pg_ctl`,
+    pgdata: root,
+    primary_conninfo_opt: 'password=canary sslpassword=canary',
+    monitor_password: 'canary',
+  };
+  return { ...cib, postgres: { ...cib.postgres, attributes } };
+}
+
+async function testLogin(server: Server): Promise<void> {
+  const { layout } = await create(server);
+  writeFileSync(join(layout.data, 'pg_hba.conf'), 'local all postgres peer\nlocal replication copier scram-sha-256\n');
+  await asSuperuser(server, "CREATE ROLE copier LOGIN REPLICATION PASSWORD ' my canary '; SELECT pg_reload_conf()");
+  const logIn = (options: string): Promise<string> => {
+    const login = createLoginVariables(`user=copier port=${server.port} ${options}`);
+    const variables = formatAssignments({ ...login, user: 'postgres', bindir: server.bindir });
+    return traceScript(
+      server,
+      `${variables}${ownerShellFunctions}${loginShellFunction}try_login ${server.root}; echo "code $?"`,
+    );
+  };
+  const passfile = join(server.root, 'passfile');
+  await must(['install', '-o', 'postgres', '-m', '600', '/dev/null', passfile]);
+  writeFileSync(passfile, '*:*:*:copier: my canary \n');
+  for (const [options, wanted] of [
+    ["password=' my canary ' sslpassword=canary", 'code 0'],
+    [`passfile=${passfile}`, 'code 0'],
+    ['password=canary', 'password authentication failed'],
+  ] as const) {
+    const output = await logIn(options);
+    expect(output.includes(wanted), `${options}: ${output}`);
+  }
+}
+
+async function testScripts(server: Server): Promise<void> {
+  const cib = buildCibWithSecrets(server);
+  await traceScript(server, createNodeScript(cib));
+  await traceScript(server, createBundleScript(cib, {}));
+  const restored = await traceScript(server, createWalRestoreTestScript(cib, 'TOKEN=canary printenv TOKEN >%p', 'WAL'));
+  expectEqual(restored, 'restored WAL yes\nend\n', 'the test of restore_command');
+  await traceScript(server, formatSettingTest(contextOf(server, { settings: { 'app.jwt_secret': 'canary' } })));
+}
+
+const testPcs = (): Promise<void> =>
+  inRelease('bookworm', async ({ run, shell }) => {
+    const secret = `canary "a" & <b> \\1 /c/ 'é'`;
+    const creation = ['pcs', '-f', '/cib', 'stonith', 'create', 'pdu', 'fence_apc_snmp', 'ip=127.0.0.1'] as const;
+    const { argv, input = '' } = moveSecretsToInput([...creation, `snmp_priv_passwd=${secret}`]);
+    expect(!argv.join().includes('canary'), argv.join(' '));
+    const { code, stderr } = await run(argv, { input });
+    expect(code === 0, stderr);
+    const { resources } = parseCibConfiguration(await shell('CIB_file=/cib cibadmin --query'));
+    expectEqual(resources['pdu']?.attributes, { ip: '127.0.0.1', snmp_priv_passwd: secret }, 'the device');
+  });
+
+async function testProcessList(server: Server): Promise<void> {
+  const output = await must(
+    [...isolation, 'sh', '-s', 'unremarkable'],
+    createBundleScript(buildCibWithSecrets(server), {}),
+  );
+  const list = Buffer.from(/^file machine.txt (.*)/m.exec(output)?.[1] ?? '', 'base64').toString();
+  expect(/ sh$/m.test(list) && !list.includes('unremarkable'), list);
+}
+
+const labels = ['security'] as const;
+
+export const argumentCases: readonly Case<Server>[] = [
+  { name: 'verify logs in with a secret that is in no argument', level: 'sampled', labels, play: testLogin },
+  {
+    name: 'the scripts of verify, report and the preflight put no secret in an argument',
+    level: 'sampled',
+    labels,
+    play: testScripts,
+  },
+  { name: 'a secret option reaches the CIB through no argument of pcs', level: 'sampled', labels, play: testPcs },
+  { name: 'a report has no argument of a foreign process', level: 'sampled', labels, play: testProcessList },
+];
