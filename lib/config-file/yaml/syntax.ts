@@ -1,4 +1,4 @@
-// Parses a YAML text into the nodes of its one document. The limits are checked token by token, so a huge text is refused early.
+// Parses a YAML text into the nodes of its one document. A huge text is refused before any node is built.
 import { Composer, CST, isScalar, Lexer, Parser, type Document, type ErrorCode, type YAMLError } from 'yaml';
 import { describeCharacter, undecodedByte } from '../../host/files/saved-text.ts';
 import { limits } from '../../limits.ts';
@@ -7,8 +7,6 @@ import { describeExcess, YamlRefusal, type Fault } from './refusal.ts';
 
 /** Returns the document; undefined for a text without content. Throws `YamlRefusal`. */
 export function parseOnlyDocument(text: string): Document.Parsed | undefined {
-  if (text.split('\n').length - 1 > limits.yamlLines.max)
-    throw new YamlRefusal(describeExcess('too many lines', limits.yamlLines));
   let found: Document.Parsed | undefined;
   // The package would compare each key with all others. `convertDocument` finds repeated keys in linear time.
   for (const document of new Composer({ uniqueKeys: false }).compose(parseTokens(text))) {
@@ -27,17 +25,28 @@ export function parseOnlyDocument(text: string): Document.Parsed | undefined {
 
 function* parseTokens(text: string): Generator<CST.Token> {
   const parser = new Parser();
-  let count = 0;
   let previous = '';
-  for (const lexeme of new Lexer().lex(text)) {
+  for (const lexeme of splitIntoLexemes(text)) {
     if (previous === CST.SCALAR) checkUnquotedScalar(lexeme, parser);
     else checkToken(lexeme, parser);
-    count += countTokens(lexeme);
-    checkLimits(count, parser);
+    checkDepth(parser);
     yield* parser.next(lexeme);
     previous = lexeme;
   }
   yield* parser.end();
+}
+
+function splitIntoLexemes(text: string): readonly string[] {
+  const { yamlLines, yamlTokens } = limits;
+  if (text.split('\n').length - 1 > yamlLines.max) throw new YamlRefusal(describeExcess('too many lines', yamlLines));
+  const lexemes: string[] = [];
+  let tokens = 0;
+  for (const lexeme of new Lexer().lex(text)) {
+    tokens += countTokens(lexeme);
+    if (tokens > yamlTokens.max) throw new YamlRefusal(describeExcess('too much YAML', yamlTokens));
+    lexemes.push(lexeme);
+  }
+  return lexemes;
 }
 
 /** Each backslash counts too, because the package creates an error for each wrong escape sequence. */
@@ -45,9 +54,8 @@ function countTokens(lexeme: string): number {
   return lexeme === CST.SCALAR || lexeme.trim() === '' ? 0 : lexeme.split('\\').length;
 }
 
-function checkLimits(tokens: number, { stack, offset }: Parser): void {
-  const { yamlTokens, yamlDepth } = limits;
-  if (tokens > yamlTokens.max) throw new YamlRefusal(describeExcess('too much YAML', yamlTokens), offset);
+function checkDepth({ stack, offset }: Parser): void {
+  const { yamlDepth } = limits;
   // Besides the open lists and mappings, the stack has the document and a scalar.
   if (stack.length - 2 > yamlDepth.max) throw new YamlRefusal(describeExcess('too deep a nesting', yamlDepth), offset);
 }

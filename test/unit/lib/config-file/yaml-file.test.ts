@@ -102,8 +102,8 @@ describe('a YAML file', () => {
   });
 
   it.each([
-    ['32 levels', '['.repeat(1_000_000)],
-    ['32 levels', '- '.repeat(500_000)],
+    ['32 levels', '['.repeat(10_000)],
+    ['32 levels', '- '.repeat(10_000)],
     ['keys, values and signs', `[${'a,'.repeat(500_000)}]`],
     ['keys, values and signs', `- &a0 x\n${numbered(20, (n) => `- &a${n + 1} [*a${n}, *a${n}, *a${n}]\n`)}`],
     ['50000 lines', '\n'.repeat(1_000_000)],
