@@ -2,6 +2,7 @@
 import { resolveConfiguredPath, readPrivateFile } from '../../lib/host/files/transfer.ts';
 import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../lib/own-property.ts';
+import { splitPlugs } from '../../lib/pacemaker/fencing/device.ts';
 import { pairSchema, type PairSpec } from './schema.ts';
 import { hasRegion } from './site-hosts.ts';
 import { siteNames } from './site-name.ts';
@@ -56,9 +57,12 @@ function findFailoverConflicts({ failover, witnesses }: Pick<PairSpec, 'failover
 
 function findFencingConflicts({ fencing, first, second }: PairSpec): readonly Problem[] {
   if (fencing === undefined) return [];
-  const machines = new Set([first, second].flatMap(({ host }) => getOwn(fencing.hosts, host) ?? []));
+  const machines = [first, second].flatMap(({ host }) => getOwn(fencing.hosts, host) ?? []);
+  const plugs = machines.flatMap((machine) => splitPlugs({ attributes: fencing.options }, machine));
   const expected = `a different machine for each of ${first.host} and ${second.host}`;
-  return machines.size === 2 ? [] : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
+  return machines.length === 2 && new Set(plugs).size === plugs.length
+    ? []
+    : [{ path: 'fencing.hosts', given: JSON.stringify(fencing.hosts), expected }];
 }
 
 /**

@@ -3,7 +3,13 @@
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatAgentCommand, powerOffExitCode, type AgentCall } from '../../../lib/pacemaker/fencing/agent-call.ts';
-import { reportsState, splitPlugs, usesDisk, type Device } from '../../../lib/pacemaker/fencing/device.ts';
+import {
+  findFixedMachine,
+  reportsState,
+  splitPlugs,
+  usesDisk,
+  type Device,
+} from '../../../lib/pacemaker/fencing/device.ts';
 import type { RegionContext } from '../../context.ts';
 import { listFenceDevices, toPacemakerDevice, type FenceDevice } from '../../inventory/fence-devices.ts';
 import { decodeBase64, type ScriptOutput } from '../../inventory/script-output.ts';
@@ -69,7 +75,7 @@ function listCalls(device: Device, { machines, nodes }: FenceDevice): readonly A
   // fence_scsi derives a node's key from the cluster, which does not exist yet.
   if (!reportsState(device) || (usesDisk(device) && machines === undefined)) return [{ device, action: 'monitor' }];
   return nodes.flatMap((node) =>
-    splitPlugs(device, getOwn(machines, node) ?? node).map((plug): AgentCall => ({
+    splitPlugs(device, findFixedMachine(device) ?? getOwn(machines, node) ?? node).map((plug): AgentCall => ({
       device,
       action: 'status',
       node,

@@ -23,6 +23,7 @@ it.each([undefined, 'abc\naction=off'])('has a problem with the password %j', (s
 it.each<[string, object]>([
   ['fencing.hosts', { hosts: { db1: 'vm1' } }],
   ['fencing.hosts', { hosts: { db1: 'vm1', db2: 'vm1' } }],
+  ['fencing.hosts', { hosts: { db1: '1,2', db2: '2,3' } }],
   ['fencing.agent', { agent: 'fence_xvm; reboot' }],
 ])('is refused with a wrong %s (%#)', (path, change) => {
   const text = stringify({ ...aGlobalFile, fencing: { ...fencing, ...change } });
