@@ -14,10 +14,10 @@ import { createLoginVariables, loginShellFunction } from './login-test.ts';
 import { agentSettings, checkedSettings } from './setting-names.ts';
 import { readBindir, readParameter } from './cib-queries.ts';
 import { weakPasswordsQuery } from './passwords-query.ts';
-import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './platform-script.ts';
+import { collationQuery, collationScript, platformScript, tablespaceStateScript } from './scripts/platform-script.ts';
 import { archiveStallSql } from '../../lib/postgres/server/archiver.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
-import { calculatePowerQuerySeconds, formatPowerQueries } from './power-script.ts';
+import { calculatePowerQuerySeconds, formatPowerQueries } from './scripts/power-script.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
 

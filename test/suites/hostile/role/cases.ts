@@ -18,7 +18,7 @@ import { primaryTimelineSql } from '../../../../operate/status/timeline-records.
 import { shutdownBlockersSql } from '../../../../operate/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
 import { serverFactsQuery } from '../../../../verify/static/node-script.ts';
-import { collationQuery } from '../../../../verify/static/platform-script.ts';
+import { collationQuery } from '../../../../verify/static/scripts/platform-script.ts';
 import { serverWalStateSql } from '../../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../../harness/agent/programs.ts';
 import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';

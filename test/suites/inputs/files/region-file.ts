@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readRegionFileWithoutPasswords } from '../../../../bootstrap/region-file/file-without-passwords.ts';
 import type { RegionFileSpec } from '../../../../bootstrap/region-file/schema.ts';
+import { formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 import { asSuperuser, create, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';
 
@@ -40,6 +41,10 @@ const readings: Readonly<Record<string, (server: Server) => void>> = {
   'keeps the digits of names and fence options': (server) => {
     const fencing = { options: { username: '0815' }, hosts: { east: '07', west: '08' } };
     assert.partialDeepStrictEqual(read(server, regionFile), { region: '01', fencing });
+  },
+  'has machines with blanks and several outlets, which reach the host map': (server) => {
+    const { hosts = {} } = read(server, regionFile.replace('07, west: 08', "DB 1 (prod), west: '1,2'")).fencing;
+    assert.equal(formatHostMap(hosts, '2.1.5'), String.raw`east:DB\ 1\ (prod);west:1,2`);
   },
   'means the same in each encoding and with each line end': (server) => {
     const windows = `\uFEFF${regionFile.replaceAll('\n', ' \r\n')}`;

@@ -12,7 +12,7 @@ import type { PlacedDevice } from '../../../../lib/pacemaker/fencing/setup.ts';
 import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { queryPower } from '../../../../operate/fencing/power-query.ts';
 import { endSuspensionArgv } from '../../../../operate/fencing/suspended-machine.ts';
-import { formatPowerQueries } from '../../../../verify/static/power-script.ts';
+import { formatPowerQueries } from '../../../../verify/static/scripts/power-script.ts';
 import type { Release } from '../../../harness/platforms/in-release.ts';
 import type { Machine, Power } from '../../../harness/testbed/vcenter/inventory.ts';
 import { withVcenter } from '../../../harness/testbed/vcenter/stand-alone.ts';

@@ -15,11 +15,17 @@ input=$(cat)
 case $input in *action=metadata*) cat /run/metadata ;; *) printf '%s\\n' "$input" >/run/input ;; esac
 `;
 
-const startFencer = `fence_apc -o metadata >/run/metadata
+// Since Pacemaker 3.0, even a fencer that runs alone needs Corosync. Debian's corosync.conf has one node, on the loopback interface.
+const startFencer = `start() {
+  $1 </dev/null >/run/log 2>&1 &
+  until $2 >/dev/null 2>&1; do kill -0 $! || { cat /run/log; exit 1; }; sleep 0.1; done
+}
+printf 'system {\\nsched_rr: no\\nmove_to_root_cgroup: no\\n}\\n' >>/etc/corosync/corosync.conf
+start 'corosync -f' corosync-cmapctl
+fence_apc -o metadata >/run/metadata
 mkdir -p /var/lib/pacemaker/lrm/secrets/device; cd /var/lib/pacemaker/lrm/secrets/device
 echo 'a $ecret' >password; printf %s 'a $ecret' | md5sum | cut -d ' ' -f 1 >password.sign
-$(find /usr/lib*/pacemaker -name pacemaker-fenced | head -n 1) --stand-alone </dev/null >/run/fencer.log 2>&1 &
-until stonith_admin --list-registered >/dev/null 2>&1; do kill -0 $!; sleep 0.1; done
+start "$(find /usr/lib*/pacemaker -name pacemaker-fenced | head -n 1) --stand-alone" 'stonith_admin --list-registered'
 pacemakerd --version | sed -n 's/^Pacemaker //p'`;
 
 const map = { pcmk_host_map: 'db1:vm1;db2:vm2' };

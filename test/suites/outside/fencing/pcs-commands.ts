@@ -38,7 +38,10 @@ async function changeDevice(release: Release): Promise<void> {
   );
   const configuration = parseCibConfiguration(cib.read());
   const device = { id: 'fencing', ...(configuration.resources['fencing'] ?? assert.fail('no device')) };
-  const derived = deriveFencingKeys([device], { configuration, corosync: { ...parseCorosyncConf(''), nodes: aFile.nodes } });
+  const derived = deriveFencingKeys([device], {
+    configuration,
+    corosync: { ...parseCorosyncConf(''), nodes: aFile.nodes },
+  });
   assert.partialDeepStrictEqual(derived, { hosts: { db1: 'old vm' } });
   const options = { ip: '127.0.0.2', username: `ops\\o'brien, "é" = <a&b>` };
   const hosts = { db1: `DB 1's "new" (prod)`, db2: '3,4' };
@@ -60,7 +63,12 @@ async function restoreDevice(release: Release): Promise<void> {
   assert.equal(describeObstacles(), '');
 }
 
+// pcs accepts a watchdog's timeout only if a unit with this name is enabled.
+const enableSbd = `printf '[Install]\\nWantedBy=corosync.service\\n' >/etc/systemd/system/sbd.service; systemctl enable sbd
+echo SBD_WATCHDOG_TIMEOUT=10 >/etc/default/sbd; mkdir -p /run/systemd/system`;
+
 async function changeLevels(release: Release): Promise<void> {
+  await release.shell(enableSbd);
   const cib = await loadRegion(release);
   const spec = aSpec({ fencing: { ...aFile.fencing, watchdog: {} } });
   const level = findWatchdogLevel(spec) ?? assert.fail('no watchdog');

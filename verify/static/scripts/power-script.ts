@@ -1,8 +1,8 @@
 // The part of a node's script that asks each fence device for the power state of each node.
-import { formatCommandLine } from '../../lib/host/processes/shell.ts';
-import { formatAgentCommand, powerOffExitCode } from '../../lib/pacemaker/fencing/agent-call.ts';
-import { getAgentName, listPowerQueries } from '../../lib/pacemaker/fencing/device.ts';
-import type { FenceSetup } from '../../lib/pacemaker/fencing/setup.ts';
+import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
+import { formatAgentCommand, powerOffExitCode } from '../../../lib/pacemaker/fencing/agent-call.ts';
+import { getAgentName, listPowerQueries } from '../../../lib/pacemaker/fencing/device.ts';
+import type { FenceSetup } from '../../../lib/pacemaker/fencing/setup.ts';
 
 const querySeconds = 60;
 

@@ -1,5 +1,5 @@
 // The scripts that collect facts of the operating system: libraries, collations, tablespaces and automatic updates.
-import { automaticUpdatesScript } from '../../bootstrap/look/automatic-updates.ts';
+import { automaticUpdatesScript } from '../../../bootstrap/look/automatic-updates.ts';
 
 export const platformScript = `
 echo "library glibc $(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d ' ' -f 2)"
