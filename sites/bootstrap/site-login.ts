@@ -3,6 +3,7 @@
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../bootstrap/plan/goal.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
+import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
 import { findOtherSite, siteNames, type SiteName } from '../config/site-name.ts';
 import type { PairContext } from './context.ts';
 import { getMember, type PairFacts } from './facts.ts';
@@ -25,15 +26,14 @@ ssh-keygen -y -f "$1" >"$1.pub"`;
 
 // Runs as the user who logs in. The other lines of authorized_keys stay. cfha's line comes first, because sshd takes the first line
 // that fits. The word `restricted` makes the bootstrap of a version without the forced command replace the line.
-const authorizeProgram = `umask 077
+const authorizeProgram = `${editFileFunctions}umask 077
 file=$1/.ssh/authorized_keys
 mkdir -p -- "$1/.ssh"
-: >>"$file"
+[ -e "$file" ] || : >>"$file"
 read -r type key _
 printf '%s %s\\n' "$type" "$key" | grep -Eqx '(ecdsa-sha2-nistp384|ssh-ed25519) [A-Za-z0-9+/=]+' || { echo 'the other site has sent no valid key' >&2; exit 1; }
-{ printf '%s %s %s restricted ${keyComment}\\n' "$2" "$type" "$key"; sed '/${ownLinePattern}/d' "$file"; } >"$file.cfha-new"
-sync -- "$file.cfha-new"
-mv -f -- "$file.cfha-new" "$(readlink -f -- "$file")"`;
+put_key_first() { printf '%s %s %s restricted ${keyComment}\\n' "$1" "$type" "$key"; sed '/${ownLinePattern}/d'; }
+edit_file "$file" put_key_first "$2"`;
 
 const asLoginUserProgram = `login=$1
 feed_user "$login" sh -euc "$3" authorize "$(${findHomeCommand})" "$2"`;
