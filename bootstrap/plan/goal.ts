@@ -17,7 +17,7 @@ export type Command = {
   readonly inputFile?: string;
   /** A command on another node, whose output becomes the standard input of this command. That output is never printed or logged. */
   readonly inputFrom?: Pick<Command, 'on' | 'run'>;
-  /** What other programs will read from the file that the command writes. They test it before the goal's first command. */
+  /** The texts that other programs will read from the written file, and that these programs test before the goal's first command. */
   readonly readerInputs?: readonly ReaderInput[];
   /** Whether the command reports its progress on standard error. Bootstrap prints each such line when it arrives. */
   readonly showsProgress?: boolean;

@@ -10,7 +10,7 @@ import { OperationalError, programPath, type Argv } from '../processes/exec.ts';
  * - `edit_file FILE COMMAND …`: replaces the file by the output of the command, which gets the old bytes as its input. The command can
  *   test its output, which is in the file `$draft`. If the command fails, the file stays. The replacement is atomic, unless the file is a
  *   mount point, as /etc/hosts is in a container.
- * - `append_line FILE LINE`: adds a line, after it has ended a last line that has no newline. It creates a missing file.
+ * - `append_line FILE LINE`: adds a line, after it has ended a last line that has no newline. A missing file is created.
  */
 export const editFileFunctions = String.raw`edit_file() (
   edited=$(readlink -f -- "$1"); shift

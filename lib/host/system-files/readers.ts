@@ -1,7 +1,7 @@
 // Lets the program that will read a generated file test it first, on the host that gets the file. A test changes nothing.
 import type { Argv } from '../processes/exec.ts';
 
-/** A generated file. Its text is passed as an argument, so it must have no secret. */
+/** A generated file. The text is passed as an argument, so it must have no secret. */
 export type SystemFile = Readonly<{ path: string; text: string }>;
 
 type Reader =
@@ -21,8 +21,9 @@ const optionalUnitKeys =
   'OOMPolicy|ProcSubset|ProtectClock|ProtectHostname|ProtectKernelLogs|ProtectProc|RestrictSUIDSGID';
 
 // systemd-analyze exits with 0 after a line that it ignores, and with 1 for a program that a later step installs. So its messages decide.
-// With an empty SYSTEMD_UNIT_PATH it loads no unit of the host. It reads a drop-in only beside a unit. It runs as nobody, because as root
-// older versions move the caller's processes into another control group. Its complaint about the probe shows that it has read the units.
+// An empty SYSTEMD_UNIT_PATH hides the units of the host. A drop-in is read only beside a unit. The program runs without privileges,
+// because as root older versions move the caller's processes into another control group. The complaint about the probe shows that the
+// program has read the units.
 const unitComplaintsFunction = String.raw`unit_complaints() {
   for folder in "$1"/*.service.d; do
     unit=$1/$(basename "$folder" .d)
@@ -38,7 +39,7 @@ const unitComplaintsFunction = String.raw`unit_complaints() {
 }
 `;
 
-// logrotate also exits with 0 after a line that it ignores. Its messages about the logs do not count, because they depend on the host's
+// logrotate also exits with 0 after a line that it ignores. Messages about the logs do not count, because they depend on the host's
 // logrotate.conf. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
 const fileComplaintsFunction = String.raw`failure_of() { said=$("$@" 2>&1) || printf '%s: %s\n' "$1" "$said"; }
 file_complaints() {
@@ -55,8 +56,8 @@ file_complaints() {
 `;
 
 /**
- * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. It skips a file that the host has
- * already, and one for an optional program that is not installed. It gives all units to systemd in one call.
+ * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. A file is skipped if the host has
+ * it already, or lacks the optional program that reads it. systemd gets all units in one call.
  */
 export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}has_text() { printf %s "$2" | cmp -s - "$1"; }
 test_files() (
