@@ -59,6 +59,7 @@ import { classifyFindings, reportFailedPreflight } from './preflight/classified-
 import { collectArchiveFindings } from './restore/preflight.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
+import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
 
 /** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
@@ -281,7 +282,7 @@ export async function collectFindings(
   const delays =
     mode !== 'check' && needsSchedulingTest(context.spec, facts) ? await measureSchedulingDelays(hosts, names) : {};
   const evidence = mode === 'check' ? none : await probe(facts);
-  return [
+  return addConfigurationFindings({ context, hosts }, facts, [
     ...(await checkInstalledExecutables(context, hosts, facts)),
     ...listClockFindings(offsets),
     ...listSizingFindings(context.spec, await measureCapacities(context.spec, hosts, names), facts),
@@ -298,5 +299,5 @@ export async function collectFindings(
     ...(mode === 'check' ? [] : await probeNewVirtualIps(context, hosts, facts)),
     ...(mode === 'check' ? [] : await collectSourceFindings(context, hosts, facts)),
     ...(mode === 'check' ? [] : await collectArchiveFindings({ context, hosts }, facts)),
-  ];
+  ]);
 }

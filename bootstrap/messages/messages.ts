@@ -315,6 +315,14 @@ export const preflightErrors = {
     `PostgreSQL refuses ${r.name || 'the text'} in ${r.file} line ${String(r.line)}: ${r.error}`,
     'Correct the line: until then PostgreSQL loads no changes, and its next start fails.',
   ],
+  CONFIGURATION_REFUSED: (r: HostDetails & { because: string }): MessageText => [
+    `PostgreSQL would not start with the region’s settings and access rules: ${r.because}`,
+    'Correct postgres.settings, postgres.access, or the named file on that host.',
+  ],
+  CONFIGURATION_UNTESTED: (r: HostDetails & { because: string }): MessageText => [
+    `PostgreSQL could not test the region’s settings and access rules: ${r.because}`,
+    'The user postgres must be able to read postgresql.conf, and to create a temporary directory.',
+  ],
   CERTIFICATE_UNUSABLE: (r: HostDetails & { file: string; because: string; names: string }): MessageText => [
     `${r.file} cannot be used as the certificate of this node: ${r.because}`,
     `Correct nodes[].tls. The node needs a server certificate that the CA has signed, with these names and addresses: ${r.names}.`,

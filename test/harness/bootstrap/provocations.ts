@@ -256,6 +256,9 @@ export const ofSites = ['REGION_FOLLOWS_SITE'] as const;
 /** Findings about a server with TLS: provoked in test/suites/access/tls.ts. */
 export const ofTls = ['ACCESS_CLEAR_TEXT'] as const;
 
+/** Findings of PostgreSQL's own test: provoked in test/suites/inputs/postgres-files/. */
+export const ofConfiguration = ['CONFIGURATION_REFUSED', 'CONFIGURATION_UNTESTED'] as const;
+
 /** Findings about a planned change: provoked in test/suites/outages/cases/planned-changes.ts. */
 export const ofPlannedChanges = ['UNLOGGED_EMPTIED'] as const;
 

@@ -11,6 +11,7 @@ import {
   ofReplacement,
   ofSites,
   ofSources,
+  ofConfiguration,
   ofTls,
   ofUpgrade,
   provocations,
@@ -30,6 +31,7 @@ describe('what the preflight may find', () => {
       ...ofSites,
       ...ofSources,
       ...ofTls,
+      ...ofConfiguration,
       ...ofUpgrade,
     ];
     expect(provoked.toSorted()).toEqual(

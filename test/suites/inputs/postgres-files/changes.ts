@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { includeCfhaConfArgv } from '../../../../bootstrap/files/data-directory.ts';
 import { buildAccessWrittenGoal } from '../../../../bootstrap/plan/goals/access.ts';
@@ -13,15 +13,19 @@ import {
   asSuperuser,
   contextOf,
   create,
+  describeMessage,
   drift,
   end,
+  look,
   must,
   reach,
   type Server,
 } from '../../../harness/bootstrap/server.ts';
 import { Skip, type Case } from '../../../harness/suite/case.ts';
 import { buildConfigurationTest, parseConfigurationVerdict } from '../../../../bootstrap/files/configuration-test.ts';
-import { localExec } from '../../../../lib/host/processes/local.ts';
+import { localExec, type CommandWithInputFile } from '../../../../lib/host/processes/local.ts';
+import { addConfigurationFindings } from '../../../../bootstrap/preflight/findings/settings/configuration.ts';
+import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
 
 const anyone = { database: 'all', role: 'all', address: '10.9.0.0/16' };
 
@@ -46,6 +50,34 @@ async function keepGoodFiles(server: Server): Promise<void> {
     assert.deepEqual(readFiles(context), before);
     await end(server);
   }
+}
+
+/** Returns the findings about the first node. */
+async function preflight(context: RegionContext): Promise<string> {
+  const hosts = { run: (_: string, command: CommandWithInputFile) => localExec(command) };
+  const facts = { hosts: { db1: getHostFacts(await look(context), 'db1') } };
+  return (await addConfigurationFindings({ context, hosts }, facts, [])).map(describeMessage).join('\n');
+}
+
+async function refuseInPreflight(server: Server): Promise<void> {
+  for (const [keys, cause] of refusals) assert.match(await preflight(contextOf(server, keys)), cause);
+  assert.throws(() => contextOf(server, { settings: { 'app.token.lifetime': '1' } }), /one dot/);
+  const context = await create(server);
+  const { accessFile, layout } = context;
+  const [pid, entries] = [`${server.root}/pid`, readdirSync(layout.data)];
+  const paths = `data_directory = '${layout.data}'\nexternal_pid_file = '${pid}'\n`;
+  await must(['runuser', '-u', 'postgres', '--', 'touch', pid]);
+  appendFileSync(`${layout.data}/postgresql.conf`, `${paths}include 'later.conf' # added by pgsql RA\n`);
+  assert.equal(await preflight(context), '');
+  assert.deepEqual([readFileSync(pid, 'utf8'), readdirSync(layout.data)], ['', entries]);
+
+  await end(server);
+  appendFileSync(accessFile.path, 'host all guest all radius radiusservers=127.0.0.1 radiussecrets=open,sesame\n');
+  const refusal = await preflight(context);
+  assert.match(refusal, /^CONFIGURATION_REFUSED: .*name=value format …, in the rule "host all guest all radius …"/);
+  assert.doesNotMatch(refusal, /sesame/);
+  rmSync(`${layout.data}/postgresql.conf`);
+  assert.match(await preflight(context), /^CONFIGURATION_UNTESTED: .*No such file/);
 }
 
 async function keepOtherBytes(server: Server): Promise<void> {
@@ -124,6 +156,11 @@ async function testPresentFiles(server: Server): Promise<void> {
 }
 
 export const changeCases: readonly Case<Server>[] = [
+  {
+    name: 'the preflight gives the cause for which PostgreSQL would not start',
+    level: 'sampled',
+    play: refuseInPreflight,
+  },
   {
     name: 'PostgreSQL tests the present files of a server, wherever they are',
     level: 'sampled',

@@ -41,7 +41,7 @@ async function compareAccessFile(server: Server): Promise<void> {
   assert.ok(valid.length > 500);
   for (const row of valid) {
     const record = records.find(({ line }) => line === row.line);
-    assert.ok(typeof record?.rule === 'object', record?.text);
+    assert.ok(typeof record?.rule === 'object', `line ${String(row.line)}`);
     assert.deepEqual([record.text, toComparable(record.rule)], [record.text, toComparable(row)]);
   }
 }
