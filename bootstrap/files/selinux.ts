@@ -61,7 +61,7 @@ function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
 }
 
 // A directory that the server has yet to create in its data would inherit their type. The service user chooses the targets of the links in
-// the data, so `print_denied` takes only that user's own directories. It skips network file systems, which cannot be labelled.
+// the data, so `print_denied` takes only that user's own directories. Network file systems cannot be labelled, and are skipped.
 const labelFunctions = `type_of() { timeout 10 stat -c %C -- "$1" 2>/dev/null | cut -s -d : -f 3; }
 print_label() {
   labelled=$1
@@ -88,7 +88,6 @@ print_port() {
  */
 export function formatLabelsScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const { port, settings } = spec.postgres;
-  const data = quoted(layout.data);
   const further = [spec.pair?.archives?.write ?? '', settings['log_directory'] ?? ''].filter((path) =>
     path.startsWith('/'),
   );
@@ -96,7 +95,8 @@ export function formatLabelsScript(spec: RegionSpec, layout: NodeLayout, node: s
 ${labelFunctions}
   for folder in ${listLabelledFolders(spec, layout, node).map(quoted).join(' ')}; do print_label "$folder"; done
   if [ "$(type_of ${quoted(`${layout.bindir}/postgres`)})" = postgresql_exec_t ]; then
-    for folder in ${data}/pg_tblspc/*/PG_*/.. ${data}/pg_wal/archive_status/.. ${further.map(quoted).join(' ')}; do print_denied "$folder"; done
+    links_in=${quoted(layout.data)}
+    for folder in "$links_in"/pg_tblspc/*/PG_*/.. "$links_in"/pg_wal/archive_status/.. ${further.map(quoted).join(' ')}; do print_denied "$folder"; done
     ${port === standardPort ? '' : `print_port ${port}`}
   fi
 fi

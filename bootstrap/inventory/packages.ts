@@ -138,7 +138,7 @@ run_unlocked apt-get -q update
 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold install "$@"`;
 
 // Red Hat's packages start no services. The script prefers the PGDG packages, which have the PostgreSQL version in their name. Otherwise
-// it takes the distribution's default version, or selects another by its dnf module. It installs nothing if the version is not offered.
+// it takes the distribution's default version, or selects another by its dnf module. Nothing is installed if the version is not offered.
 const dnfScript = `version=$1; shift
 is_offered() { dnf -y -q repoquery --latest-limit=1 --queryformat '%{version}.' postgresql-server | grep -q "^\${version}[.]"; }
 if [ -n "$version" ]; then

@@ -3,12 +3,19 @@ import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts'
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { enterpriseLinuxCases } from './enterprise-linux/cases.ts';
 import { clusterStackCases } from './cluster-stack.ts';
 import { fencingCases } from './fencing/cases.ts';
 import { confinedOutputCase } from './confined-output.ts';
 import { systemFileCases } from './system-files/cases.ts';
 
-const cases: readonly Case<Server>[] = [confinedOutputCase, ...clusterStackCases, ...fencingCases, ...systemFileCases];
+const cases: readonly Case<Server>[] = [
+  ...enterpriseLinuxCases,
+  confinedOutputCase,
+  ...clusterStackCases,
+  ...fencingCases,
+  ...systemFileCases,
+];
 
 await runSuite({
   cases,

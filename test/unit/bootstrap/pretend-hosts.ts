@@ -272,10 +272,8 @@ export class PretendHosts implements SideEffects {
       host.folders = { ...host.folders, [at]: { ...folder, owner: 'postgres', mode } };
       return undefined;
     },
-    label: ({ host, args: [type = '', , folder = ''] }) => {
-      host.labels = { ...host.labels, [folder]: { wanted: type, is: type } };
-      return undefined;
-    },
+    label: ({ host, args: [type = '', , folder = ''] }) =>
+      void (host.labels = { ...host.labels, [folder]: { wanted: type, is: type } }),
     cfha: ({ host, args }) => {
       if (args[0] === 'restart') return void (host.pendingRestart = []);
       if (args[0] === 'migrate') return this.migrate(args.includes('--back'));
