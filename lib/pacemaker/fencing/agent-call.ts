@@ -2,6 +2,7 @@
 // fencing would switch. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import { quoted } from '../../host/processes/shell.ts';
 import { getOwn } from '../../own-property.ts';
+import { isEarlierVersion } from '../dialect.ts';
 import { findHostArgument, getAgentName, type Device } from './device.ts';
 
 export type AgentCall = {
@@ -44,11 +45,15 @@ const standardActionPattern =
   /\b(on|off|reboot|enable|disable|diag|status|monitor|list|metadata|meta-data|manpage|validate-all)\b/i;
 
 /** Applies `pcmk_ACTION_action`. A query never becomes another standard action, which would switch the machine or not ask for it. */
-function selectAction({ device: { attributes }, action }: AgentCall): string {
-  const { action: former = '' } = attributes;
-  const usual = action === 'off' && !['', 'reboot'].includes(former) ? former : action;
-  const replacement = getOwn(attributes, `pcmk_${action}_action`) ?? usual;
+function selectAction({ device, action }: AgentCall): string {
+  const usual = action === 'off' ? selectOffAction(device) : action;
+  const replacement = getOwn(device.attributes, `pcmk_${action}_action`) ?? usual;
   return ['on', 'off'].includes(action) || !standardActionPattern.test(replacement) ? replacement : action;
+}
+
+/** Before Pacemaker 3.0, a device's option `action` replaces the action `off`. */
+function selectOffAction({ attributes: { action = '' }, pacemaker = '2' }: Device): string {
+  return isEarlierVersion(pacemaker, [3]) && !['', 'reboot'].includes(action) ? action : 'off';
 }
 
 /**

@@ -65,7 +65,7 @@ async function restoreDevice(release: Release): Promise<void> {
 
 // pcs accepts a watchdog's timeout only if a unit with this name is enabled.
 const enableSbd = `printf '[Install]\\nWantedBy=corosync.service\\n' >/etc/systemd/system/sbd.service; systemctl enable sbd
-echo SBD_WATCHDOG_TIMEOUT=10 >/etc/default/sbd; mkdir -p /run/systemd/system`;
+echo SBD_WATCHDOG_TIMEOUT=10 >/etc/default/sbd`;
 
 async function changeLevels(release: Release): Promise<void> {
   await release.shell(enableSbd);
