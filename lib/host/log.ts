@@ -13,8 +13,6 @@ export type Log = {
 /** A log that discards its entries. */
 export const discardingLog: Log = { write: () => undefined, close: () => Promise.resolve() };
 
-export { isSecretName };
-
 /** Returns the value of a setting, with `(not shown)` instead of each secret. */
 export function hideSecretsInSetting(name: string, value: string): string {
   if (isSecretName(name)) return '(not shown)';

@@ -10,7 +10,7 @@ import { isScriptCall, parseSiteCall } from './calls.ts';
 
 export const refusedCallText = 'the key of site_login permits only the calls between the sites';
 
-/** Returns the scripts that the other site may run here. They must change nothing. */
+/** Returns the read-only scripts that the other site may run here. */
 type ScriptLister = (pair: PairHost) => readonly string[];
 
 /** Runs the call that `line` requests, and ends with its exit code. Returns 2 for a line that is not permitted. */

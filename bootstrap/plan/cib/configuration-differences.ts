@@ -2,7 +2,8 @@
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
-import { hideSecretsInSetting, isSecretName } from '../../../lib/host/log.ts';
+import { hideSecretsInSetting } from '../../../lib/host/log.ts';
+import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import type { Configuration, ConfiguredResource } from '../../../lib/pacemaker/cib/configuration.ts';

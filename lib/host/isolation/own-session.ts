@@ -63,7 +63,7 @@ export function closeInheritedTerminals(): void {
   for (const one of descriptors) if (one > 2 && isatty(one) && isInheritable(one)) closeSync(one);
 }
 
-/** A process that has changed its user may be unable to read its flags. It has closed such descriptors at its start. */
+/** A process that has changed its user may be unable to read its flags, but has closed such descriptors at its start. */
 function isInheritable(descriptor: number): boolean {
   const text = readOrUndefined(() => readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? '';
   const [, flags] = /^flags:\s*(\d+)/m.exec(text) ?? [];

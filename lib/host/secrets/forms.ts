@@ -19,7 +19,7 @@ const sqlString = String.raw`(?:(?:E|U&)?(?:''.*|${buildQuotedPattern("'", '[^]'
 
 const nameStart = String.raw`[\w.-]{0,80}?`;
 /** Excludes the timeouts of corosync.conf, such as `token: 3000`. */
-const noTimeout = String.raw`(?!\btoken\w{0,40}: \d{1,6}\b)`;
+const noTimeout = String.raw`(?!\btoken\w{0,40}(?:: |=)\d{1,6}(?![^\s,;]))`;
 /** Excludes the IDs of actions in Pacemaker's log, such as `key=vip_start_0`. */
 const noAction = String.raw`(?![\w.:-]{1,80}_[a-z]{4,12}_\d{1,9}\b)`;
 const webHost = String.raw`\bhttps?://[^\s/'"]{1,255}`;

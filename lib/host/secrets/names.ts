@@ -17,7 +17,7 @@ const endings = [
 const harmlessEndings = '[.]pgpass|bypass|file|script|path|_auth|_encryption|_method';
 
 /**
- * The source of a regular expression for the end of a secret's name, such as `passwd` and `AZURE_STORAGE_KEY`. It needs the flag `i`. Each
+ * The source of a regular expression for the end of a secret's name, such as `passwd` and `AZURE_STORAGE_KEY`, for the flag `i`. Each
  * repetition has an upper limit, so that no input makes the match slow.
  */
 export const secretNamePattern = String.raw`(?:(?:${words})[\w-]{0,40}|(?:${endings})(?:[_-]?(?:\d{1,2}|base64|b64|hex))?)(?![\w-])(?<!${harmlessEndings})`;

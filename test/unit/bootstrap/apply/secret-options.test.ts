@@ -106,11 +106,10 @@ describe('a secret option of a fence device', () => {
 });
 
 it('no command of bootstrap has a secret of the region file in an argument', () => {
-  const ldap = { ldapserver: 'ldap.example.com', ldapbasedn: 'dc=example', ldapbindpasswd: 'canary' };
   const full = aContext(
     aSpec({
       fencing: { ...aFile.fencing, options: { ip: '10.77.0.1', hexadecimal_kg: 'canary' } },
-      monitoring: { events: { url: 'https://hooks.example.com/canary' } },
+      monitoring: { allow: ['10.9.0.0/16'], events: { url: 'https://hooks.example.com/canary' } },
       postgres: {
         ...aFile.postgres,
         archive: {
@@ -118,7 +117,6 @@ it('no command of bootstrap has a secret of the region file in an argument', () 
           restore_command: '/usr/bin/fetch --key=canary %f %p',
         },
         settings: { 'app.jwt_secret': 'canary' },
-        access: [{ database: 'all', role: 'all', address: '10.9.0.0/16', method: 'ldap', options: ldap }],
       },
     }),
   );

@@ -121,6 +121,7 @@ describe('a report', () => {
   it.each([
     'password_encryption = scram-sha-256',
     'token: 3000',
+    'pcs cluster config update totem token=3000',
     '    token_retransmits_before_loss_const: 10',
     "#ssl_passphrase_command = ''",
     "ssl_key_file = '/etc/ssl/private/db1.key'",
