@@ -189,6 +189,10 @@ export const preflightErrors = {
     `${r.program} ${r.found} is too old: ${r.wanted} or later is required`,
     'Use a newer release of the distribution: EL 8.4, Debian 11, Ubuntu 22.04 or later.',
   ],
+  TEXT_NOT_ASCII: (r: HostDetails & { text: string; program: string; found: string }): MessageText => [
+    `${r.program} ${r.found} may not store "${r.text}" unchanged, which has letters outside ASCII`,
+    'Use a path or name in ASCII, or a distribution with Pacemaker 2.1.5 and pcs 0.11 or later.',
+  ],
   UNIT_MASKED: (r: HostDetails & { unit: string }): MessageText => [
     `${r.unit} is masked and cannot be started`,
     `Find out why it is masked, then run systemctl unmask ${r.unit}.`,
@@ -732,7 +736,7 @@ export const acceptableCodes = Object.keys({ ...preflightWarnings, ...preflightN
 
 /** Whether the code is that of a preflight warning, which blocks a run until an administrator accepts it. */
 export function isPreflightWarningCode(code: string): boolean {
-  return code in preflightWarnings;
+  return Object.hasOwn(preflightWarnings, code);
 }
 
 /** Whether a note is about a difference between the region file and the region. `cfha bootstrap --check` prints no other notes. */

@@ -1,6 +1,7 @@
 // Findings about one host: connection, root privileges, name, programs, versions, locales and security modules.
+import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import type { RegionSpec } from '../../region-file/schema.ts';
+import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
 import {
   isMissingProgram,
@@ -9,6 +10,7 @@ import {
   type MissingSoftware,
 } from '../../inventory/packages.ts';
 import type { Survey } from '../../inventory/survey.ts';
+import { listFenceDevices } from '../../inventory/fence-devices.ts';
 
 export type SurveyResult = Survey | { readonly unreachable: string } | { readonly notRoot: string };
 
@@ -27,11 +29,12 @@ export function listHostFindings(
   return [
     ...(survey.root ? [] : [{ code: 'NOT_ROOT', host, because: 'id -u is not 0' } as const]),
     ...listHostNameFindings(host, survey.name, spec),
-    ...(survey.machine === unameMachineByArch[arch]
+    ...(survey.machine === getOwn(unameMachineByArch, arch)
       ? []
       : [{ code: 'MACHINE_DIFFERS', host, machine: survey.machine } as const]),
     ...(missing.length === 0 ? [] : [buildMissingProgramsFinding(host, missing)]),
     ...listSystemFindings(host, survey),
+    ...(spec.pair === undefined ? listNonAsciiFindings(host, survey, spec) : []),
     ...listPostgresPrerequisiteFindings(host, survey, spec),
     ...listHardeningFindings(host, survey, spec),
   ];
@@ -74,7 +77,7 @@ function listSystemFindings(
   { family, system, versions, clockSynchronised: isClockSynchronised, masked, watchdog }: Survey,
 ): Message[] {
   const old = Object.entries(minimumVersions).flatMap(([program, wanted]): Message[] => {
-    const found = versions[program];
+    const found = getOwn(versions, program);
     if (found === undefined || !isOlderVersion(found, wanted)) return [];
     return [{ code: 'SYSTEM_TOO_OLD', host, program, found, wanted }];
   });
@@ -85,6 +88,28 @@ function listSystemFindings(
     ...(isClockSynchronised === false ? [{ code: 'CLOCK_NOT_KEPT', host } as const] : []),
     ...(watchdog ? [] : [{ code: 'WATCHDOG_NONE', host } as const]),
   ];
+}
+
+/**
+ * The oldest releases that keep letters outside ASCII in the CIB. An earlier Pacemaker writes octal numbers in their place. An earlier pcs
+ * may run on Python 3.6, which cannot decode them in the locale C.
+ */
+const minimumUnicodeVersions: Readonly<Record<string, string>> = { pacemaker: '2.1.5', pcs: '0.11' };
+
+/** Returns the paths, commands and machine names of the region file that are stored in the CIB. */
+function listCibTexts(spec: RegionSpec): string[] {
+  const { data = '', archive } = spec.postgres;
+  const machines = listFenceDevices(spec).flatMap((device) => Object.values(device.machines ?? {}));
+  return [data, archive?.restore_command ?? '', ...Object.values(listAgentParameters(spec)), ...machines];
+}
+
+function listNonAsciiFindings(host: string, { versions }: Survey, spec: RegionSpec): Message[] {
+  const texts = listCibTexts(spec).filter((text) => /\P{ASCII}/u.test(text));
+  return Object.entries(minimumUnicodeVersions).flatMap(([program, wanted]): Message[] => {
+    const found = getOwn(versions, program);
+    if (found === undefined || !isOlderVersion(found, wanted)) return [];
+    return texts.map((text) => ({ code: 'TEXT_NOT_ASCII', host, text, program, found }));
+  });
 }
 
 function listPostgresPrerequisiteFindings(host: string, survey: Survey, { postgres }: RegionSpec): Message[] {

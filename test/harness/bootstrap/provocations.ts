@@ -32,6 +32,7 @@ const servers: readonly Provocation[] = [
   { code: 'SYSTEMS_DIFFER', by: 'another release', says: 'the nodes have different distributions: db1 debian 12, db2 rhel 9.4', there: "rm /etc/os-release; echo 'ID=rhel\nVERSION_ID=9.4' >/etc/os-release" },
   { code: 'SUPPORT_AGENT', by: 'a Red Hat', says: 'Red Hat’s support covers Pacemaker and the fence agents on these nodes, but not this resource agent' },
   { code: 'SYSTEM_TOO_OLD', by: 'pcs 0.9', says: 'db2: pcs 0.9.169 is too old: 0.10.8 or later is required', there: 'rm /usr/sbin/pcs; ' + before('pcs', 'echo 0.9.169') },
+  { code: 'TEXT_NOT_ASCII', by: 'an umlaut in the data directory', says: 'db2: pcs 0.9.169 may not store "/var/lib/postgresql/15/büro" unchanged, which has letters outside ASCII', file: [['postgres:\n', 'postgres:\n  data: /var/lib/postgresql/15/büro\n']] },
   { code: 'VERSIONS_DIFFER', by: 'two versions of pcs', says: 'the nodes have different versions of pcs: db1 0.11.…, db2 0.9.169' },
   { code: 'SERVERS_DIFFER', by: 'PostgreSQL 15.1 beside a newer one', says: 'the nodes have different minor versions of PostgreSQL: db1 15.…, db2 15.1', there: `rm /usr/lib/postgresql/15/bin/postgres; printf '#!/bin/sh\\necho postgres 15.1\\n' >/usr/lib/postgresql/15/bin/postgres; chmod 755 /usr/lib/postgresql/15/bin/postgres` },
   { code: 'LIBRARIES_DIFFER', by: 'another glibc', says: 'the nodes have different versions of glibc, which sorts text: db1 2.36, db2 2.28', there: before('getconf', 'if [ "$1" = GNU_LIBC_VERSION ]; then echo glibc 2.28; else /usr/bin/getconf "$@"; fi') },
