@@ -23,6 +23,7 @@ import type { Passwords } from './region-file/passwords.ts';
 import { listRolePasswords } from './files/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';
 import type { ReaderInput } from '../lib/host/system-files/readers.ts';
+import { getOwn } from '../lib/own-property.ts';
 import { listLogrotateFiles, formatServerSettings } from './files/server-settings.ts';
 import { listTlsFiles } from './files/tls.ts';
 import type { Certificates } from './certificates/certificate.ts';
@@ -132,7 +133,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
             path: fencePasswordPath(device),
             mode: '0600',
             owner: 'root',
-            content: `${passwords.fencing[device.name] ?? ''}\n`,
+            content: `${getOwn(passwords.fencing, device.name) ?? ''}\n`,
             description: 'the fence device’s password',
           }),
           withSizeAndHash({

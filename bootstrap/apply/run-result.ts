@@ -2,6 +2,7 @@
 // the exit code.
 import { redactSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { withReaderTests } from '../plan/reader-tests.ts';
 import type { RegionContext } from '../context.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';
@@ -174,5 +175,6 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
 
 /** Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages that cluster. */
 function suggestVerification({ printer, file }: BootstrapRequest, { adoption }: RegionContext): void {
-  if (adoption !== 'release') printer.hint(`Next, check that a failover would work: cfha verify ${file.name} --static`);
+  if (adoption !== 'release')
+    printer.hint(`Next, check that a failover would work: cfha verify ${quoted(file.name)} --static`);
 }

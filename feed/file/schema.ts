@@ -18,7 +18,7 @@ const objectName = text('a name of at most 63 characters, without quotes', /^[^"
 const slotName = text('at most 63 lower-case letters, digits and _', /^[a-z0-9_]{1,63}$/);
 const host = text(
   'a host name, an address, or the directory of a Unix socket',
-  /^(\/[^\s'\\]*|[A-Za-z0-9][A-Za-z0-9._-]*|[0-9A-Fa-f:.]+)$/,
+  /^(\/[^\n\r\0]*|[A-Za-z0-9][A-Za-z0-9._-]*|[0-9A-Fa-f:.]+)$/,
 );
 
 const serverKeys = {

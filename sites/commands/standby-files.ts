@@ -8,11 +8,11 @@ import {
 } from '../../lib/postgres/client/authentication.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { buildTlsConninfo } from '../config/tls.ts';
 import { appendConfigLines, quoteConfigValue, removeConfigLines } from '../../lib/postgres/settings/config-text.ts';
+import { quoteCommandWord } from '../../lib/postgres/wal/restore-command.ts';
 
 export const standbySettingNames = [
   'primary_conninfo',
@@ -35,8 +35,8 @@ export function replaceStandbySettings(text: string, settings: Readonly<Record<s
  */
 export function buildRestoreCommand({ archive }: Pick<Site['spec'], 'archive'>, cfha: string): string | undefined {
   if (archive === undefined) return undefined;
-  const { write, read } = archive;
-  return `test -e ${write}/%f -o -e ${read}/%f && ${quoted(cfha)} wal restore %f %p --directory ${write} --mirror ${read} || exit 1`;
+  const [write, read] = [quoteCommandWord(archive.write), quoteCommandWord(archive.read)];
+  return `test -e ${write}/%f -o -e ${read}/%f && ${quoteCommandWord(cfha)} wal restore %f %p --directory ${write} --mirror ${read} || exit 1`;
 }
 
 /**

@@ -3,6 +3,7 @@
 import { groupLogDirectory } from '../../bootstrap/inventory/paths.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { parameters } from '../../meta/parameters.ts';
 import type { CibFacts } from '../static/facts.ts';
 import { createScriptVariables } from '../static/node-script.ts';
@@ -61,8 +62,7 @@ versions() {
 }
 machine() { uptime; free -m; df -h; ip address; ip route; timeout 5 timedatectl; ps -eww -o pid,user,etime,args | awk "$processes"; }
 for file in /etc/cfha/*password* /etc/cfha/*secret* /root/.pgpass; do secret "$file"; done
-passfiles=$(printf '%s\\n' "$conninfo" | sed -n "s/.*passfile='\\{0,1\\}\\([^' ]*\\).*/\\1/p")
-for file in "$passfiles" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
+for file in "$passfile" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
   [ -z "$file" ] || echo "secret $(as_user "$user" timeout 5 head -c 20000 "$file" 2>/dev/null | base64 -w0)"
 done
 take status.txt timeout 20 cfha status
@@ -93,10 +93,11 @@ const journalUnits = ['corosync', 'pacemaker', 'pcsd', 'cfha-*', 'postgresql@*']
 
 export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   const { logfile = parameters.logfile.default } = cib.postgres.attributes;
-  const { bindir = '', user = '', pgdata = '', config = '', conninfo = '' } = createScriptVariables(cib);
+  const { bindir = '', user = '', pgdata = '', config = '' } = createScriptVariables(cib);
+  const { passfile = '' } = parseConninfoOrEmpty(cib.postgres.attributes['primary_conninfo_opt']);
   const seconds = (ms: number) => Math.floor(ms / 1000);
   return `${formatAssignments({
-    ...{ bindir, user, pgdata, config, conninfo, logfile },
+    ...{ bindir, user, pgdata, config, passfile, logfile },
     select: selectLogLinesAwk,
     processes: omitForeignArgumentsAwk,
     log: tailServerLogScript,

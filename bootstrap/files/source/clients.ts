@@ -2,17 +2,10 @@
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { formatSessionOptions } from '../../../lib/postgres/client/session-settings.ts';
-import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
+import { formatPrivateConnection, type PrivateSocket } from '../private-socket.ts';
 
-/**
- * The new PostgreSQL instance while bootstrap is still creating it. The instance listens only on a private socket in its own data
- * directory.
- */
-export type PrivateServer = { readonly bindir: string; readonly data: string; readonly port: number };
-
-/** Returns the connection string of the new instance. */
-export const formatPrivateConnection = ({ data, port }: PrivateServer): string =>
-  formatConninfo({ host: data, port: String(port) });
+/** The new PostgreSQL instance while bootstrap is still creating it. */
+export type PrivateServer = PrivateSocket & { readonly bindir: string };
 
 // cfha's usual settings include some that an old server would reject as unknown. The text of a value of the type money depends on
 // lc_monetary, which pg_dump does not set.

@@ -2,7 +2,7 @@
 import type { Argv } from '../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
-import { clientFunctions, formatPrivateConnection, roomFunctions, type PrivateServer } from './clients.ts';
+import { clientFunctions, roomFunctions, type PrivateServer } from './clients.ts';
 import { comparisonFunctions } from './comparison.ts';
 import {
   closeDatabasesSql,
@@ -14,6 +14,7 @@ import {
 } from './dump-sql.ts';
 import { prologueSql } from './inventory-sql.ts';
 import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Destination } from './tablespaces.ts';
+import { formatPrivateConnection } from '../private-socket.ts';
 
 // `there` is the source server, and `here` the new instance. The password comes on standard input.
 const prologue = `umask 077

@@ -1,5 +1,6 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { formatHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
 import type { Values } from '../../../lib/pacemaker/cib/element.ts';
@@ -217,5 +218,5 @@ function buildRestoreCommandParameter(spec: RegionSpec): Partial<Record<Paramete
 
 /** Whether the cluster has the region's PostgreSQL resource. */
 export function hasPostgresResource({ cluster }: RegionSpec, found: Configuration): boolean {
-  return found.resources[cluster.resources.postgresql] !== undefined;
+  return getOwn(found.resources, cluster.resources.postgresql) !== undefined;
 }

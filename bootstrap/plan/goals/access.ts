@@ -8,13 +8,14 @@ import type { Command, Goal } from '../goal.ts';
 import { listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand } from './data/standby-data.ts';
 import { encodeLosslessly } from '../../../lib/host/files/lossless-text.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { hideAccessPassword } from '../../access/access-line.ts';
 
 const describeRecord = (record: AccessRecord): string => `line ${String(record.line)} "${formatRule(record)}"`;
 
 function findAccessDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   const { path, mode, owner } = context.accessFile;
-  const file = host.files[path];
+  const file = getOwn(host.files, path);
   // Without a data directory nothing is compared: a later goal creates the instance with this pg_hba.conf.
   if (!hasRegionData(context, host)) return [];
   if (host.access === undefined) return [`${path} is missing or cannot be read`];

@@ -1,4 +1,5 @@
 // Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a restart.
+import { getOwn } from '../../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext } from '../../context.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
 import { executablePath, groupLogDirectory } from '../../inventory/paths.ts';
@@ -76,7 +77,7 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
   const all = listNodeNames(context);
   if (Object.keys(certificateFiles).length === 0) return [];
   const missing = (host: HostFacts, name: string) =>
-    (certificateFiles[name] ?? []).filter((file) => !isFileUpToDate(file, host));
+    (getOwn(certificateFiles, name) ?? []).filter((file) => !isFileUpToDate(file, host));
   return [
     {
       id: 'nodes/certificates',

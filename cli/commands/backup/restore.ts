@@ -1,6 +1,7 @@
 // cfha backup restore and restore-region
 import { resolve } from 'node:path';
 import type { Argv } from 'yargs';
+import { findServerPathFault } from '../../../lib/config-file/path-rules.ts';
 import { parseAddedSettings } from '../../../backup/rules/added-settings.ts';
 import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
@@ -118,11 +119,11 @@ function parseTargetOption(text: string): RestoreTarget {
 
 const parseTimelineOption = (text: string): number =>
   /^[1-9]\d{0,8}$/.test(text) ? Number(text) : refuseValue('timeline', text, 'expected a positive whole number');
-/** Accepts only an absolute path without special characters, because the printed commands contain that path. */
-const parseDirectoryOption = (text: string): string =>
-  /^\/[\w./-]+$/.test(text)
-    ? resolve(text)
-    : refuseValue('into', text, 'expected an absolute path of letters, digits and . _ - /');
+
+function parseDirectoryOption(text: string): string {
+  const fault = /^\/./.test(text) ? findServerPathFault(text) : 'an absolute path';
+  return fault === undefined ? resolve(text) : throwInvalidOption('into', text, fault);
+}
 
 const addedSettingsOption = {
   set: {

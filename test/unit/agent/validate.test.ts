@@ -56,6 +56,7 @@ const rows: readonly (readonly [string, Parameters<typeof aCall>, Partial<NodeFa
     'configured',
     'LOGICAL_SLOTS_UNSUPPORTED',
   ],
+  ['a data directory that pg_ctl cannot quote', [{ pgdata: '/srv/"a"' }], {}, 'configured', 'PARAMETERS_WRONG'],
   ['no master_ip', [{ master_ip: '' }], {}, 'configured', 'MASTER_IP_REQUIRED'],
   ['no promotable clone', [{}, clone], {}, 'configured', 'NOT_PROMOTABLE_CLONE'],
   ['an unknown mode', [{ rep_mode: 'both' }], {}, 'configured', 'REP_MODE_UNKNOWN'],

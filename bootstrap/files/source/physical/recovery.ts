@@ -3,8 +3,9 @@ import { rootScriptArgv } from '../../../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { confinementArgv } from '../../../../lib/postgres/second-server/confinement.ts';
 import { serviceUser } from '../../data-directory.ts';
-import { formatPrivateConnection, type PrivateServer } from '../clients.ts';
+import { type PrivateServer } from '../clients.ts';
 import { comparisonFunctions } from '../comparison.ts';
+import { formatPrivateConnection } from '../../private-socket.ts';
 
 // The WAL of a base backup may create a tablespace at the source's path, which may be in use on this host. So the replay is confined to
 // the copy and its staged tablespaces (docs/decisions/0036).

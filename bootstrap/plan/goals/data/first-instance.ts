@@ -24,6 +24,7 @@ import { restoreFileArgv } from '../../../files/source/dump-file.ts';
 import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts';
 import { listUpgradeCommands } from './source-upgrade.ts';
 import { testNewFilesCommand } from '../../../access/host-access.ts';
+import { findSocketDirectory } from '../../../files/private-socket.ts';
 
 /** A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its name. */
 function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Command[] {
@@ -57,7 +58,7 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
     ...listFillDataDirectoryCommands(context),
     ...fill,
     ...[...serverFiles, accessFile].map((file) =>
-      writeFileCommand(first.name, { ...file, path: file.path.replace(data, building) }),
+      writeFileCommand(first.name, { ...file, path: file.path.replace(data, () => building) }),
     ),
     buildFirstNodeCommand(context, 'include cfha.conf in postgresql.conf', includeCfhaConfArgv(building)),
     ...recover,
@@ -114,9 +115,12 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
 /** Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run. */
 function listDatabaseCommands(context: RegionContext, folder: string): Command[] {
   const { spec, layout, verifiers } = context;
+  const socket = findSocketDirectory({ data: folder, port: spec.postgres.port });
+  const ifLinked = (summary: string, run: Command['run']): Command[] =>
+    socket === folder ? [] : [buildFirstNodeCommand(context, summary, run)];
   const options = [
     'listen_addresses=',
-    `unix_socket_directories=${folder}`,
+    `unix_socket_directories=${socket}`,
     'logging_collector=off',
     // The WAL of restored data stays queued, so that the region's archive gets no gap.
     ...(spec.postgres.source?.backup === undefined ? ['archive_mode=off'] : ['archive_mode=on', 'archive_command=']),
@@ -135,7 +139,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     '-v',
     'ON_ERROR_STOP=1',
     '-h',
-    folder,
+    socket,
     '-p',
     String(spec.postgres.port),
     '-d',
@@ -144,6 +148,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     '-',
   ] as const;
   return [
+    ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
     buildFirstNodeCommand(
       context,
       'start the new instance with a private socket and without TCP',
@@ -156,6 +161,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     },
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
+    ...ifLinked('remove the link for the private socket', ['rm', '--', socket]),
   ];
 }
 
