@@ -26,7 +26,12 @@ import {
   listSchedulingFindings,
 } from './preflight/findings/node-differences.ts';
 import { listMissingCaFindings, listCertificateFindings } from './preflight/findings/certificates.ts';
-import { listClearTextFindings, listClientNameFindings, listWeakAccessFindings } from './preflight/findings/access.ts';
+import {
+  listClearTextFindings,
+  listClientNameFindings,
+  listPasswordBlankFindings,
+  listWeakAccessFindings,
+} from './preflight/findings/access.ts';
 import { listAgentSettingFindings } from './preflight/findings/agent.ts';
 import { listHostFindings, type SurveyResult } from './preflight/findings/hosts.ts';
 import { listSettingLineFindings } from './preflight/findings/settings/setting-lines.ts';
@@ -292,6 +297,7 @@ export async function collectFindings(
     ...listSettingFindings(context, settings, locateKey),
     ...listSettingLineFindings(context, facts, locateKey),
     ...listSettingTooLowFindings(context, facts, locateKey),
+    ...listPasswordBlankFindings(context.passwords),
     ...listWeakAccessFindings(context.spec, locateKey),
     ...listClearTextFindings(context, facts),
     ...listClientNameFindings(context.spec, facts, locateKey),

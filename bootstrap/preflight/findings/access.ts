@@ -80,3 +80,10 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
       }),
     );
 }
+
+/** Returns a note for each password with an outer blank, which a paste or the `echo` of Windows may have added. */
+export function listPasswordBlankFindings({ fencing, roles, ...others }: RegionContext['passwords']): Message[] {
+  return [fencing, roles, others]
+    .flatMap((passwords) => Object.entries(passwords))
+    .flatMap(([what, password]): Message[] => (password === password.trim() ? [] : [{ code: 'PASSWORD_BLANK', what }]));
+}

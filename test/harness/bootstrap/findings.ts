@@ -27,6 +27,7 @@ async function provoked(stage: Stage, from: State, all: readonly Provocation[]):
     if (here !== undefined) await stage.must(first, ['sh', '-euc', here]);
   }
   const path = join(stage.region.folder, 'provoked.yaml');
+  writeFileSync(join(stage.region.folder, 'pasted.password'), 'pasted-secret \r\n', { mode: 0o600 });
   writeFileSync(path, edited(stage.region.text, all));
   const bootstrap = () => stage.on('admin', [stage.cfha, 'bootstrap', path, '--json']);
   const { code, stdout, stderr } = await expectNoChange(stage, from, bootstrap);

@@ -174,6 +174,7 @@ const changed: readonly Provocation[] = [
   { code: 'TIMEOUT_LONGER', by: 'an administrator sets a longer timeout', says: 'the start of PostgreSQL has a timeout of 900 s in the cluster, longer than the default; cfha keeps that timeout', here: 'pcs resource update postgresql op start timeout=15min' },
   { code: 'TIMEOUT_TIGHT', by: 'the last promotion is recorded with 48 s', says: 'db1: the last promote of PostgreSQL took 48 s, and its timeout is 60 s', here: slowPromotion },
   { code: 'TIMEOUT_SHORT', by: 'the file sets 20 s', says: 'agent.timeouts.stop is 20 s, less than the safe minimum of 60 s: Pacemaker would treat a slow server as failed', file: [['agent:\n', 'agent:\n  timeouts: { stop: 20 }\n']] },
+  { code: 'PASSWORD_BLANK', by: 'a blank after a password', says: 'the password for pasted starts or ends with a blank, which cfha takes as a part of it', file: [['postgres:\n', 'postgres:\n  roles: [{ name: pasted, password: { file: pasted.password } }]\n']] },
   { code: 'KEY_RENAMED', by: 'the former name of a key', says: 'postgres.parameters in the region file has been renamed to agent.parameters', file: [['postgres:\n', 'postgres:\n  parameters: {}\n']] },
 ];
 

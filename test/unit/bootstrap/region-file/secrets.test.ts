@@ -5,7 +5,8 @@ import { afterAll, describe, expect, it } from '@jest/globals';
 import { stringify } from 'yaml';
 import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
 import { secretInput, readTypedLine } from '../../../../lib/host/secret-input.ts';
-import { aFile } from '../pretend-hosts.ts';
+import { aFile, passwords } from '../pretend-hosts.ts';
+import { listPasswordBlankFindings } from '../../../../bootstrap/preflight/findings/access.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-secrets-'));
 for (const name of ['fencing', 'replication', 'owner'])
@@ -70,6 +71,12 @@ describe('a password', () => {
       expect(problems).toContain(cause);
       expect(problems).not.toContain('canary');
     }
+  });
+
+  it('keeps a final blank, and the preflight names it', () => {
+    const { owner = '' } = read({ env: 'OWNER' }, { env: { OWNER: 'pasted \r\n' } });
+    expect(owner).toBe('pasted ');
+    expect(listPasswordBlankFindings({ ...passwords, owner })).toEqual([{ code: 'PASSWORD_BLANK', what: 'owner' }]);
   });
 
   it('is not asked for while anything else is wrong', () => {
