@@ -56,7 +56,7 @@ const settingName = z
   });
 
 /**
- * Whether a value of one of PostgreSQL's own settings is a boolean, a fraction, or an octal number in a form that only YAML knows (0o640).
+ * Whether a built-in setting has a boolean, a fraction, or an octal number in YAML's own form (0o640).
  * cfha.conf has one spelling for these, so that `True` or `1.0` in the region file is no drift.
  */
 function isNumberOrBoolean(name: string, typed: string): boolean {

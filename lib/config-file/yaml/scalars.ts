@@ -17,7 +17,7 @@ export function readScalar({ value, source, type }: Scalar.Parsed, types: Expect
 function isMeantAsText({ value, source }: { value: number | boolean; source: string }, types: ExpectedTypes): boolean {
   if (!types.some((type) => type instanceof z.ZodString || type instanceof z.ZodEnum)) return false;
   if (acceptsValue(types, value)) return String(value) !== source && acceptsValue(types, source);
-  // A boolean stays wrong: whoever writes `archive_command: true` hardly means the program that discards all WAL.
+  // A boolean stays wrong: `archive_command: true` hardly means the program that discards all WAL.
   return typeof value === 'number';
 }
 

@@ -10,7 +10,7 @@ const maxLineBytes = 253;
 const needsQuotes = (value: string): boolean => /[\n\r\0]|[ \t-\r]$/.test(value);
 
 /**
- * Returns the text of each file by its path: the service file at `path`, and beside it a password file for each password that a service
+ * Returns the text of each file by its path. Beside the service file at `path` is a password file for each password that a service
  * file cannot hold. Throws `OperationalError` for any other such value.
  */
 export function formatServiceFiles(
