@@ -31,6 +31,12 @@ export const limits = {
   reportArchive: { of: 'an archive of `cfha report`', max: 256 * megabyte, unit: 'bytes' },
   reportOutput: { of: 'the saved output of commands in that archive', max: 16 * megabyte, unit: 'bytes' },
   reportUnpacking: { of: 'the time to unpack that archive', max: 60, unit: 'seconds' },
+  witnessFile: {
+    of: 'the input of `cfha sites witness install`',
+    max: 4 * kilobyte,
+    unit: 'bytes',
+    beyond: 'refused as no file of a witness',
+  },
   cibFile: { of: 'the file of `cfha verify --cib`', max: 64 * megabyte, unit: 'bytes' },
   feedPage: { of: 'the page of `cfha feed status --html`', max: 16 * megabyte, unit: 'bytes' },
   // One week for two regions, at one sample per minute.
@@ -39,6 +45,7 @@ export const limits = {
   // Files on a node
   agentSettingsFile: { of: 'a configuration file of PostgreSQL, for the agent', max: megabyte, unit: 'bytes' },
   nodeTextFile: { of: 'a text file that cfha edits or restores on a node', max: 16 * megabyte, unit: 'bytes' },
+  accessFile: { of: 'pg_hba.conf, for `cfha bootstrap`', max: 256 * kilobyte, unit: 'bytes' },
   includeDepth: { of: 'the nesting of PostgreSQL’s `include`', max: 10, unit: 'levels' },
   includedFiles: { of: 'PostgreSQL’s configuration', max: 1000, unit: 'files' },
   credentialFile: {
@@ -123,6 +130,12 @@ export const limits = {
   httpAnswer: { of: 'an answer of a health endpoint or a webhook', max: megabyte, unit: 'bytes' },
   endpointList: { of: 'a list in the answer of a health endpoint', max: 1000, unit: 'entries' },
   siteStatus: { of: 'the status of the other site', max: 64 * kilobyte, unit: 'bytes', beyond: 'counts as no answer' },
+  sourceAnswer: {
+    of: 'an answer of `postgres.source` in the preflight',
+    max: megabyte,
+    unit: 'bytes',
+    beyond: 'the rest is not read',
+  },
   queryResult: { of: 'the result of a query', max: 16 * megabyte, unit: 'bytes' },
   healthResult: { of: 'the result of a query of `cfha serve`', max: 256 * kilobyte, unit: 'bytes' },
   feedRows: { of: 'the rows that `cfha feed verify` reads at once', max: 200 * megabyte, unit: 'bytes' },

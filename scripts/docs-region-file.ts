@@ -44,6 +44,7 @@ These rules, and the [limits](limits.md), hold for every YAML file of cfha.
 
 - Save the file as UTF-8 or UTF-16, with any line ends. Only comments may have another encoding.
 - Where a text is expected, digits stay as typed: \`007\`, \`2.10\`. In a setting, PostgreSQL reads \`0640\` as octal.
+- A number of seconds, days or megabytes may have [another unit](values.md): \`2min\` for 120 seconds.
 - Anchors, aliases and merge keys (\`<<\`) work. Tags such as \`!env\` and a second document are refused.
 - Invisible characters, and a typographic quote at the start of a value, are accepted only within straight quotes.
 

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
-import { formatLimit, limits } from '../lib/limits.ts';
+import { formatLimit, limits, type Limit } from '../lib/limits.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 
 export type FileSystem = Pick<
@@ -16,7 +16,6 @@ export type FileSystem = Pick<
   | 'linkSync'
   | 'renameSync'
   | 'unlinkSync'
-  | 'readFileSync'
   | 'readdirSync'
   | 'existsSync'
 >;
@@ -75,12 +74,16 @@ export function readFirstBytes(disk: FileSystem, path: string, bytes: number): B
   });
 }
 
-/** Returns the text of a small file, such as a timeline history. Throws `ExpectedError` if the file is too large to be one. */
-export function readSmallText(disk: FileSystem, path: string): string {
-  const limit = limits.archiveTextFile;
+/** Returns the content of a file. Throws `ExpectedError` if it is larger than the limit. */
+export function readWithinLimit(disk: FileSystem, path: string, limit: Limit): Buffer {
   const bytes = readFirstBytes(disk, path, limit.max + 1);
   if (bytes.length > limit.max) throw new ExpectedError(`${path} is larger than ${formatLimit(limit)}`);
-  return bytes.toString();
+  return bytes;
+}
+
+/** Returns the text of a timeline history, or of one of cfha's records in the archive. */
+export function readSmallText(disk: FileSystem, path: string): string {
+  return readWithinLimit(disk, path, limits.archiveTextFile).toString();
 }
 
 export function readFileSize(disk: FileSystem, path: string): number {

@@ -1,11 +1,12 @@
 // Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so they must start fast.
 // Like the resource agent, they are part of the executable's V8 startup snapshot, and load no modules.
 import { hostname } from 'node:os';
+import { limits } from '../lib/limits.ts';
 import { archiveFile } from './archive.ts';
 import type { WalFileCommand } from './command-line.ts';
 import { cleanLine, cleanLines } from '../lib/host/foreign-text.ts';
 import { primaryHistoryVariable } from '../lib/postgres/wal/timeline-fit.ts';
-import { nodeFileSystem, type FileSystem } from './disk.ts';
+import { nodeFileSystem, readWithinLimit, type FileSystem } from './disk.ts';
 import { getErrorCode } from '../lib/host/system-error.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 import { readRequestingServer, type RequestingServer } from './archive-contents/histories.ts';
@@ -78,7 +79,7 @@ function readArchiveDirectory(disk: FileSystem): string {
 
 function readSettingsText(disk: FileSystem): string {
   try {
-    return decodeSavedText(disk.readFileSync(settingsFile));
+    return decodeSavedText(readWithinLimit(disk, settingsFile, limits.configFile));
   } catch (error) {
     if (getErrorCode(error) === 'ENOENT') return '';
     throw error;

@@ -1,6 +1,7 @@
 // Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
 // comment. Every archive_command reads the file, so the format must be fast to parse.
 import { getOwn } from '../lib/own-property.ts';
+import { parseDurationIn } from '../lib/units/duration.ts';
 import { ExpectedError } from './outcome.ts';
 import { hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
 
@@ -31,12 +32,15 @@ export const defaultSettings: WalSettings = {
 
 type ValueParser = (value: string) => string | number | undefined;
 const parsePath: ValueParser = (value) => (value.startsWith('/') ? value : undefined);
-const parseDays: ValueParser = (value) => (/^\d{1,4}$/.test(value) && Number(value) > 0 ? Number(value) : undefined);
+const parseDays: ValueParser = (value) => {
+  const days = parseDurationIn('days', value) ?? 0;
+  return Number.isInteger(days) && days >= 1 && days <= 9999 ? days : undefined;
+};
 
 const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; expects: string }>> = {
   directory: { read: parsePath, expects: 'an absolute path' },
-  keepDays: { read: parseDays, expects: 'a whole number of days, at least 1' },
-  standbyDays: { read: parseDays, expects: 'a whole number of days, at least 1' },
+  keepDays: { read: parseDays, expects: 'a whole number of days from 1 to 9999' },
+  standbyDays: { read: parseDays, expects: 'a whole number of days from 1 to 9999' },
   data: { read: parsePath, expects: 'an absolute path' },
   user: { read: (value) => (/^[a-z_][a-z0-9_.-]*$/.test(value) ? value : undefined), expects: 'a user’s name' },
 };

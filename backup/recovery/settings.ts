@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { readBoundedText } from '../../lib/host/files/bounded-read.ts';
 import { exists, isDirectory, listDirectory, readText, renameFile, rewriteFile } from '../../lib/host/files/disk.ts';
 import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { limits } from '../../lib/limits.ts';
 import { formatSettings, type ServerSettings } from '../../lib/postgres/second-server/settings.ts';
 import { readConfigFiles, UnreadableSettings, type Settings } from '../../lib/postgres/settings/config-files.ts';
 import { splitLibraries } from '../rules/server-log.ts';
@@ -23,10 +24,9 @@ const isolationSettings = {
 };
 
 const autoName = 'postgresql.auto.conf';
-const maxConfigBytes = 16 * 1024 * 1024;
 
 function readSettingsOf(job: Job, data: string): Settings {
-  const disk = { read: (file: string) => readBoundedText(file, maxConfigBytes), list: listDirectory };
+  const disk = { read: (file: string) => readBoundedText(file, limits.nodeTextFile.max), list: listDirectory };
   try {
     return readConfigFiles(join(data, 'postgresql.conf'), data, disk);
   } catch (error) {

@@ -1,6 +1,7 @@
 // The part of the host inspection (look-script.ts) that reads files of the service user (postgres) and queries PostgreSQL. This part runs
 // as the service user. Root filters the output, because the service user could otherwise forge lines, such as the hash of a file that
 // belongs to root.
+import { limits } from '../../lib/limits.ts';
 import { regionNameFilter } from '../files/data-directory.ts';
 
 /**
@@ -9,7 +10,7 @@ import { regionNameFilter } from '../files/data-directory.ts';
  */
 const maxFileBytes = 1_048_576;
 /** The maximum number of bytes that the script reads from pg_hba.conf: enough for a few thousand lines. */
-const maxAccessFileBytes = 262_144;
+const maxAccessFileBytes = limits.accessFile.max;
 const ownerProgramTimeoutSeconds = 20;
 
 /** Prints a line `no-extension NAME` for each extension in the shell variable `extensions` that is not installed. */

@@ -3,6 +3,7 @@
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { limits } from '../../lib/limits.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { tarFunctions, tarVariables } from '../files/source/tar.ts';
@@ -12,7 +13,7 @@ import { configValuesFunction, includeNames } from '../../lib/postgres/settings/
 import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
 
 /** The maximum number of bytes that the scripts read from one answer, or from all configuration files. */
-const maxAnswerBytes = 1_048_576;
+const maxAnswerBytes = limits.sourceAnswer.max;
 
 /**
  * Returns the query that describes the current database as one JSON object. The query works with PostgreSQL 9.2 and later: it returns whole

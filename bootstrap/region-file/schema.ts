@@ -1,6 +1,7 @@
 // Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
 // declarations.
 import type * as z from 'zod';
+import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
@@ -132,7 +133,7 @@ export const regionFileSchema = mapping({
         'normal',
       ),
       token: key(
-        integer(1000, 300_000).optional(),
+        duration('milliseconds', [1000, 300_000]).optional(),
         'Corosync’s token timeout in milliseconds, for nodes that pause for longer, as virtual machines do during a snapshot',
         '3000; 1000 with `failover: fast`',
       ),
@@ -142,7 +143,7 @@ export const regionFileSchema = mapping({
         'true',
       ),
       storage_timeout: key(
-        integer(0, 86_400)
+        duration('seconds', [0, 86_400])
           .refine((seconds) => seconds === 0 || seconds >= minStorageLimitSeconds, {
             error: `0, or at least ${minStorageLimitSeconds}`,
           })
@@ -161,7 +162,7 @@ export const regionFileSchema = mapping({
         '1',
       ),
       failure_timeout: key(
-        integer(0, 86_400).default(60),
+        duration('seconds', [0, 86_400]).default(60),
         'failure-timeout: seconds after which a failure of PostgreSQL is cleared, so that the node can run PostgreSQL again; 0: an administrator clears it',
         '60',
       ),
@@ -226,12 +227,12 @@ export const regionFileSchema = mapping({
   verify: key(
     mapping({
       max_gap: key(
-        integer(1, 3600).optional(),
+        duration('seconds', [1, 3600]).optional(),
         'longest time in which clients may be unable to write during a drill (a failure that `cfha verify` causes), in seconds',
         'the limit of each drill',
       ),
       max_recovery: key(
-        integer(60, 86_400).optional(),
+        duration('seconds', [60, 86_400]).optional(),
         'longest time in which all standbys must stream again after a drill, in seconds; a large rewind needs more than the default',
         '180 to 300, depending on the drill',
       ),
@@ -250,13 +251,6 @@ export const regionFileSchema = mapping({
     'none',
   ),
 });
-
-const sizeUnits = { MB: 2 ** 20, GB: 2 ** 30, TB: 2 ** 40 } as const;
-
-/** Converts a size from the region file, such as 100GB, to bytes. 1 MB is 1024 kB, as in PostgreSQL. */
-export function parseSize(size: string): number {
-  return Number.parseInt(size, 10) * sizeUnits[size.slice(-2) as keyof typeof sizeUnits];
-}
 
 /** Returns the resource agent's parameters that the region file sets, under `agent.parameters` or its former name `postgres.parameters`. */
 export function listAgentParameters({ agent: { parameters }, postgres }: RegionSpec): Readonly<Record<string, string>> {

@@ -26,7 +26,7 @@ export function key<T extends z.ZodType>(type: T, is: string, without = 'require
 }
 
 /** Stores `must`, the description of the permitted values, for a Zod type. Returns the type. */
-function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
+export function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
   keyDescriptions.add(type, { must });
   return type;
 }

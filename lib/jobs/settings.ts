@@ -1,5 +1,6 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
+import { duration, megabytes } from '../config-file/unit-values.ts';
 import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
 import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
 import { isMissing, readSavedText } from '../host/files/disk.ts';
@@ -18,7 +19,7 @@ export const backupSchema = mapping({
     'primary',
   ),
   full_days: key(
-    integer(1, 9).default(7),
+    duration('days', [1, 9]).default(7),
     'days between two full backups; with pgBackRest, or with `postgres.version` 17 and later, the backups in between are incremental',
     '7',
   ),
@@ -45,7 +46,7 @@ export const maintenanceSchema = mapping({
     'time of day in which maintenance may run, in the time zone of the nodes',
     'all day',
   ),
-  interval: key(integer(1, 86_400).default(300), 'seconds between two measurements of bloat', '300'),
+  interval: key(duration('seconds', [1, 86_400]).default(300), 'seconds between two measurements of bloat', '300'),
   tables: key(
     valueList(
       text('the name of a table, in which * matches any text', /^[\w*]{1,63}$/),
@@ -56,7 +57,7 @@ export const maintenanceSchema = mapping({
     'none; with `application: manageiq`, ManageIQ’s tables for its queue, workers and metrics',
   ),
   max_lag_mb: key(
-    integer(1, 1_000_000).default(128),
+    megabytes([1, 1_000_000]).default(128),
     'replay lag, in megabytes of WAL, that a standby should not exceed; maintenance stops at half of it, because the lag still grows afterwards',
     '128',
   ),
@@ -66,7 +67,7 @@ export const maintenanceSchema = mapping({
     '32',
   ),
   max_commit_ms: key(
-    integer(1, 5000).default(200),
+    duration('milliseconds', [1, 5000]).default(200),
     'maintenance stops if three commits in a row take longer than this, in milliseconds',
     '200',
   ),
@@ -74,7 +75,7 @@ export const maintenanceSchema = mapping({
 
 export const scanSchema = mapping({
   hour: key(integer(0, 23).default(3), 'hour of the daily scan, in the time zone of the nodes', '3'),
-  rate_mb: key(integer(1, 1024).default(20), 'megabytes of pages that the scan reads per second', '20'),
+  rate_mb: key(megabytes([1, 1024]).default(20), 'megabytes of pages that the scan reads per second', '20'),
 });
 
 const jobSettingsSchema = z.object({

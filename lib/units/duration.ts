@@ -52,7 +52,7 @@ function sumParts(text: string): number {
 const isoPattern =
   /^P(?!$)(?:(\d+)Y)?(?:(\d+)M)?(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
 const { weeks, days, hours, minutes, seconds } = unitMs;
-/** As in Pacemaker, a year has 365 days and a month 30. */
+/** A year has 365 days and a month 30. */
 const isoPartMs: readonly number[] = [365 * days, 30 * days, weeks, days, hours, minutes, seconds];
 
 /** Returns NaN unless the text is a duration of ISO 8601. */

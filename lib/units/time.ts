@@ -15,7 +15,7 @@ export type TimeContext = Readonly<{
   zone?: TimeZone;
 }>;
 
-const unknownForm: ParsedTime = {
+export const unknownForm: ParsedTime = {
   problem:
     'expected a time such as "2026-12-19 14:30", "2026-12-19 14:30:05+01" or 14:30, or a duration with its unit, such as 90min',
 };

@@ -1,5 +1,6 @@
 // Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites.md describes them.
 import * as z from 'zod';
+import { duration } from '../../lib/config-file/unit-values.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../lib/config-file/fence-values.ts';
 import { ipv4Address as address } from '../../lib/config-file/network-values.ts';
@@ -89,7 +90,7 @@ const failoverSection = mapping({
     'number of consecutive failed checks of the first site after which the second site is promoted',
     '2',
   ),
-  interval: key(integer(1, 3600).default(60), 'seconds between two checks of the other site', '60'),
+  interval: key(duration('seconds', [1, 3600]).default(60), 'seconds between two checks of the other site', '60'),
   automatic: key(
     trueOrFalse.optional(),
     'false, in a pair without witnesses: a site takes over only after `cfha sites confirm-off`',
@@ -101,7 +102,7 @@ const archiveSection = mapping({
   write: key(absolutePath, 'directory into which each site archives while it is the primary'),
   read: key(absolutePath, 'directory at which each site reads the other site’s archive, or a mirror of it'),
   days: key(
-    integer(1, 3650).default(7),
+    duration('days', [1, 3650]).default(7),
     'days for which WAL files are kept at least, counted back from the newest file',
     '7',
   ),

@@ -11,6 +11,7 @@ import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { testFiles } from '../../lib/host/system-files/installation.ts';
+import { limits } from '../../lib/limits.ts';
 import { waitUntil } from '../site/programs.ts';
 import { installHostFiles, prepareVoterRecord } from '../commands/installation.ts';
 import { removeHostFiles } from '../commands/removal.ts';
@@ -23,7 +24,7 @@ import { printRefusal, type CommandTerminal } from '../site-command.ts';
 import { formatWitnessFile, parseWitnessFile, type WitnessSpec } from './witness-file.ts';
 
 const rootOwner = { uid: 0, gid: 0 };
-const inputLimits = { maxLength: 4096, timeoutMs: 120_000 };
+const inputLimits = { maxLength: limits.witnessFile.max, timeoutMs: 120_000 };
 const installHint = 'on a site, run cfha sites witness file ADDRESS | ssh root@ADDRESS cfha sites witness install';
 
 /** Installs a witness from the file on standard input. Returns 0 when the voter listens. */

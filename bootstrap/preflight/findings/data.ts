@@ -1,12 +1,12 @@
 // Findings about the data directory: files that cfha did not create, too little space, an unsuitable file system.
 import { getOwn } from '../../../lib/own-property.ts';
-import { formatSize } from '../../../lib/units/size.ts';
+import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { RegionContext } from '../../context.ts';
 import type { DataFacts, Facts, HostFacts } from '../../look/facts.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
 import type { DiskSpace } from '../../look/probe.ts';
 import type { Message } from '../../messages/messages.ts';
-import { parseSize, type RegionSpec } from '../../region-file/schema.ts';
+import { type RegionSpec } from '../../region-file/schema.ts';
 
 type RegionDataFacts = Extract<DataFacts, { state: 'ours' }>;
 
@@ -103,7 +103,7 @@ export function listSpaceFindings(
   host: string,
   { free, kind, readOnly, at }: DiskSpace,
 ): Message[] {
-  const wanted = postgres.space === undefined ? defaultRequiredFreeBytes : parseSize(postgres.space);
+  const wanted = parseSize(postgres.space ?? '') ?? defaultRequiredFreeBytes;
   return [
     ...(readOnly ? [{ code: 'DATA_READ_ONLY', host, at } as const] : []),
     ...(kind === 'tmpfs' || kind === 'ramfs' ? [{ code: 'DATA_IN_MEMORY', host, at } as const] : []),

@@ -2,11 +2,11 @@
 // All other findings are notes.
 import { getOwn } from '../../../lib/own-property.ts';
 import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
-import { formatSize } from '../../../lib/units/size.ts';
+import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { Capacity } from '../../inventory/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
-import { parseSize, type RegionSpec } from '../../region-file/schema.ts';
+import { type RegionSpec } from '../../region-file/schema.ts';
 
 type CapacitiesByHost = Readonly<Record<string, Capacity>>;
 
@@ -54,7 +54,7 @@ function listSystemSpaceNotes(host: string, { systemSpace }: Capacity): Message[
  */
 function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string, { device }: Capacity): Message[] {
   if (storage === undefined || postgres.space === undefined || device === undefined) return [];
-  const wanted = parseSize(postgres.space);
+  const wanted = parseSize(postgres.space) ?? 0;
   if (device >= wanted) return [];
   return [{ code: 'SPACE_SHORT', host, at: storage.device, free: formatSize(device), wanted: formatSize(wanted) }];
 }
@@ -62,7 +62,7 @@ function listDeviceSizeFindings({ storage, postgres }: RegionSpec, host: string,
 export function listArchiveSpaceFindings({ postgres }: RegionSpec, host: string, { archiveRoom }: Capacity): Message[] {
   const { directory: at, space } = postgres.archive ?? {};
   if (at === undefined || space === undefined || archiveRoom === undefined) return [];
-  const wanted = parseSize(space);
+  const wanted = parseSize(space) ?? 0;
   if (archiveRoom >= wanted) return [];
   return [{ code: 'ARCHIVE_SPACE_SHORT', host, at, room: formatSize(archiveRoom), wanted: formatSize(wanted) }];
 }

@@ -1,5 +1,6 @@
 // Checks the resource agent's keys in the region file: no parameter is set twice, and the monitor intervals differ.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
+import { parseDurationIn } from '../../../lib/units/duration.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 
 export function findAgentProblems(top: UntypedMapping): Problem[] {
@@ -30,6 +31,7 @@ export function findAgentProblems(top: UntypedMapping): Problem[] {
  * Checks that the monitors of primary and standby have different intervals. Pacemaker runs only one of two monitors with the same interval.
  */
 function findIntervalProblems({ primary = 3, standby = 4 }: UntypedMapping): Problem[] {
-  if (primary !== standby) return [];
+  const [first, second] = [primary, standby].map((interval) => parseDurationIn('seconds', String(interval)));
+  if (first === undefined || first !== second) return [];
   return [{ path: 'agent.intervals', given: `${String(primary)} for both`, expected: 'two different intervals' }];
 }

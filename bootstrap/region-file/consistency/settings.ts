@@ -2,7 +2,9 @@
 // region file determine.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
+import { parseMemorySetting } from '../../../lib/postgres/settings/memory.ts';
 import { parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
+import { megabyte } from '../../../lib/units/size.ts';
 import { toMapping, type UntypedMapping } from './untyped-values.ts';
 import { isTrueSetting } from '../../../lib/postgres/settings/config-text.ts';
 
@@ -12,13 +14,9 @@ type SettingRule = { readonly fits: (value: string) => boolean; readonly expecte
 // A value that is not a number passes here, because PostgreSQL itself refuses it.
 const isAtLeast = (least: number) => (value: string) => (parseIntegerSetting(value) ?? least) >= least;
 
-const kilobytesPerUnit: Readonly<Record<string, number>> = { kB: 1, MB: 1024, GB: 1024 ** 2, TB: 1024 ** 3 };
-
 /** Whether a size is at least two WAL segments of 16 MB. A reload of PostgreSQL accepts a smaller size, but the next start fails. */
-const isAtLeastTwoWalSegments = (value: string): boolean => {
-  const [, size, unit = 'MB'] = /^\s*(\d+)\s*([kMGT]B)?\s*$/.exec(value) ?? [];
-  return size === undefined || Number(size) * (getOwn(kilobytesPerUnit, unit) ?? 1) >= 2 * 16 * 1024;
-};
+const isAtLeastTwoWalSegments = (value: string): boolean =>
+  (parseMemorySetting(value, megabyte) ?? Infinity) >= 2 * 16 * megabyte;
 const walSizeRule: SettingRule = {
   fits: isAtLeastTwoWalSegments,
   expected: 'at least 32MB: the server does not start with less',

@@ -1,6 +1,7 @@
 // Checks that `fencing.watchdog` is safe in this region.
 import type { Problem } from '../../../lib/config-file/yaml-file.ts';
 import { watchdogDeviceId } from '../../../lib/pacemaker/fencing/levels.ts';
+import { parseDurationIn } from '../../../lib/units/duration.ts';
 import { firstWatchdogLevel } from '../../inventory/watchdog-level.ts';
 import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
 
@@ -21,7 +22,7 @@ function findVoteProblems({ nodes, quorum, cluster }: UntypedMapping): Problem[]
       ? []
       : [{ path: 'fencing.watchdog', given: 'two nodes without a quorum device', expected }];
   }
-  const token = Number(toMapping(cluster)['token']);
+  const token = parseDurationIn('milliseconds', String(toMapping(cluster)['token'])) ?? 0;
   return [
     ...(toMapping(quorum)['algorithm'] === 'lms' ? [buildProblem('quorum.algorithm', 'lms', 'ffsplit')] : []),
     ...(token > maxTokenMs ? [buildProblem('cluster.token', token, `at most ${String(maxTokenMs)}`)] : []),

@@ -1,10 +1,11 @@
 // Declares the region-file key `agent`: the resource agent's parameters, timeouts and monitor intervals.
 import * as z from 'zod';
+import { duration } from '../../../lib/config-file/unit-values.ts';
+import { getOwn } from '../../../lib/own-property.ts';
 import { parameters, type ParameterName } from '../../../meta/parameters.ts';
 import { parameterTypes } from '../../../meta/parameter-types.ts';
 import { findClosestWord } from '../../../lib/host/did-you-mean.ts';
-import { formatSuggestion, integer, key, valueMap, mapping, scalarWith } from '../../../lib/config-file/values.ts';
-import { getOwn } from '../../../lib/own-property.ts';
+import { formatSuggestion, key, valueMap, mapping, scalarWith } from '../../../lib/config-file/values.ts';
 
 /** The agent's parameters that `agent.parameters` refuses. Each value completes the error message "this parameter is determined by …". */
 export const derivedParameters: Partial<Record<ParameterName, string>> = {
@@ -70,7 +71,7 @@ export const defaultTimeoutSeconds = 60;
 
 const buildTimeoutKey = (is: string) =>
   key(
-    integer(1, 86_400).optional(),
+    duration('seconds', [1, 86_400]).optional(),
     `timeout in seconds for ${is}`,
     `${String(defaultTimeoutSeconds)}; a longer timeout in the cluster is kept`,
   );
@@ -97,9 +98,9 @@ export const agentSchema = mapping({
   ),
   intervals: key(
     mapping({
-      primary: key(integer(1, 3600).default(3), 'seconds between two monitors of the primary', '3'),
+      primary: key(duration('seconds', [1, 3600]).default(3), 'seconds between two monitors of the primary', '3'),
       standby: key(
-        integer(1, 3600).default(4),
+        duration('seconds', [1, 3600]).default(4),
         'seconds between two monitors of a standby; must differ from the primary’s interval',
         '4',
       ),

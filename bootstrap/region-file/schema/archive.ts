@@ -1,6 +1,7 @@
 // Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive commands.
+import { duration } from '../../../lib/config-file/unit-values.ts';
 import { mountSchema, sizeSchema } from './storage.ts';
-import { absolutePath, key, mapping, text, integer } from '../../../lib/config-file/values.ts';
+import { absolutePath, key, mapping, text } from '../../../lib/config-file/values.ts';
 
 const buildCommandSchema = (has: string, pattern: RegExp) =>
   text(`a command on one line that begins with the absolute path of a program and has ${has}`, pattern);
@@ -21,8 +22,8 @@ export const archiveSchema = mapping({
     'size to which the archive must be able to grow; the preflight warns if its files and the free space add up to less',
     'the preflight does not measure the archive',
   ),
-  keep_days: key(integer(1, 3650).optional(), 'minimum number of days for which WAL is retained', '3'),
-  keepDays: key(integer(1, 3650).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
+  keep_days: key(duration('days', [1, 3650]).optional(), 'minimum number of days for which WAL is retained', '3'),
+  keepDays: key(duration('days', [1, 3650]).optional(), 'alias of `keep_days`, as in `wal.conf`', '`keep_days`'),
   archive_command: key(
     buildCommandSchema('%p', /^["']?\/[^\n\r\0]*%p[^\n\r\0]*$/).optional(),
     'instead of a directory: PostgreSQL’s archive_command, for example of pgBackRest, WAL-G or Barman',

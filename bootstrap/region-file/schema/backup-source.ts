@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import {
   absolutePath,
+  checkedText,
   flag,
   integer,
   key,
@@ -10,12 +11,22 @@ import {
   text,
 } from '../../../lib/config-file/values.ts';
 import { stanzaOrServerName } from '../../../lib/jobs/settings.ts';
+import { utc } from '../../../lib/units/time-zone.ts';
+import { parseTime, unknownForm } from '../../../lib/units/time.ts';
 import { mountSchema } from './storage.ts';
 
-const target = text(
-  'latest, a time such as "2026-12-19 14:30:05+01", or an LSN such as 3/A1000060',
-  /^(latest|[\dA-F]{1,8}\/[\dA-F]{1,8}|\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d(\.\d{1,6})?)? ?(Z|UTC|[+-]\d\d(:\d\d)?)?)$/,
-);
+const expectedTarget = 'latest, a time such as "2026-12-19 14:30:05+01", or an LSN such as 3/A1000060';
+const target = checkedText(expectedTarget, /^(latest|[\dA-F]{1,8}\/[\dA-F]{1,8}|\d{4}-\d\d-\d\d.*)$/, {
+  findFault: findTimeFault,
+});
+
+/** A time must have a date, so that every run reads it alike. The first node checks it again, in its own time zone. */
+function findTimeFault(value: string): string | undefined {
+  if (!/^\d{4}-/.test(value)) return undefined;
+  const time = parseTime(value, { nowMs: 0, toward: 'past', zone: utc });
+  if (!('problem' in time)) return undefined;
+  return time === unknownForm ? expectedTarget : `another time: ${time.problem}`;
+}
 
 const keys = mapping({
   to: key(

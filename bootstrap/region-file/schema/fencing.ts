@@ -2,6 +2,7 @@
 import type * as z from 'zod';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../../lib/config-file/fence-values.ts';
 import { nodeName } from '../../../lib/config-file/network-values.ts';
+import { duration } from '../../../lib/config-file/unit-values.ts';
 import {
   key,
   valueList,
@@ -53,7 +54,7 @@ const sbdSchema = mapping({
   // `watchdog_timeout` is limited to 20 s. With SBD_DELAY_START, sbd delays its start by twice this time, and pcs waits only 60 s for the
   // start of a node.
   watchdog_timeout: key(
-    integer(5, 20).default(10),
+    duration('seconds', [5, 20]).default(10),
     'seconds after which the watchdog resets a node that hangs; a fencing takes twice as long',
     '10',
   ),
@@ -75,7 +76,7 @@ const watchdogSchema = mapping({
     '/dev/watchdog',
   ),
   timeout: key(
-    integer(10, 120).default(10),
+    duration('seconds', [10, 120]).default(10),
     'seconds after which the watchdog resets a node that hangs; cfha raises them above the time in which a node is [lost](tuning.md#profiles)',
     '10',
   ),
@@ -106,7 +107,7 @@ export const fencingSchema = mapping({
     'a host that is lost together with its fence devices needs an administrator',
   ),
   delay: key(
-    integer(0, 120).default(5),
+    duration('seconds', [0, 120]).default(5),
     'priority-fencing-delay: seconds before the node of the primary is fenced, so that two nodes that lose their connection do not fence each other; unused with `watchdog`',
     '5',
   ),

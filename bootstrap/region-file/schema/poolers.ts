@@ -1,5 +1,6 @@
 // Declares the region-file key `poolers`: the instances of PgBouncer that a switchover pauses.
 import { address } from '../../../lib/config-file/network-values.ts';
+import { duration } from '../../../lib/config-file/unit-values.ts';
 import { integer, key, mapping, passwordSourceSchema, text, valueList } from '../../../lib/config-file/values.ts';
 
 const poolerName = text('a name of letters, digits, - and _', /^[\w-]{1,63}$/);
@@ -15,7 +16,7 @@ export const poolersSchema = mapping({
     '`postgres.database.name`',
   ),
   wait: key(
-    integer(1, 60).default(5),
+    duration('seconds', [1, 60]).default(5),
     'seconds to wait for open transactions to finish; after that the switchover is cancelled',
     '5',
   ),

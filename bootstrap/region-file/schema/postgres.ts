@@ -1,4 +1,5 @@
 // Declares the region-file key `postgres`: version, directories, replication, databases, access, archive, log and settings.
+import { duration } from '../../../lib/config-file/unit-values.ts';
 import { accessSchema } from './access.ts';
 import { agentParametersSchema } from './agent.ts';
 import { archiveSchema } from './archive.ts';
@@ -164,7 +165,7 @@ export const postgresSchema = mapping({
         'program that rotates the log: PostgreSQL (one file for each weekday, overwritten after a week) or logrotate (one file, postgresql.log)',
         'postgresql',
       ),
-      keep: key(integer(1, 3650).default(7), 'with logrotate: number of days that are retained', '7'),
+      keep: key(duration('days', [1, 3650]).default(7), 'with logrotate: number of days that are retained', '7'),
       group: key(
         text('the name of a group', /^[a-z_][a-z0-9_-]{0,31}$/).optional(),
         'existing group of the operating system that may read the log, which is then in `/var/log/cfha-postgresql` ([log shipping](bootstrap.md#log-shipping))',

@@ -1,7 +1,8 @@
 // Declares the region-file keys for the storage device, static routes and the mount of the WAL archive.
 import type * as z from 'zod';
 import { address, network } from '../../../lib/config-file/network-values.ts';
-import { absolutePath, key, mapping, oneOf, text } from '../../../lib/config-file/values.ts';
+import { absolutePath, checkedText, key, mapping, oneOf, text } from '../../../lib/config-file/values.ts';
+import { parseSize } from '../../../lib/units/size.ts';
 
 /**
  * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the expected value in errors.
@@ -9,10 +10,10 @@ import { absolutePath, key, mapping, oneOf, text } from '../../../lib/config-fil
 const buildNameSchema = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
 const buildFstabFieldSchema = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
 
-export const sizeSchema = text(
-  'a size: a whole number with MB, GB or TB, such as 100GB',
-  /^[1-9][0-9]{0,8}(MB|GB|TB)$/,
-);
+const expectedSize = 'a size with its unit, such as 100GB or 1.5 TB';
+export const sizeSchema = checkedText(expectedSize, /^[\d.]+\s*[A-Za-z]+$/, {
+  findFault: (size) => ((parseSize(size) ?? 0) > 0 ? undefined : expectedSize),
+});
 
 export const storageSchema = mapping({
   device: key(

@@ -23,6 +23,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { limits } from '../../limits.ts';
 import { withErrorPath } from '../system-error.ts';
 import { readBoundedText, withRegularFile } from './bounded-read.ts';
 import { encodeLosslessly } from './lossless-text.ts';
@@ -31,12 +32,9 @@ import { withUmask } from './umask.ts';
 
 export type FileOwner = { readonly uid: number; readonly gid: number };
 
-/** Size limit for files that are read as a whole. */
-const maxTextBytes = 16 * 1024 * 1024;
-
 /** Returns the text of a regular file of at most 16 MiB; undefined if the file cannot be read. A named pipe does not block the call. */
 export function readText(file: string): string | undefined {
-  const found = readBoundedText(file, maxTextBytes);
+  const found = readBoundedText(file, limits.nodeTextFile.max);
   return 'text' in found ? found.text : undefined;
 }
 
@@ -112,7 +110,7 @@ function copyBytes(source: number, target: number, size: number): void {
  */
 export function rewriteFile(file: string, change: (text: string) => string): void {
   const target = realpathSync(file);
-  const found = readBoundedText(target, maxTextBytes);
+  const found = readBoundedText(target, limits.nodeTextFile.max);
   if (!('text' in found)) throw new Error(`${file} ${'problem' in found ? found.problem : 'is missing'}`);
   const content = change(found.text);
   if (content === found.text) return;

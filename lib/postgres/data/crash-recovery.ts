@@ -6,6 +6,7 @@ import { readBoundedText } from '../../host/files/bounded-read.ts';
 import { deleteFile, isDirectory, listDirectory, realPath, replaceFile } from '../../host/files/disk.ts';
 import { execAs, getOwnIdentity } from '../../host/identity.ts';
 import type { Argv, Result } from '../../host/processes/exec.ts';
+import { limits } from '../../limits.ts';
 import { expectSuccess } from '../client/libpq/stderr.ts';
 import { confineArgv } from '../second-server/confinement.ts';
 import { deriveSecondServerSettings, formatSettings, type ServerSettings } from '../second-server/settings.ts';
@@ -22,7 +23,7 @@ export type ConfiguredData = { readonly data: string; readonly config: string; r
 /** Returns the values with which a server would start, by name. Call it as the service user. Throws `UnreadableSettings`. */
 export function readConfiguredValues({ data, config, options = '' }: ConfiguredData): Readonly<Record<string, string>> {
   const files = readConfigFiles(config, data, {
-    read: (file) => readBoundedText(file, 16 * 1024 * 1024),
+    read: (file) => readBoundedText(file, limits.nodeTextFile.max),
     list: (directory) => listDirectory(directory).filter((name) => !isDirectory(join(directory, name))),
   });
   const all = Object.entries({ ...files, ...parseServerOptions(options, 'the start options') });
@@ -35,9 +36,9 @@ export function readConfiguredValues({ data, config, options = '' }: ConfiguredD
  */
 export function deriveCrashRecoverySettings(facts: Parameters<typeof deriveSecondServerSettings>[0]): ServerSettings {
   const { major, control, configured } = facts;
-  const limits = parsePrimaryLimits(control);
+  const ofPrimary = parsePrimaryLimits(control);
   const kept = standbyLimitNames.map(
-    (name) => [name, Math.max(limits[name], parseIntegerSetting(configured[name] ?? '') ?? 0)] as const,
+    (name) => [name, Math.max(ofPrimary[name], parseIntegerSetting(configured[name] ?? '') ?? 0)] as const,
   );
   return {
     ...deriveSecondServerSettings(facts),

@@ -1,5 +1,5 @@
 // The commands of cfha wal, run as the service user: exit codes and what they print.
-import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync, type PathOrFileDescriptor } from 'node:fs';
+import { existsSync, mkdirSync, openSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { findUser } from '../../../lib/host/identity.ts';
@@ -34,16 +34,21 @@ afterEach(() => {
 describe('the commands of PostgreSQL', () => {
   const configured = (text?: string): FileSystem => ({
     ...nodeFileSystem,
-    readFileSync: ((path: PathOrFileDescriptor, encoding: 'utf8') => {
-      if (path !== settingsFile) return readFileSync(path, encoding);
-      if (text === undefined) throw Object.assign(new Error('none'), { code: 'ENOENT' });
-      return text;
-    }) as FileSystem['readFileSync'],
+    openSync: (path, flags, mode) => {
+      if (path !== settingsFile) return openSync(path, flags, mode);
+      const file = join(at.data, text === undefined ? 'missing' : 'wal.conf');
+      if (text !== undefined) writeFileSync(file, text);
+      return openSync(file, flags);
+    },
     existsSync: (path) => path !== 'standby.signal' && existsSync(path),
   });
   const standby = (disk: FileSystem): FileSystem => ({ ...disk, existsSync: (path) => path === 'standby.signal' || existsSync(path) });
   const archive = (directory?: string) => ({ action: 'archive', arguments: [join(at.data, first), first], directory }) as const;
   const restore = (directory?: string) => ({ action: 'restore', arguments: [first, join(at.data, 'copy')], directory }) as const;
+
+  it('refuse a wal.conf that is larger than its limit', () => {
+    expect(runWalFileCommand(archive(), configured(`directory = ${at.directory} ${'#'.repeat(2 ** 20)}`))).toBe(1);
+  });
 
   it('use the directory of the command line, or of wal.conf', () => {
     expect(runWalFileCommand(archive(at.directory), configured())).toBe(0);

@@ -77,14 +77,14 @@ it('a note without a position or a time is none', () => {
 
 describe('wal.conf', () => {
   it('has times, paths and a user', () => {
-    const text = 'directory = /a\nkeepDays = 1\nstandbyDays = 9999\ndata = /d\nuser = a.b-c_1\n';
+    const text = 'directory = /a\nkeepDays = 24h\nstandbyDays = 9999\ndata = /d\nuser = a.b-c_1\n';
     expect(parseWalSettings(text)).toEqual({ directory: '/a', keepDays: 1, standbyDays: 9999, data: '/d', user: 'a.b-c_1' });
     expect(parseWalSettings('')).toEqual({ directory: undefined, keepDays: 3, standbyDays: 7, data: undefined, user: 'postgres' });
   });
 
   it.each([
-    ['keepDays = 0', 'keepDays = a whole number of days, at least 1'],
-    ['standbyDays = 10000', 'standbyDays = a whole number of days, at least 1'],
+    ['keepDays = 0', 'keepDays = a whole number of days from 1 to 9999'],
+    ['standbyDays = 10000', 'standbyDays = a whole number of days from 1 to 9999'],
     ['data = d', 'data = an absolute path'],
     ['user = 1a', 'user = a user’s name'],
     ['what = 1', 'one of directory, keepDays, standbyDays, data, user'],

@@ -119,7 +119,7 @@ describe('a bad region file', () => {
     ['postgres.clients', ['all'], 'postgres.clients[0]'],
     ['agent', { parameters: { pgdata: '/x' } }, 'agent.parameters.pgdata'],
     ['agent', { timeouts: { start: 0 } }, 'agent.timeouts.start'],
-    ['agent', { timeouts: { start: '10min' } }, 'agent.timeouts.start'],
+    ['agent', { timeouts: { start: '10 MB' } }, 'agent.timeouts.start'],
     ['agent', { timeouts: { restart: 60 } }, 'agent.timeouts.restart'],
     ['agent', { intervals: { primary: 4 } }, 'agent.intervals'],
     ['postgres.settings', [], 'postgres.settings'],
@@ -137,6 +137,7 @@ describe('a bad region file', () => {
     ['postgres.parameters', { pgdata: '/x' }, 'postgres.parameters.pgdata'],
     ['postgres.parameters', { monitor_password: 'x' }, 'postgres.parameters.monitor_password'],
     ['postgres.parameters', { nonsense: 'x' }, 'postgres.parameters.nonsense'],
+    ['agent', { intervals: { primary: '1min', standby: 60 } }, 'agent.intervals'],
     ['postgres.parameters', { stop_escalate: 'soon' }, 'postgres.parameters.stop_escalate'],
   ])('with %s = %j is reported by its path', (path, value, told) => {
     expect(paths(having(path, value))).toContain(told);
