@@ -26,9 +26,15 @@ export function isTrue(value: string | undefined, otherwise = false): boolean {
  * decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. It has no unit for days.
  */
 export function parseDurationSeconds(value = ''): number | undefined {
-  if (value.startsWith('P')) return parseDurationIn('seconds', value.replace(/[.,]\d+S$/, 'S'));
+  if (value.startsWith('P')) return parseIsoSeconds(value);
   const [, count, unit = ''] = /^\s*\+?(\d+)(?:\.[\d.]*)?\s*(ms|us|[smh]|$)/i.exec(value) ?? [];
   return count === undefined ? undefined : parseDurationIn('seconds', count + unit);
+}
+
+/** Pacemaker counts days from 1, as in a date. So it takes `P1W` for six days, and `P1D` for no time. */
+function parseIsoSeconds(value: string): number | undefined {
+  const seconds = parseDurationIn('seconds', value.replace(/[.,]\d+S$/, 'S'));
+  return seconds !== undefined && /[1-9]0*[WD]/.test(value) ? seconds - 86_400 : seconds;
 }
 
 const infiniteScore = 1_000_000;
