@@ -6,8 +6,16 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { libpqCases } from './files/libpq.ts';
 import { regionFileCases } from './files/region-file.ts';
 import { balancerCases } from './balancers.ts';
+import { valueCommandCases } from './values/commands.ts';
+import { valueReaderCases } from './values/readers.ts';
 
-const cases: readonly Case<Server>[] = [...libpqCases, ...regionFileCases, ...balancerCases];
+const cases: readonly Case<Server>[] = [
+  ...libpqCases,
+  ...regionFileCases,
+  ...balancerCases,
+  ...valueCommandCases,
+  ...valueReaderCases,
+];
 
 await runSuite({
   cases,
