@@ -82,8 +82,9 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
 }
 
 /** Returns a note for each password with an outer blank, which a paste or the `echo` of Windows may have added. */
-export function listPasswordBlankFindings({ fencing, roles, ...others }: RegionContext['passwords']): Message[] {
-  return [fencing, roles, others]
-    .flatMap((passwords) => Object.entries(passwords))
+export function listPasswordBlankFindings(passwords: RegionContext['passwords']): Message[] {
+  const { fencing, roles, replication, owner, source, quorum, poolers } = passwords;
+  return [fencing, roles, { replication, owner, source, quorum, poolers }]
+    .flatMap((byName) => Object.entries(byName))
     .flatMap(([what, password]): Message[] => (password === password.trim() ? [] : [{ code: 'PASSWORD_BLANK', what }]));
 }
