@@ -1,10 +1,10 @@
 // Settles the arguments of every command before yargs validates them. By itself, yargs makes a list of a repeated option, and false of
-// `--dry-run=yes` or `--no-why`. It reads `--port ""` as 0 and `--port 5 --port 1` as 6, and ignores all words after `--`.
+// `--dry-run=yes` or `--no-why`. yargs reads `--port ""` as 0 and `--port 5 --port 1` as 6, and ignores all words after `--`.
 import type { Argv } from 'yargs';
 import { Parser } from 'yargs/helpers';
 import { getOwn } from '../lib/own-property.ts';
 import { parseBoolean } from '../lib/pacemaker/cib/values.ts';
-import { UsageError } from './usage-error.ts';
+import { UsageError, findPastingProblem } from './usage-error.ts';
 
 /** What the running command has declared: the names of its options and positional arguments, by type. */
 export type Declarations = Readonly<Record<'array' | 'boolean' | 'number', readonly string[]>> &
@@ -94,18 +94,13 @@ function requireValue({ name }: Option, word: string | undefined): string {
   return word;
 }
 
-/** A word that starts like an option, with a dash such as – or — in its name. Word processors and web pages make them of `--`. */
-const typographicOption = /^(-[\w-]*)?[\u2010-\u2015\u2212]/;
-
 function checkOtherWord(word: string, following: readonly string[]): void {
   if (word.trim() === '') throw new UsageError('an argument is empty');
   if (word === '-') throw new UsageError('"-" is no argument: write the name of a file or an option');
   if (word === '--' && following.length > 0)
     throw new UsageError('"--" is not supported: write the arguments without it');
-  if (typographicOption.test(word))
-    throw new UsageError(`"${word}" has a typographic dash: type the option again with plain hyphens`);
-  if (/^-[\w-]*[^\S ]/.test(word))
-    throw new UsageError(`"${word}" has a no-break space or a line end: type the option again`);
+  const problem = findPastingProblem(word);
+  if (problem !== undefined) throw new UsageError(problem);
 }
 
 /** `texts`: the values as they were typed. `parsed`: what yargs has made of them. */

@@ -3,6 +3,15 @@
 /** The command line is invalid, so no command has run. */
 export class UsageError extends Error {}
 
+/** Returns the problem of an option that a word processor or a web page has changed, such as `—json`; undefined for any other word. */
+export function findPastingProblem(word: string): string | undefined {
+  if (/^(-[\w-]*)?[\u2010-\u2015\u2212]/.test(word))
+    return `"${word}" has a typographic dash: type the option again with plain hyphens`;
+  return /^-[\w-]*[^\S ]/.test(word)
+    ? `"${word}" has a no-break space or a line end: type the option again`
+    : undefined;
+}
+
 /** Commands that have subcommands, such as `cfha wal`. */
 const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
 
@@ -22,6 +31,8 @@ export function formatUsageError(message: string, args: readonly string[]): stri
 function formatSuggestion(meant: string, args: readonly string[]): string {
   const words = args.filter((word) => !word.startsWith('-'));
   const depth = commandGroups.includes(words[0]) ? (words[1] === 'archive' ? 2 : 1) : 0;
+  const pasted = findPastingProblem(words[depth] ?? '');
+  if (pasted !== undefined) return `cfha: ${pasted}\n`;
   const command = ['cfha', ...words.slice(0, depth), meant].join(' ');
   return `cfha: there is no command ${words[depth] ?? ''}. Did you mean ${meant}?\nTry ${command} --help.\n`;
 }

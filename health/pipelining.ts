@@ -19,7 +19,7 @@ export function limitPipelining(server: Server, event: 'connection' | 'secureCon
   server.on(event, (socket: Socket) => {
     let isRefused = false;
     const parsers = socket.listeners('data');
-    socket.removeAllListeners('data').on('data', (data: Buffer) => {
+    socket.removeAllListeners('data').on('data', (data: Buffer<ArrayBuffer>) => {
       if (isRefused) return void socket.pause();
       isRefused = countUnanswered(socket) + countRequests(data) > limits.servePipeline.max;
       if (isRefused) refuseConnection(socket);

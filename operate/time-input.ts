@@ -25,7 +25,7 @@ export function findReasonProblem(text: string): string | undefined {
   return hidden === undefined ? undefined : `has ${describeCharacter(hidden)} at position ${index + 1}: remove it`;
 }
 
-/** Returns the time of a scheduled switchover. It is rounded up to a whole second, because the CIB and the timer store no less. */
+/** Returns the time of a scheduled switchover, rounded up to a whole second, because the CIB and the timer store no less. */
 export function parseStartTime(text: string, nowMs: number): ParsedTime {
   const time = parseTime(text, { nowMs, toward: 'future' });
   if ('problem' in time) return time;

@@ -31,7 +31,7 @@ export function parseDuration(text: string): number | undefined {
   return ms <= Number.MAX_SAFE_INTEGER ? Number(ms.toFixed(3)) : undefined;
 }
 
-/** Returns a duration as a number of `unit`, for an option or key in which a plain number has that unit; undefined for any other text. */
+/** Returns a duration as a number of `unit`; undefined for any other text. A plain number counts in that unit. */
 export function parseDurationIn(unit: DurationUnit, text: string): number | undefined {
   const ms = parseDuration(text);
   if (ms !== undefined) return ms / unitMs[unit];

@@ -23,7 +23,7 @@ export function isTrue(value: string | undefined, otherwise = false): boolean {
 
 /**
  * Returns a duration in seconds, for texts such as `20`, `1500ms`, `2min` and `PT1M`; undefined for any other text. Pacemaker drops
- * decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. It has no unit for days.
+ * decimals, and reads only the start of the first unit: `1.5h` and `1h30m` are one hour. There is no unit for days.
  */
 export function parseDurationSeconds(value = ''): number | undefined {
   if (value.startsWith('P')) return parseIsoSeconds(value);

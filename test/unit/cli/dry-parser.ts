@@ -16,7 +16,7 @@ type DryRun = {
 
 class HandlerReached extends Error {}
 
-/** Parses a command line, and goes on after a missing argument. Throws if the parser crashes. */
+/** Parses a command line, and continues after a missing argument. Throws if the parser crashes. */
 export function parseWithoutHandlers(args: readonly string[]): Readonly<DryRun> {
   const run: DryRun = { objections: [], commands: [] };
   const parser = yargs().locale('en').exitProcess(false).version('1');
