@@ -8,9 +8,13 @@ import { regionFileCases } from './files/region-file.ts';
 import { balancerCases } from './balancers.ts';
 import { valueCommandCases } from './values/commands.ts';
 import { valueReaderCases } from './values/readers.ts';
+import { changeCases } from './postgres-files/changes.ts';
+import { readerCases } from './postgres-files/readers.ts';
 
 const cases: readonly Case<Server>[] = [
   ...libpqCases,
+  ...readerCases,
+  ...changeCases,
   ...regionFileCases,
   ...balancerCases,
   ...valueCommandCases,
