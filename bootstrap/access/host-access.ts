@@ -7,6 +7,8 @@ import type { Command } from '../plan/goal.ts';
 import { listAgentParameters } from '../region-file/schema.ts';
 import type { AccessMergeResult } from './access-merge.ts';
 import { mergeRegionAccess } from './region-rules.ts';
+import { encodeLosslessly } from '../../lib/host/files/lossless-text.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
 
 /** Returns the new content of a host's pg_hba.conf, with the added, removed and remaining lines. */
 export function mergeHostAccess(context: RegionContext, host: HostFacts): AccessMergeResult {
@@ -24,6 +26,12 @@ export function mergeHostAccess(context: RegionContext, host: HostFacts): Access
 /** Whether the host's data directory belongs to a region already, or `cfha adopt` is taking it over. */
 export function hasRegionData({ adoption }: RegionContext, { data }: HostFacts): boolean {
   return data.state === 'ours' || (adoption === 'adopt' && data.state === 'foreign');
+}
+
+/** Returns a problem if bootstrap has read only the beginning of the host's pg_hba.conf, and so cannot judge that file. */
+export function listAccessSizeProblems(context: RegionContext, host: HostFacts): string[] {
+  const isCut = hasRegionData(context, host) && encodeLosslessly(host.access ?? '').length >= limits.accessFile.max;
+  return isCut ? [`${context.accessFile.path} must be smaller than ${formatLimit(limits.accessFile)}`] : [];
 }
 
 /** Returns the pg_hba.conf that bootstrap leaves on a host. */

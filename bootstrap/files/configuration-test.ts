@@ -61,7 +61,7 @@ fi
 
 // The first step of initdb writes the control file, and then fails for lack of other directories. Some settings depend on the size of a
 // WAL segment.
-const writeControlFileProgram = `cd "$work/data"
+const writeControlFileProgram = `cd "$work/data" || exit 1
 major=$("$postgres" --version | sed -E 's/^[^0-9]*([0-9]+).*/\\1/')
 echo "$major" >PG_VERSION; : >postgresql.conf
 mkdir -p base global pg_dynshmem pg_multixact/members pg_multixact/offsets pg_notify pg_stat_tmp pg_subtrans pg_tblspc pg_wal pg_xact

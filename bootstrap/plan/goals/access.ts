@@ -1,5 +1,10 @@
 // The goal that pg_hba.conf has the access rules of the region file. An administrator's lines stay, unless they contradict the region file.
-import { hasRegionData, mergeHostAccess, testNewFilesCommand } from '../../access/host-access.ts';
+import {
+  listAccessSizeProblems,
+  hasRegionData,
+  mergeHostAccess,
+  testNewFilesCommand,
+} from '../../access/host-access.ts';
 import { formatRule, type AccessRecord } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
 import { buildUnchangedCheck } from '../../files/data-directory.ts';
@@ -21,6 +26,7 @@ function findAccessDifferences(context: RegionContext, host: HostFacts): readonl
   if (host.access === undefined) return [`${path} is missing or cannot be read`];
   const { text, missing, former, removed } = mergeHostAccess(context, host);
   const found = [
+    ...listAccessSizeProblems(context, host),
     ...missing.map((line) => `${path} lacks "${hideAccessPassword(line)}"`),
     ...former.map((record) => `${path}, ${describeRecord(record)} is no longer in the region file`),
     ...removed.map(

@@ -1,6 +1,6 @@
 // The finding that PostgreSQL would not start with the cfha.conf and the pg_hba.conf that bootstrap is about to write.
 import { formatRule, parseAccessFile } from '../../../access/access-file.ts';
-import { formatHostAccess, testNewFilesCommand } from '../../../access/host-access.ts';
+import { formatHostAccess, listAccessSizeProblems, testNewFilesCommand } from '../../../access/host-access.ts';
 import type { RegionContext } from '../../../context.ts';
 import { parseConfigurationVerdict } from '../../../files/configuration-test.ts';
 import type { Hosts } from '../../../hosts/connections.ts';
@@ -22,6 +22,8 @@ export async function addConfigurationFindings(
 ): Promise<Message[]> {
   if (context.adoption === 'release' || findings.some(isError)) return findings;
   const tests = Object.entries(facts.hosts).map(async ([host, found]): Promise<Message[]> => {
+    const [tooLarge] = listAccessSizeProblems(context, found);
+    if (tooLarge !== undefined) return [{ code: 'CONFIGURATION_UNTESTED', host, because: tooLarge }];
     const { run: argv, input } = testNewFilesCommand(context, host, found);
     const { state, because } = parseConfigurationVerdict(await hosts.run(host, { argv, input }));
     if (state === 'accepted') return [];

@@ -78,6 +78,8 @@ async function refuseInPreflight(server: Server): Promise<void> {
   assert.doesNotMatch(refusal, /sesame/);
   rmSync(`${layout.data}/postgresql.conf`);
   assert.match(await preflight(context), /^CONFIGURATION_UNTESTED: .*No such file/);
+  appendFileSync(accessFile.path, '#'.repeat(300_000));
+  assert.match(await preflight(context), /must be smaller than 256 kB/);
 }
 
 async function keepOtherBytes(server: Server): Promise<void> {
