@@ -6,12 +6,14 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { libpqCases } from './files/libpq.ts';
 import { regionFileCases } from './files/region-file.ts';
 import { balancerCases } from './balancers.ts';
+import { guardCases } from './guards/cases.ts';
 import { valueCommandCases } from './values/commands.ts';
 import { valueReaderCases } from './values/readers.ts';
 import { changeCases } from './postgres-files/changes.ts';
 import { readerCases } from './postgres-files/readers.ts';
 
 const cases: readonly Case<Server>[] = [
+  ...guardCases,
   ...libpqCases,
   ...readerCases,
   ...changeCases,
