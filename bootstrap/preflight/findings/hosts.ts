@@ -67,7 +67,7 @@ function buildMissingProgramsFinding(host: string, missing: readonly MissingSoft
 }
 
 /**
- * The oldest releases that cfha supports. They are the first with `pcs cluster config update`, with `priority-fencing-delay`, and with a
+ * The oldest releases that cfha supports: the first with `pcs cluster config update`, with `priority-fencing-delay`, and with a
  * default token timeout of 3 s.
  */
 const minimumVersions: Readonly<Record<string, string>> = { pcs: '0.10.8', pacemaker: '2.0.4', corosync: '3.1' };

@@ -37,7 +37,10 @@ async function startVirtualIp({ run, shell }: Release): Promise<void> {
     for (const action of ['start', 'monitor', 'stop']) {
       const { code, stderr } = await run([...agent, action]);
       assert.equal(code, 0, `${action} on ${device}: ${stderr}`);
-      assert.equal((await shell(`ip -o address show ${device}`)).includes(spec.vip.address), action !== 'stop');
+      assert.equal(
+        (await shell(`ip -o address show ${device}`)).includes(`${String(attributes['ip'])}/`),
+        action !== 'stop',
+      );
     }
     await shell(`ip link delete ${device}`);
   }
