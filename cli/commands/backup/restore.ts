@@ -122,7 +122,7 @@ const parseTimelineOption = (text: string): number =>
 
 function parseDirectoryOption(text: string): string {
   const fault = /^\/./.test(text) ? findServerPathFault(text) : 'an absolute path';
-  return fault === undefined ? resolve(text) : throwInvalidOption('into', text, fault);
+  return fault === undefined ? resolve(text) : refuseValue('into', text, `expected ${fault}`);
 }
 
 const addedSettingsOption = {
