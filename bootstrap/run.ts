@@ -220,7 +220,8 @@ export async function runPreflightAndGoals<F extends Facts>(
   if ('lost' in result) return reportFailedPreflight(run, classifyFindings([...before, result.lost], accepted));
   const { facts } = result;
   request.printer.hint(`${describeRegion(context.spec)}: running the preflight`);
-  const findings = classifyFindings([...before, ...(await steps.collectFindings(facts))], accepted);
+  const found = [...before, ...(await steps.collectFindings(facts))];
+  const findings = classifyFindings(await addConfigurationFindings(run, facts, found), accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
     return printDrift(run, findDriftedGoals(steps.listGoals(context), facts), findings.blocking);
@@ -287,7 +288,7 @@ export async function collectFindings(
   const delays =
     mode !== 'check' && needsSchedulingTest(context.spec, facts) ? await measureSchedulingDelays(hosts, names) : {};
   const evidence = mode === 'check' ? none : await probe(facts);
-  return addConfigurationFindings({ context, hosts }, facts, [
+  return [
     ...(await checkInstalledExecutables(context, hosts, facts)),
     ...listClockFindings(offsets),
     ...listSizingFindings(context.spec, await measureCapacities(context.spec, hosts, names), facts),
@@ -305,5 +306,5 @@ export async function collectFindings(
     ...(mode === 'check' ? [] : await probeNewVirtualIps(context, hosts, facts)),
     ...(mode === 'check' ? [] : await collectSourceFindings(context, hosts, facts)),
     ...(mode === 'check' ? [] : await collectArchiveFindings({ context, hosts }, facts)),
-  ]);
+  ];
 }
