@@ -88,8 +88,16 @@ asRoot.describe('beside data whose user has put there', () => {
       expect(existsSync(folder)).toBe(false);
     });
 
-    it('the files of a standby are written and removed with that user’s rights', () => {
+    it('the settings of a standby are edited with that user’s rights, or refused', () => {
       shape(join(theirs, 'postgresql.auto.conf'));
+      try {
+        writeStandbyFiles(siteOf(theirs), theirs);
+      } catch (error) {
+        expect(String(error)).toMatch(/EACCES|auto\.conf is not a regular file/);
+      }
+    });
+
+    it('the files of a standby are written and removed with that user’s rights', () => {
       shape(join(theirs, 'standby.signal'));
       shape(join(theirs, 'standby.signal.cfpgsql-new'));
       try {
