@@ -1,5 +1,6 @@
 import tseslint from 'typescript-eslint';
 import { noDroppedError } from './scripts/lint/no-dropped-error.ts';
+import { noNameAsKey } from './scripts/lint/no-name-as-key.ts';
 
 const programs = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'
   .split(' ')
@@ -231,9 +232,10 @@ export default tseslint.config(
       ],
     },
   },
+  { plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError, 'no-name-as-key': noNameAsKey } } } },
+  { files: programs, ignores: ['lib/own-property.ts'], rules: { 'cfha/no-name-as-key': 'error' } },
   {
     files: [...dataPaths, 'agent/act/rejoin.ts'],
-    plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError } } },
     rules: { 'cfha/no-dropped-error': 'error' },
   },
   {
