@@ -1,6 +1,7 @@
 // Generates docs/region-file.md. The page defines two frequent types once, the password source and the safe path.
 import { listRegionFileKeys } from '../bootstrap/region-file/key-list.ts';
 import { listFileKeys, type FileKey } from '../lib/config-file/key-list.ts';
+import { pathPunctuation } from '../lib/config-file/path-rules.ts';
 import { absolutePath, keyDescriptions, passwordSourceSchema } from '../lib/config-file/values.ts';
 import { formatTable, type Row } from './markdown-table.ts';
 
@@ -53,6 +54,8 @@ These rules, and the [limits](limits.md), hold for every YAML file of cfha.
 Paths may start with \`~/\`; relative paths start at the file’s directory.
 
 A _safe path_ is ${safePathRule}.
+It may have letters of any alphabet, digits, single blanks between words, and \`${pathPunctuation}\`.
+A directory of PostgreSQL’s data or programs cannot have \`"\`, because pg_ctl passes it to a shell without escapes.
 
 ## Password sources
 

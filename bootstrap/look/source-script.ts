@@ -10,7 +10,7 @@ import { tarFunctions, tarVariables } from '../files/source/tar.ts';
 import { findMissingExtensionsScript } from './owner-files-script.ts';
 import { formatConnectionString } from './probe.ts';
 import { configValuesFunction, includeNames } from '../../lib/postgres/settings/config-scripts.ts';
-import { quoteConninfoValue } from '../../lib/postgres/client/conninfo.ts';
+import { formatPrivateConnection } from '../files/private-socket.ts';
 
 /** The maximum number of bytes that the scripts read from one answer, or from all configuration files. */
 const maxAnswerBytes = limits.sourceAnswer.max;
@@ -146,8 +146,7 @@ type NewInstance = { readonly data: string; readonly port: number; readonly vers
  */
 export function describeDatabasesArgv(bindir: string, instance?: NewInstance): Argv {
   const sql = formatDescribeDatabaseSql(formatActualVersionSql(instance?.version));
-  const socket =
-    instance === undefined ? '' : ` host=${quoteConninfoValue(instance.data)} port=${String(instance.port)}`;
+  const socket = instance === undefined ? '' : ` ${formatPrivateConnection(instance)}`;
   const program = `(${askServerProgram}) </dev/null\necho end`;
   return ['sh', '-euc', program, 'describe', bindir, `connect_timeout=10${socket}`, sql, ''];
 }

@@ -1,6 +1,7 @@
 // Defines the types of values in configuration files: the region file, and global.yaml for a pair of sites. The error messages, the JSON
 // Schema and docs/region-file.md are generated from these declarations.
 import * as z from 'zod';
+import { findPathFault, findServerPathFault } from './path-rules.ts';
 import { findClosestWord } from '../host/did-you-mean.ts';
 
 /** The description of a key: its meaning (`is`), its permitted values (`must`), and its default (`without`). */
@@ -127,10 +128,13 @@ export function valueMap<K extends z.core.$ZodRecordKey, V extends z.ZodType>(ke
   return registerExpectedValue(z.record(keys, values, { error: must }), must);
 }
 
-export const absolutePath = text(
-  'an absolute path of at most 80 characters, without blanks or quotes, in which no component is "." or ".."',
-  /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[A-Za-z0-9_.+@-]+)+$/,
-);
+const absolutePathText = 'an absolute path of at most 80 characters, in which no component is "." or ".."';
+const absolutePathPattern = /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[\w .+@,'"()%\u00a1-\uffff-]+)+$/;
+
+/** The Zod type of a path on a node. */
+export const absolutePath = checkedText(absolutePathText, absolutePathPattern, { findFault: findPathFault });
+/** The Zod type of a directory of PostgreSQL's data or programs. */
+export const serverPath = checkedText(absolutePathText, absolutePathPattern, { findFault: findServerPathFault });
 export const filePath = text('the path of a file', /^[^\0]+$/);
 /** The Zod type of a key that names the source of a password: a file, an environment variable or a prompt. */
 export const passwordSourceSchema = mapping({

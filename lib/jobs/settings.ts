@@ -1,7 +1,7 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { duration, megabytes } from '../config-file/unit-values.ts';
-import { absolutePath, integer, key, mapping, oneOf, text, valueList } from '../config-file/values.ts';
+import { absolutePath, integer, key, mapping, oneOf, serverPath, text, valueList } from '../config-file/values.ts';
 import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
 import { isMissing, readSavedText } from '../host/files/disk.ts';
 import { OperationalError } from '../host/processes/exec.ts';
@@ -79,8 +79,8 @@ export const scanSchema = mapping({
 });
 
 const jobSettingsSchema = z.object({
-  data: absolutePath,
-  programs: absolutePath,
+  data: serverPath,
+  programs: serverPath,
   /** The number of standbys in a healthy region. */
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */

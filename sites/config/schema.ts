@@ -7,11 +7,12 @@ import { ipv4Address as address } from '../../lib/config-file/network-values.ts'
 import {
   absolutePath,
   filePath,
+  integer,
   key,
   mapping,
   passwordSourceSchema,
+  serverPath,
   text,
-  integer,
   trueOrFalse,
 } from '../../lib/config-file/values.ts';
 
@@ -72,8 +73,8 @@ const databaseSection = mapping({
 });
 
 const postgresSection = mapping({
-  programs: key(absolutePath, 'directory with pg_ctl and the other PostgreSQL binaries'),
-  data: key(absolutePath, 'data directory, which must not be a mount point itself'),
+  programs: key(serverPath, 'directory with pg_ctl and the other PostgreSQL binaries'),
+  data: key(serverPath, 'data directory, which must not be a mount point itself'),
   port: key(integer(1024, 65535).default(5432), 'port of PostgreSQL', '5432'),
   user: key(userNameSchema.default('postgres'), 'operating system user that runs PostgreSQL', 'postgres'),
   service: key(

@@ -11,14 +11,15 @@ import { sizeSchema } from './storage.ts';
 import { address, network, virtualIp } from '../../../lib/config-file/network-values.ts';
 import {
   absolutePath,
+  flag,
+  integer,
   key,
-  valueList,
   mapping,
   oneOf,
   passwordSourceSchema,
+  serverPath,
   text,
-  integer,
-  flag,
+  valueList,
 } from '../../../lib/config-file/values.ts';
 
 const replicationSchema = mapping({
@@ -94,9 +95,9 @@ const sourceSchema = mapping({
   ),
   upgrade: key(
     mapping({
-      data: key(absolutePath, 'data directory of the earlier version on the first node; its server must be shut down'),
+      data: key(serverPath, 'data directory of the earlier version on the first node; its server must be shut down'),
       programs: key(
-        absolutePath.optional(),
+        serverPath.optional(),
         'directory with the programs of the earlier version, such as pg_ctl',
         'the directory that the distribution’s or the PGDG packages use',
       ),
@@ -119,7 +120,7 @@ const sourceSchema = mapping({
 export const postgresSchema = mapping({
   version: key(integer(13, 18).optional(), 'major version', 'the newest version that all nodes have'),
   data: key(
-    absolutePath.optional(),
+    serverPath.optional(),
     'data directory; it must not be a mount point itself',
     'the distribution’s: `/var/lib/postgresql/VERSION/main`, `/var/lib/pgsql/[VERSION/]data`',
   ),

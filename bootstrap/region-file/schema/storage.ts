@@ -8,9 +8,8 @@ import { parseSize } from '../../../lib/units/size.ts';
  * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the expected value in errors.
  */
 const buildNameSchema = (must: string) => text(must, /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,62}$/);
-const buildFstabFieldSchema = (must: string) => text(must, /^[^\s#'"\\]{1,200}$/);
-
 const expectedSize = 'a size with its unit, such as 100GB or 1.5 TB';
+
 export const sizeSchema = checkedText(expectedSize, /^[\d.]+\s*[A-Za-z]+$/, {
   findFault: (size) => ((parseSize(size) ?? 0) > 0 ? undefined : expectedSize),
 });
@@ -48,7 +47,10 @@ export const routeSchema = mapping({
 
 export const mountSchema = mapping({
   from: key(
-    buildFstabFieldSchema('a file system as in /etc/fstab, without blanks and quotes'),
+    text(
+      'a file system as in /etc/fstab, without escapes, # and double quotes',
+      /^(?=.{1,200}$)[^\s#"\\]+( [^\s#"\\]+)*$/,
+    ),
     'source of the mount, for example `filer:/vol/wal`',
   ),
   type: key(
@@ -57,7 +59,7 @@ export const mountSchema = mapping({
     'nfs, if `from` has `:/`, else auto',
   ),
   options: key(
-    buildFstabFieldSchema('mount options with commas between them').optional(),
+    text('mount options with commas between them', /^[^\s#'"\\]{1,200}$/).optional(),
     'mount options',
     'for NFS `nofail,_netdev,bg,soft,timeo=100,retrans=3,nosharecache,context=system_u:object_r:postgresql_db_t:s0` ([why](wal.md#nfs)), else `nofail`',
   ),

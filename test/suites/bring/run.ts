@@ -23,6 +23,7 @@ import { findCollationsOfCopy, findCollationsOfUpgrade, findMissingParts, physic
 import { interrupt, interruptAfterEachCommand } from './interruptions.ts';
 import { bringLargeDatabase } from './large.ts';
 import { byDumpOfOldServer, byFileOfOldProgram, byUpgradeOfOldData } from './old-versions.ts';
+import { awkwardMoves } from './awkward-paths.ts';
 
 async function byDump(move: Move): Promise<void> {
   await createSource(move);
@@ -103,6 +104,7 @@ await runSuite<BringCase>({
     bringCase('9.5: a file of the old pg_dump is restored', 'full', byFileOfOldProgram),
     bringCase('missing extensions, libraries and locales are reported before the downtime', 'full', findMissingParts),
     bringCase('upgrade: indexes of another glibc are named with their command', 'full', findCollationsOfUpgrade),
+    ...awkwardMoves.map(({ way, play }) => bringCase(`${way}: awkward paths stay whole`, 'full', play)),
     ...Object.entries(physicalCopies).map(([way, prepare]) =>
       bringCase(`${way}: indexes of another glibc or ICU are named with their command`, 'full', (move) =>
         findCollationsOfCopy(move, prepare),

@@ -11,6 +11,9 @@ import { valueCommandCases } from './values/commands.ts';
 import { valueReaderCases } from './values/readers.ts';
 import { changeCases } from './postgres-files/changes.ts';
 import { readerCases } from './postgres-files/readers.ts';
+import { pathCases } from './names/paths.ts';
+import { roleNameCases } from './names/roles.ts';
+import { sshCases } from './names/ssh.ts';
 
 const cases: readonly Case<Server>[] = [
   ...guardCases,
@@ -21,6 +24,9 @@ const cases: readonly Case<Server>[] = [
   ...balancerCases,
   ...valueCommandCases,
   ...valueReaderCases,
+  ...pathCases,
+  ...roleNameCases,
+  ...sshCases,
 ];
 
 await runSuite({
