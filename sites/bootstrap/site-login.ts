@@ -47,6 +47,7 @@ function formatRestriction(user: string): string {
 export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
   if (keys.site_login !== 'create') return [];
   const restriction = formatRestriction(keys.ssh.user);
+  // shellcheck disable=all -- options of authorized_keys
   const listLacks = (facts: PairFacts, site: SiteName): string[] => {
     const { host } = keys[site];
     const { loginKey = '' } = getMember(facts, host);
@@ -59,6 +60,7 @@ export function buildSiteLoginGoals({ keys }: PairContext): Goal<PairFacts>[] {
   };
   const listCommands = (site: SiteName): Command[] => {
     const { host, address } = keys[site];
+    // shellcheck disable=all -- options of authorized_keys
     const options = `${restriction},from="${address}"`;
     return [
       { on: host, summary: `create ${siteKeyPath}`, run: rootScriptArgv(createKeyProgram, ['keygen', siteKeyPath]) },

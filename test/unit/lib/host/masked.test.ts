@@ -12,7 +12,7 @@ import { aContext, PretendHosts } from '../../bootstrap/pretend-hosts.ts';
 
 /** Passwords that every encoding changes. */
 const awkward = [
-  `it's "quoted"`,
+  `it's "detouq"`,
   String.raw`kcab\hsals\\n`,
   'per%20cent%',
   'naïve-日本-🐘',
