@@ -16,25 +16,27 @@ export function withReader({ path, text }: SystemFile): ReaderInput {
   return { path, text, reader: path.startsWith('/etc/logrotate.d/') ? 'logrotate' : 'none' };
 }
 
-/** The keys that came after systemd 239 of Enterprise Linux 8. A unit works without them. */
-const optionalUnitKeys =
-  'OOMPolicy|ProcSubset|ProtectClock|ProtectHostname|ProtectKernelLogs|ProtectProc|RestrictSUIDSGID';
+/** The keys of cfha's units that systemd 239 of Enterprise Linux 8 lacks. A unit works without them. */
+const optionalUnitKeys = 'OOMPolicy|ProcSubset|ProtectClock|ProtectHostname|ProtectKernelLogs|ProtectProc';
 
 // systemd-analyze exits with 0 after a line that it ignores, and with 1 for a program that a later step installs. So its messages decide.
 // An empty SYSTEMD_UNIT_PATH hides the units of the host. A drop-in is read only beside a unit. The program runs without privileges,
 // because as root older versions move the caller's processes into another control group. The complaint about the probe shows that the
-// program has read the units.
+// program has read the units. The program also judges the host's mounts, which do not count.
 const unitComplaintsFunction = String.raw`unit_complaints() {
-  for folder in "$1"/*.service.d; do
-    unit=$1/$(basename "$folder" .d)
+  units=$1; shift
+  for folder in "$units"/*.service.d; do
+    unit=$units/$(basename "$folder" .d)
     [ ! -d "$folder" ] || [ -e "$unit" ] || printf '[Service]\nExecStart=/bin/true\n' >"$unit"
   done
-  printf '[Service]\nExecStart=/bin/true\nCfhaProbe=1\n' >"$1/cfha-probe.service"
-  said=$(find "$1" -maxdepth 1 -type f -exec setpriv --reuid=65534 --regid=65534 --clear-groups \
-    env SYSTEMD_UNIT_PATH= SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no {} + 2>&1)
+  printf '[Service]\nExecStart=/bin/true\nCfhaProbe=1\n' >"$units/cfha-probe.service"
+  for unit in "$units"/*; do [ -d "$unit" ] || set -- "$@" "$unit"; done
+  said=$(setpriv --reuid=65534 --regid=65534 --clear-groups env -i PATH="$PATH" SYSTEMD_UNIT_PATH= \
+    SYSTEMD_LOG_LEVEL=notice SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no "$@" 2>&1)
   case $said in *CfhaProbe*) ;; *) printf 'systemd-analyze verify does not work on this host: %s\n' "$said"; return ;; esac
   printf '%s\n' "$said" |
-    grep -aEi -e "$1/.*(ignoring|unknown|invalid|failed|contains)" -e 'refusing|bad unit file|failed to load properly' |
+    grep -aEi -e "$units/.*(ignoring|unknown|invalid|failed|contains)" \
+      -e '\.(service|timer)[: ].*(refusing|bad unit file|failed to load properly)' |
     grep -aEv "Unknown (lvalue|key|key name) '(CfhaProbe|${optionalUnitKeys})'"
 }
 `;
@@ -57,11 +59,13 @@ file_complaints() {
 
 /**
  * The shell function `test_files [READER PATH TEXT]…`, which fails with the complaints of the readers. A file is skipped if the host has
- * it already, or lacks the optional program that reads it. systemd gets all units in one call.
+ * it already, or lacks the optional program that reads it. systemd gets all units in one call. TMPDIR is not used, because
+ * pam_tmpdir sets it to a directory that only root can enter.
  */
-export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}has_text() { printf %s "$2" | cmp -s - "$1"; }
+export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}
+has_text() { [ -r "$1" ] && [ "$(cat -- "$1"; echo .)" = "$2." ]; }
 test_files() (
-  stage=$(mktemp -d)
+  stage=$(mktemp -d /tmp/cfha-files.XXXXXX)
   trap 'rm -rf -- "$stage"' EXIT
   umask 022; chmod 0755 "$stage"
   complaints=$(

@@ -94,6 +94,16 @@ nft list ruleset | grep -i cfha || true`);
       assert.equal(output, '');
     },
   ),
+  ...onEachDebian(
+    'system files: units are tested with a private TMPDIR, and without find and cmp',
+    'sampled',
+    async (run) => {
+      const host =
+        'TMPDIR=$(mktemp -d); export TMPDIR SYSTEMD_LOG_LEVEL=debug; cd "$TMPDIR"; rm /usr/bin/find /usr/bin/cmp';
+      assert.equal(await run(`${host}; ${test(good.filter(({ reader }) => reader === 'systemd'))}`), '');
+      await assert.rejects(run(`${host}; ${install('25:00')}`), /is refused[^]*25:00/);
+    },
+  ),
   ...onEachDebian('system files: a bad file is refused with its cause', 'sampled', async (run) => {
     for (const [input, cause] of bad)
       await assert.rejects(run(test([input])), new RegExp(`is refused[^]*${cause}`), cause);
