@@ -1,7 +1,17 @@
 // A real server works without what SELinux and FIPS mode deny.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
 import { startServerArgv, stopServerArgv } from '../../../../bootstrap/plan/goals/data/standby-data.ts';
@@ -56,6 +66,20 @@ async function startOverStaleSocket(server: Server): Promise<void> {
   }
 }
 
+function keepForeignSockets({ root }: Server): Promise<void> {
+  const user = { uid: 65534, gid: 65534 };
+  const shared = mkdtempSync(join(root, 'shared-'));
+  chmodSync(shared, 0o1777);
+  const ownLock = join(shared, '.s.PGSQL.2.lock');
+  writeFileSync(ownLock, '4711\n/data\n');
+  chownSync(ownLock, user.uid, user.gid);
+  symlinkSync(ownLock, join(shared, '.s.PGSQL.1.lock'));
+  writeFileSync(join(shared, '.s.PGSQL.2'), '');
+  for (const port of [1, 2]) withEffectiveUser(user, () => removeStaleSocket(shared, { data: '/data', port }));
+  assert.deepEqual(readdirSync(shared), ['.s.PGSQL.1.lock', '.s.PGSQL.2']);
+  return Promise.resolve();
+}
+
 async function rotateLog(server: Server): Promise<void> {
   installPackages({ logrotate: '/usr/sbin/logrotate' });
   const { spec, layout } = await create(server, {
@@ -102,6 +126,11 @@ export const serverCases: readonly Case<Server>[] = [
     name: 'EL: the agent starts a server whose socket has a stale lock file',
     level: 'sampled',
     play: startOverStaleSocket,
+  },
+  {
+    name: 'EL: the socket and the link of another user stay, and cause no error',
+    level: 'default',
+    play: keepForeignSockets,
   },
   { name: 'EL: logrotate makes the server open a new log, without pg_ctl', level: 'sampled', play: rotateLog },
   { name: 'EL: the feed compares rows on a server without MD5', level: 'sampled', play: compareWithoutMd5 },
