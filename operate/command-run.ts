@@ -16,7 +16,7 @@ import {
   type RegionCommand,
 } from './region-command.ts';
 import { getAttribute, parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { readPoolers } from '../lib/postgres/client/pooler.ts';
+import { readPoolers, type Poolers } from '../lib/postgres/client/pooler.ts';
 import { isPromotionPlan } from './history/signs.ts';
 import { watchReplayPosition } from './observation/replay-position.ts';
 import { checkpointBeforePause, createPoolerPauseToggle } from './switchover/pooler-pause.ts';
@@ -90,7 +90,7 @@ export async function performRegionCommand(
   const world = { ...terminal, exec: createSpawnExec() };
   const printer = createPrinter(options.json, world);
   try {
-    const { command, before } = await prepareCommand(wanted, options, world.exec);
+    const { command, before, poolers } = await prepareCommand(wanted, options, world.exec);
     const plan = command.plan(before);
     printer.plan(plan);
     if (!('plan' in plan)) return 'nothing' in plan ? 0 : 2;
@@ -98,7 +98,7 @@ export async function performRegionCommand(
     const present = options.yes ? before : await confirmAndRereadRegion(command, plan, { options, world, printer });
     if (present === undefined) return 2;
     await logConfirmedPlan(plan.plan, world);
-    return await prepareAndPerformSteps(command, present, { options, world, printer });
+    return await prepareAndPerformSteps(command, present, { options, world, printer, poolers });
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     world.err(`cfha: ${error.message}\n`);
@@ -106,11 +106,13 @@ export async function performRegionCommand(
   }
 }
 
-/** Returns the command and the state of the region. The search for unlogged tables takes time, so the state is read again after it. */
-async function prepareCommand(command: RegionCommand, { resource }: RegionCommandOptions, exec: Exec) {
+/** Returns the command, its poolers, and the state of the region, which is read again after the slow search for unlogged tables. */
+async function prepareCommand(command: RegionCommand, { resource, pause }: RegionCommandOptions, exec: Exec) {
   const before = await readRegion(exec, resource);
-  if (command.movesPrimary?.(before) !== true || !('plan' in command.plan(before))) return { command, before };
-  return { command: await warnAboutUnloggedTables(command, before, exec), before: await readRegion(exec, resource) };
+  const poolers = pause === false || command.pausesPoolers === undefined ? undefined : readPoolers();
+  if (command.movesPrimary?.(before) !== true || !('plan' in command.plan(before))) return { command, before, poolers };
+  const warned = await warnAboutUnloggedTables(command, before, exec);
+  return { command: warned, before: await readRegion(exec, resource), poolers };
 }
 
 /**
@@ -164,6 +166,7 @@ type CommandRunContext = {
   readonly options: RegionCommandOptions;
   readonly world: Terminal & { exec: Exec };
   readonly printer: ReturnType<typeof createPrinter>;
+  readonly poolers?: Poolers | undefined;
   readonly preparedMs?: number;
 };
 
@@ -193,7 +196,7 @@ async function performStepsWithPoolerPause(
   context: CommandRunContext,
 ): Promise<RegionCommandExitCode> {
   const { pausesPoolers } = command;
-  const poolers = context.options.pause === false ? undefined : readPoolers();
+  const { poolers } = context;
   if (pausesPoolers === undefined || poolers === undefined)
     return performSteps(command, before, { ...context, beforeStep: () => Promise.resolve(pollIntervalMs) });
   await checkpointBeforePause(before, context.world.exec, context.printer.poolers);

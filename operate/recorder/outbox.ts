@@ -1,9 +1,11 @@
 // Delivers events (notifications about failovers and problems) to the command or the URL in `monitoring.events` of the region file. Events
 // arrive at least once, and in their order. An event stays in a file until its receiver has accepted it, so it survives a fencing of this
 // node.
+import * as z from 'zod';
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { deleteFile } from '../../lib/host/files/disk.ts';
+import { readJsonSettings } from '../../lib/host/files/json-settings.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
@@ -21,7 +23,10 @@ const deliveryTimeoutSeconds = 30;
 /** The retry delay starts at `firstRetryDelayMs`, and doubles after each failed delivery up to `maxRetryDelayMs`. */
 const [firstRetryDelayMs, maxRetryDelayMs] = [5000, 600_000];
 
-type Receiver = { readonly command?: string; readonly url?: string; readonly ca?: string };
+const receiverSchema = z.object({ command: z.string(), url: z.string(), ca: z.string() }).partial();
+const monitoringSchema = z.object({ events: receiverSchema.optional() });
+
+type Receiver = z.infer<typeof receiverSchema>;
 type SavedOutbox = { readonly memory: EventMemory; readonly waiting: readonly RegionEvent[] };
 
 export type Outbox = {
@@ -36,8 +41,8 @@ export function openOutbox(exec: Exec, log: (line: string) => void): Outbox {
   let saved = { ...first, ...(readJsonFile(outboxFile) as Partial<SavedOutbox> | undefined) };
   const retry = { atMs: 0, delayMs: firstRetryDelayMs };
   const sendWaiting = async (): Promise<void> => {
+    const receiver = readJsonSettings(monitoringFile, monitoringSchema)?.events ?? {};
     for (const event of saved.waiting) {
-      const { events: receiver = {} } = (readJsonFile(monitoringFile) ?? {}) as { events?: Receiver };
       await sendEvent(`${JSON.stringify(event)}\n`, receiver, exec);
       saved = { ...saved, waiting: saved.waiting.filter((one) => one !== event) };
     }

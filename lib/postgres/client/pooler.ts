@@ -1,8 +1,7 @@
 // Connects to the admin console of PgBouncer. https://www.pgbouncer.org/usage.html#admin-console
 import * as z from 'zod';
-import { readSavedText } from '../../host/files/disk.ts';
+import { readJsonSettings } from '../../host/files/json-settings.ts';
 import { getOwnIdentity } from '../../host/identity.ts';
-import { parseJson } from '../../json.ts';
 import { openSession, type Session } from './session.ts';
 
 /**
@@ -22,9 +21,8 @@ const poolersSchema = z.object({
 
 export type Poolers = z.infer<typeof poolersSchema>;
 
-/** Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. */
-export const readPoolers = (): Poolers | undefined =>
-  poolersSchema.safeParse(parseJson(readSavedText(poolersFile))).data;
+/** Returns the settings of the region's PgBouncer instances; undefined in a region without poolers. Throws `OperationalError`. */
+export const readPoolers = (): Poolers | undefined => readJsonSettings(poolersFile, poolersSchema);
 
 /** Calls `work` with a session on PgBouncer's admin console. Each command has a time limit of `wait` seconds (the key `poolers.wait`). */
 export async function withPoolerConsole<T>(
