@@ -96,3 +96,11 @@ export function createSbdDiskArgv(sbd: SbdSpec, disk: string): Argv {
     String(calculateMessageWait(sbd)),
   ];
 }
+
+const keepSettingsProgram = `[ ! -f "$1" ] || grep -q '^# Written by cfha bootstrap' "$1" || cp -p --backup=numbered -- "$1" "$1.before-cfha"
+shift; exec "$@"`;
+
+/** Returns a command that saves settings which cfha has not written as FILE.before-cfha, and then runs `argv`, which replaces them. */
+export function withSbdSettingsCopy(file: string, argv: Argv): Argv {
+  return ['sh', '-euc', keepSettingsProgram, 'keep-sbd', file, ...argv];
+}

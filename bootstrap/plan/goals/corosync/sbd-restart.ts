@@ -1,7 +1,7 @@
 // The commands that restart the cluster on one node with other settings of sbd, which starts and stops only together with Corosync.
 import { attributes } from '../../../../meta/attributes.ts';
 import type { RegionContext } from '../../../context.ts';
-import { sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
+import { sbdSettingsPath, sbdUnit, withSbdSettingsCopy } from '../../../files/sbd.ts';
 import type { Command } from '../../goal.ts';
 
 // The settings change only while sbd is stopped, so the file always describes the running daemon. pcs refuses a stop that would cost the
@@ -27,12 +27,13 @@ echo 'PostgreSQL does not stream after ten minutes: see cfha status' >&2; exit 1
 
 /** Returns the commands for a standby's node. With empty `settings` the node returns without sbd. */
 export function listSbdRestartCommands({ spec, layout }: RegionContext, on: string, settings: string): Command[] {
+  const file = sbdSettingsPath(layout);
   const status = attributes.status.name(spec.cluster.resources.postgresql);
   return [
     {
       on,
       summary: `restart the cluster ${settings === '' ? 'without' : 'with'} sbd`,
-      run: ['sh', '-euc', restartScript, 'sbd-restart', sbdSettingsPath(layout), settings],
+      run: withSbdSettingsCopy(file, ['sh', '-euc', restartScript, 'sbd-restart', file, settings]),
     },
     {
       on,

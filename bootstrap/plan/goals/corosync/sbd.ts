@@ -1,7 +1,13 @@
 // The goals of `fencing.sbd`. Both goals precede the cluster's first start, because sbd can start only together with Corosync.
 import { getOwn } from '../../../../lib/own-property.ts';
 import { withSizeAndHash, type RegionContext, type WantedFile } from '../../../context.ts';
-import { createSbdDiskArgv, formatSbdSettings, sbdSettingsPath, sbdUnit } from '../../../files/sbd.ts';
+import {
+  createSbdDiskArgv,
+  formatSbdSettings,
+  sbdSettingsPath,
+  sbdUnit,
+  withSbdSettingsCopy,
+} from '../../../files/sbd.ts';
 import { getHostFacts, type Facts } from '../../../look/facts.ts';
 import type { SbdSpec } from '../../../region-file/schema/fencing.ts';
 import type { Command, Goal } from '../../goal.ts';
@@ -19,6 +25,11 @@ export const buildSbdSettingsFile = (context: RegionContext, sbd: SbdSpec, node:
 export function describeSbdFile({ layout }: RegionContext, content: string): WantedFile {
   const file = { path: sbdSettingsPath(layout), mode: '0644', owner: 'root', description: 'the settings of sbd' };
   return withSizeAndHash({ ...file, content });
+}
+
+export function writeSbdFileCommand(on: string, file: WantedFile): Command {
+  const command = writeFileCommand(on, file);
+  return { ...command, run: withSbdSettingsCopy(file.path, command.run) };
 }
 
 /**
@@ -61,7 +72,7 @@ function buildServiceEnabledGoal(context: RegionContext, sbd: SbdSpec): Goal {
     return [
       ...(isFileUpToDate(file, host)
         ? []
-        : [{ lack: `${file.path} is missing or differs`, command: writeFileCommand(on, file) }]),
+        : [{ lack: `${file.path} is missing or differs`, command: writeSbdFileCommand(on, file) }]),
       ...(host.units[sbdUnit]?.enabled === true ? [] : [{ lack: `${sbdUnit} is not enabled`, command: enable }]),
     ];
   };

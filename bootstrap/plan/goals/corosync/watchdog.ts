@@ -11,11 +11,11 @@ import { findWatchdogDifferences, findWatchdogRemains } from '../../cib/watchdog
 import type { Command, Goal } from '../../goal.ts';
 import { isRegionCluster } from '../cluster.ts';
 import { listCibUpdateCommands } from '../configuration.ts';
-import { isFileUpToDate, listNodeNames, writeFileCommand } from '../nodes.ts';
+import { isFileUpToDate, listNodeNames } from '../nodes.ts';
 import { findPrimary } from '../region.ts';
 import { hasSlowQuorumDevice } from './quorum.ts';
 import { listSbdRestartCommands } from './sbd-restart.ts';
-import { describeSbdFile } from './sbd.ts';
+import { describeSbdFile, writeSbdFileCommand } from './sbd.ts';
 
 const getSbdState = ({ units }: HostFacts) => units[sbdUnit] ?? { active: false, enabled: false };
 const getConfiguration = (facts: Facts) => findClusterFacts(facts)?.configuration ?? emptyConfiguration;
@@ -34,7 +34,7 @@ export function buildWatchdogPreparedGoals(context: RegionContext): Goal[] {
     const enabling = enabled ? [] : [turn('enable')];
     if (isFileUpToDate(file, host)) return enabling;
     if (active) return [];
-    if (!runsCluster(context, host) && !hasSlowQuorumDevice(host)) return [writeFileCommand(on, file), ...enabling];
+    if (!runsCluster(context, host) && !hasSlowQuorumDevice(host)) return [writeSbdFileCommand(on, file), ...enabling];
     // Debian's package enables sbd, which would start with the package's settings after a reboot.
     return enabled ? [turn('disable')] : [];
   };

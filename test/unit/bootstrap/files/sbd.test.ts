@@ -1,4 +1,9 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
+import { formatSbdSettings, withSbdSettingsCopy } from '../../../../bootstrap/files/sbd.ts';
 import type { HostFacts, SbdDiskFacts } from '../../../../bootstrap/look/facts.ts';
 import { buildDesiredConfiguration } from '../../../../bootstrap/plan/cib/desired-configuration.ts';
 import { buildSbdGoals, buildSbdSettingsFile } from '../../../../bootstrap/plan/goals/corosync/sbd.ts';
@@ -87,4 +92,15 @@ describe('the preflight of sbd', () => {
   ])('judges %s', (_, host, codes) =>
     expect(listSbdFindings(context, 'db1', buildHosts(host).host('db1')).map(({ code }) => code)).toEqual(codes),
   );
+});
+
+it('an administrator’s settings of sbd stay in a copy, however often cfha replaces the file', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'cfha-sbd-'));
+  const file = join(folder, 'sbd');
+  writeFileSync(file, 'SBD_OPTS=-v\n');
+  const [program, ...words] = withSbdSettingsCopy(file, ['tee', file]);
+  for (const node of ['db1', 'db2']) execFileSync(program, words, { input: formatSbdSettings(sbd, node) });
+  const texts = [file, `${file}.before-cfha`].map((path) => readFileSync(path, 'utf8'));
+  rmSync(folder, { recursive: true });
+  expect(texts).toEqual([formatSbdSettings(sbd, 'db2'), 'SBD_OPTS=-v\n']);
 });
