@@ -44,7 +44,7 @@ The region file is one YAML mapping. \`cfha init\` writes one with comments, and
 These rules, and the [limits](limits.md), hold for every YAML file of cfha.
 
 - Save the file as UTF-8 or UTF-16, with any line ends. Only comments may have another encoding.
-- Where a text is expected, digits stay as typed: \`007\`, \`2.10\`. In a setting, PostgreSQL reads \`0640\` as octal.
+- Where a text is expected, digits stay as typed: \`007\`, \`2.10\`. A file mode such as \`0640\` is octal; other numbers are decimal.
 - A number of seconds, days or megabytes may have [another unit](values.md): \`2min\` for 120 seconds.
 - Anchors, aliases and merge keys (\`<<\`) work. Tags such as \`!env\` and a second document are refused.
 - Invisible characters, and a typographic quote at the start of a value, are accepted only within straight quotes.
@@ -60,7 +60,8 @@ A directory of PostgreSQL’s data or programs cannot have \`"\`, because pg_ctl
 ## Password sources
 
 A password source is a mapping with exactly one of these keys, such as \`password: { file: fence.password }\`.
-Empty lines are ignored, and invisible characters are refused. Blanks belong to the password.
+Empty lines are ignored. Blanks and invisible characters belong to the password, and the preflight notes them.
+A role’s password is refused if clients would drop one of its characters.
 
 ${formatTable(['key', 'meaning', 'value'], sourceRows)}
 ## Keys

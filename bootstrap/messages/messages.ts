@@ -513,9 +513,9 @@ export const preflightWarnings = {
 
 /** Messages that only inform. The preflight prints notes and continues. */
 export const preflightNotes = {
-  PASSWORD_BLANK: (r: { what: string }): MessageText => [
-    `the password for ${r.what} starts or ends with a blank, which cfha takes as a part of it`,
-    'Remove the blank if it is not meant.',
+  PASSWORD_BLANK: (r: { what: string; flaw: string }): MessageText => [
+    `the password for ${r.what} ${r.flaw}, which cfha takes as a part of it`,
+    'Remove the blank or the invisible character if it is not meant.',
   ],
   KEY_RENAMED: (r: { former: string; present: string }): MessageText => [
     `${r.former} in the region file has been renamed to ${r.present}`,

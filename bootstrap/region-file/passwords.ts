@@ -12,7 +12,7 @@ import {
   passwordKeyPaths,
   type KeyPath,
 } from './secret-paths.ts';
-import { isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
+import { findDroppedCharacter, isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { describeCharacter } from '../../lib/host/files/saved-text.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
 
@@ -126,6 +126,9 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       const expected = 'the password itself, because cfha logs in with it';
       return { problem: { path: formatKeyPath(hashed), given: 'a SCRAM verifier', expected } };
     }
+    const ofRoles = [passwordKeyPaths.replication, passwordKeyPaths.owner, ...roles.map(([, path]) => path)];
+    const [problem] = ofRoles.flatMap((path) => findVerifierProblems(path, taken(path)));
+    if (problem !== undefined) return { problem };
     return {
       fencing: named(devices),
       roles: named(roles),
@@ -179,8 +182,13 @@ function findUnreadableFileProblems(file: unknown, path: KeyPath, folder: string
   return [{ path: formatKeyPath(path), given: `"${named}", which ${read.problem}`, expected }];
 }
 
-/** What an editor or an arrow key has added. SCRAM drops some of these characters, so the login would fail. */
-const strayCharacter = /(?!\t)[\p{Cc}\p{Default_Ignorable_Code_Point}]/u;
+/** Returns a problem if no login would match the verifier that cfha computes for a role's password. */
+function findVerifierProblems(path: KeyPath, password: string): Problem[] {
+  const dropped = findDroppedCharacter(password);
+  if (dropped === undefined) return [];
+  const given = `a password that has ${describeCharacter(dropped)}`;
+  return [{ path: formatKeyPath(path), given, expected: 'a password without that character, which clients drop' }];
+}
 
 /** Returns the one line of a text that is not empty, or the reason why the text cannot be a password. */
 function parsePassword(text: string): string | { problem: string } {
@@ -188,7 +196,5 @@ function parsePassword(text: string): string | { problem: string } {
   if (password === undefined) return { problem: 'is empty' };
   if (more.length > 0) return { problem: 'has more than one line' };
   if (password.length > limits.password.max) return { problem: `has more than ${formatLimit(limits.password)}` };
-  if (password.includes('\uFFFD')) return { problem: 'is not UTF-8 text' };
-  const [stray] = strayCharacter.exec(password) ?? [];
-  return stray === undefined ? password : { problem: `has ${describeCharacter(stray)}` };
+  return password.includes('\uFFFD') ? { problem: 'is not UTF-8 text' } : password;
 }

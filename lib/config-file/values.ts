@@ -162,6 +162,3 @@ export function scalarWith(rule: ReadingRule) {
   readingRules.add(line, rule);
   return z.union([line, z.number(), z.boolean()], { error }).transform(String);
 }
-
-/** The Zod type of a value of one line, which is read as it was typed. */
-export const scalar = scalarWith({});

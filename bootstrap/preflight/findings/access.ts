@@ -1,4 +1,5 @@
 // Findings about access: weak authentication methods in the region file, and lines in pg_hba.conf that an administrator has added.
+import { describeCharacter, hiddenCharacter } from '../../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { formatRule } from '../../access/access-file.ts';
 import type { RegionContext } from '../../context.ts';
@@ -81,10 +82,19 @@ export function listClearTextFindings(context: RegionContext, { hosts }: Facts):
     );
 }
 
-/** Returns a note for each password with an outer blank, which a paste or the `echo` of Windows may have added. */
+/** Returns a note for each password with an outer blank or an invisible character, which a paste or an arrow key may have added. */
 export function listPasswordBlankFindings(passwords: RegionContext['passwords']): Message[] {
   const { fencing, roles, replication, owner, source, quorum, poolers } = passwords;
   return [fencing, roles, { replication, owner, source, quorum, poolers }]
     .flatMap((byName) => Object.entries(byName))
-    .flatMap(([what, password]): Message[] => (password === password.trim() ? [] : [{ code: 'PASSWORD_BLANK', what }]));
+    .flatMap(([what, password]): Message[] => {
+      const flaw = describeUnseenCharacter(password);
+      return flaw === undefined ? [] : [{ code: 'PASSWORD_BLANK', what, flaw }];
+    });
+}
+
+function describeUnseenCharacter(password: string): string | undefined {
+  const [hidden] = hiddenCharacter.exec(password) ?? [];
+  if (hidden !== undefined) return `has ${describeCharacter(hidden)}`;
+  return password === password.trim() ? undefined : 'starts or ends with a blank';
 }

@@ -55,15 +55,19 @@ const settingName = z
     },
   });
 
+/** The settings whose digits count as typed: file modes, which PostgreSQL reads as octal, and names. */
+const typedSettings =
+  /[._](name|filename|mode|permissions|ident|source|prefix|group|role|database|tablespaces?|path|file|directory)$/;
+
+/** The settings of PostgreSQL and of common extensions. An application's own setting, such as `shop.release`, is a text. */
+const knownSettings = /^((pg_\w+|auto_explain|auth_delay|pgaudit|cron|timescaledb)\.)?\w+$/;
+
 /**
- * Whether a built-in setting has a boolean, a fraction, or an octal number in YAML's own form (0o640).
- * cfha.conf has one spelling for these, so that `True` or `1.0` in the region file is no drift.
+ * Whether a setting has the number or boolean that YAML sees. So `max_connections: 0100` means 100, where PostgreSQL would read 64, and
+ * `True` or `1.0` is no drift. PostgreSQL does not know YAML's own octal form, 0o640.
  */
 function isNumberOrBoolean(name: string, typed: string): boolean {
-  return (
-    !name.includes('.') &&
-    (/^(true|false|0o)/i.test(typed) || /_(cost|factor|fraction|multiplier|rate)$|_completion_target$/.test(name))
-  );
+  return knownSettings.test(name) && (!typedSettings.test(name) || /^(true|false|0o)/i.test(typed));
 }
 
 export const settingsSchema = valueMap(

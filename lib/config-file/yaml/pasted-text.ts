@@ -8,8 +8,8 @@ export function removeMarkdownFence(text: string): string {
   return before === undefined || inside === undefined ? text : before + inside;
 }
 
-/** Between two letters, a no-break space or a joiner belongs to the spelling. */
-const spellingCharacters = /(?<=[\p{L}\p{M}])[\u00A0\p{Join_Control}](?=\p{L})/gu;
+/** Within a name, a joiner or a space of any width belongs to the spelling. */
+const spellingCharacters = /(?<=[\p{L}\p{M}])[\p{Zs}\p{Join_Control}](?=[\p{L}\p{N}])/gu;
 
 /** Returns the first sign of copying in a key or a value that has no quotes, with its index; undefined if there is none. */
 export function findPasteFault(plain: string): (Fault & { readonly index: number }) | undefined {

@@ -27,6 +27,17 @@ export function matchesMd5Verifier(stored: string, { role, password }: { role: s
   return stored === `md5${createHash('md5').update(`${password}${role}`).digest('hex')}`;
 }
 
+/** The characters that SASLprep removes: RFC 3454, table B.1. */
+const droppedCharacter = /[\u00AD\u1806\u200B\u2060\uFEFF\p{Join_Control}]|[\u180B-\u180D]|[\uFE00-\uFE0F]|\u034F/u;
+
+/** With a control character, or an emoji that came after Unicode 3.2, SASLprep fails. PostgreSQL then uses the password as it is. */
+const prohibitedCharacter = /[\p{Cc}\u{1F000}-\u{1FFFF}]/u;
+
+/** Returns a character that libpq drops from the password, so that no login would match `createVerifier`; undefined if there is none. */
+export function findDroppedCharacter(password: string): string | undefined {
+  return prohibitedCharacter.test(password) ? undefined : droppedCharacter.exec(password)?.[0];
+}
+
 function computeVerifier(password: string, salt: Buffer, rounds: number): string {
   // PostgreSQL normalises passwords with SASLprep, which equals NFKC for all characters that can be typed.
   const salted = pbkdf2Sync(password.normalize('NFKC'), salt, rounds, 32, 'sha256');

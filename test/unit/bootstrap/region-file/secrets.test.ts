@@ -61,7 +61,6 @@ describe('a password', () => {
 
   it.each([
     ['canary\u200B', 'U+200B'],
-    ['canary\u001B[D', 'U+001B'],
     ['canary\uFFFD', 'not UTF-8'],
     ['canary'.repeat(84), '500 characters'],
   ])('number %# is refused from each source with its cause', (text, cause) => {
@@ -73,10 +72,22 @@ describe('a password', () => {
     }
   });
 
-  it('keeps a final blank, and the preflight names it', () => {
-    const { owner = '' } = read({ env: 'OWNER' }, { env: { OWNER: 'pasted \r\n' } });
-    expect(owner).toBe('pasted ');
-    expect(listPasswordBlankFindings({ ...passwords, owner })).toEqual([{ code: 'PASSWORD_BLANK', what: 'owner' }]);
+  it.each([
+    ['pasted ', 'starts or ends with a blank'],
+    ['typed\u001B[D', 'has an invisible character (U+001B)'],
+    ['\u{1F5DD}\uFE0Fkey', 'has an invisible character (U+FE0F)'],
+  ])('%j is kept, and the preflight names its flaw', (text, flaw) => {
+    const { owner = '' } = read({ env: 'OWNER' }, { env: { OWNER: `${text}\r\n` } });
+    expect(owner).toBe(text);
+    expect(listPasswordBlankFindings({ ...passwords, owner })).toEqual([
+      { code: 'PASSWORD_BLANK', what: 'owner', flaw },
+    ]);
+  });
+
+  it('of a fence device may have a character that SCRAM drops', () => {
+    const file = stringify({ ...aFile, fencing: { ...aFile.fencing, password: { env: 'DEVICE' } } });
+    const result = parseRegionFile(file, folder, { fromEnvironment: () => 'a\u200Cb', ask: () => undefined });
+    expect('passwords' in result && Object.values(result.passwords.fencing)).toEqual(['a\u200Cb']);
   });
 
   it('is not asked for while anything else is wrong', () => {

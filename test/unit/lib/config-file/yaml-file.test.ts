@@ -3,11 +3,12 @@ import fc from 'fast-check';
 import * as z from 'zod';
 import { agentParametersSchema } from '../../../../bootstrap/region-file/schema/agent.ts';
 import { settingsSchema } from '../../../../bootstrap/region-file/schema/settings.ts';
+import { fenceOptions } from '../../../../lib/config-file/fence-values.ts';
 import {
   integer,
   mapping,
   passwordSourceSchema,
-  scalar,
+  scalarWith,
   text,
   valueList,
   valueMap,
@@ -16,7 +17,7 @@ import { formatProblem, parseConfigText } from '../../../../lib/config-file/yaml
 import { formatYaml } from '../../../../lib/config-file/yaml/writer.ts';
 import { formatCommentedFile } from '../../../../bootstrap/region-file/init/commented-file.ts';
 
-const options = valueMap(z.string(), scalar, 'options');
+const options = valueMap(z.string(), scalarWith({}), 'options');
 const schema = mapping({
   name: text('a name', /^.+$/).optional(),
   port: integer(1, 9999).optional(),
@@ -51,6 +52,9 @@ describe('a YAML file', () => {
     ['settings: { log_file_mode: 0640, app.flag: True }', { settings: { log_file_mode: '0640', 'app.flag': 'True' } }],
     ['settings: { log_file_mode: 0o640, jit: True }', { settings: { log_file_mode: '416', jit: 'true' } }],
     ['settings: { seq_page_cost: 1.0, cluster_name: 1.0 }', { settings: { seq_page_cost: '1', cluster_name: '1.0' } }],
+    ['settings: { max_connections: 0100, work_mem: 1e3 }', { settings: { max_connections: '100', work_mem: '1000' } }],
+    ['settings: { auto_explain.log_analyze: True }', { settings: { 'auto_explain.log_analyze': 'true' } }],
+    ['name: 東京\u30001', { name: '東京\u30001' }],
     ['parameters: { stop_escalate: 30.0, pgdb: 007 }', { parameters: { stop_escalate: '30', pgdb: '007' } }],
     ['port: &p 010\nname: *p', { port: 10, name: '010' }],
     ['name: &n db1\noptions: { *n : vm }', { name: 'db1', options: { db1: 'vm' } }],
@@ -65,6 +69,10 @@ describe('a YAML file', () => {
     ['name: می\u200Cرود', { name: 'می\u200Cرود' }],
   ])('%j is read', (yaml, content) => {
     expect(read(yaml)).toEqual(content);
+  });
+
+  it('has one spelling for the switch of a fence agent, but not for its user', () => {
+    expect(read('{ ssl: True, username: True }', fenceOptions)).toEqual({ ssl: 'true', username: 'True' });
   });
 
   it('may use an alias in each entry of a list', () => {
