@@ -54,7 +54,7 @@ These rules, and the [limits](limits.md), hold for every YAML file of cfha.
 Paths may start with \`~/\`; relative paths start at the file’s directory.
 
 A _safe path_ is ${safePathRule}.
-It may have letters of any alphabet, digits, single blanks between words, and \`${pathPunctuation}\`.
+Such a path may have letters of any alphabet, digits, single blanks between words, and \`${pathPunctuation}\`.
 A directory of PostgreSQL’s data or programs cannot have \`"\`, because pg_ctl passes it to a shell without escapes.
 
 ## Password sources

@@ -1,4 +1,4 @@
-// The real ssh opens the key and the known_hosts file that cfha names. It logs in through a pipe, to an sshd that the test configures.
+// The real ssh opens the key and the known_hosts file that cfha names. The sshd is the test’s own, at the end of a pipe.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sshArgv, type SshTarget } from '../../../../lib/host/processes/ssh.ts';
