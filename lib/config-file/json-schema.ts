@@ -12,6 +12,7 @@ export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<
     io: 'input',
     target: 'draft-2020-12',
     override: ({ zodSchema, jsonSchema, path }) => {
+      keepNumericDefault({ zodSchema, jsonSchema });
       const words = keyDescriptions.get(zodSchema as unknown as z.ZodType);
       if (words?.is !== undefined) jsonSchema.description = words.is;
       if (jsonSchema.type === 'string' && path.at(-1) !== 'propertyNames' && mayLookLikeNumber(zodSchema))
@@ -19,6 +20,14 @@ export function convertToJsonSchema(schema: z.ZodType, title: string): Readonly<
     },
   });
   return { title, ...made };
+}
+
+type Conversion = Readonly<{ zodSchema: z.core.$ZodType; jsonSchema: z.core.JSONSchema.BaseSchema }>;
+
+/** By itself, Zod omits the default of a value that it transforms, such as a number that may have a unit. */
+export function keepNumericDefault({ zodSchema, jsonSchema }: Conversion): void {
+  const value: unknown = zodSchema instanceof z.ZodDefault ? zodSchema.def.defaultValue : undefined;
+  if (typeof value === 'number') jsonSchema.default = value;
 }
 
 /** Whether a text may consist of digits. An editor sees a number in them, where cfha reads the text. */
