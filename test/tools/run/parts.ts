@@ -85,6 +85,7 @@ export const parts: readonly Part[] = [
   tool('commands', 'the default run plays every command that changes data or roles', [
     'test/tools/run/commands/run.ts',
   ]),
+  { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   {
     ...check('wording', 'the words of the field, in code, tests and pages', [...directed(), 'docs', '*.md']),

@@ -1,0 +1,45 @@
+// The facts that the product declares in tables: the agent's interface, node attributes, routes, metrics, alerts and wal.conf.
+import { loadConstant } from './modules.ts';
+
+type Table = Readonly<{ places: readonly string[]; describe: (key: string, row: never) => readonly string[] }>;
+
+const tables: readonly Table[] = [
+  {
+    places: ['meta/parameters.ts#parameters'],
+    describe: (name, row: { type: string; default: string }) => [
+      `agent parameter ${name} takes ${row.type}`,
+      `agent parameter ${name} default ${JSON.stringify(row.default)}`,
+    ],
+  },
+  { places: ['meta/actions.ts#actionNames'], describe: (_, name: string) => [`agent action ${name}`] },
+  {
+    places: ['meta/exit-codes.ts#exitCodes', 'meta/exits.ts#exits'],
+    describe: (_, { code }: { code: number }) => [`agent exits ${code}`],
+  },
+  {
+    places: ['meta/attributes.ts#attributes'],
+    describe: (_, { name, lifetime }: { name: (resource: string) => string; lifetime: string }) => [
+      `attribute ${name('RESOURCE')} lifetime ${lifetime}`,
+    ],
+  },
+  { places: ['health/paths.ts#requestsByPath', 'health/question.ts#names'], describe: (path) => [`route ${path}`] },
+  { places: ['health/paths.ts#fixedValueParameters'], describe: (parameter) => [`route parameter ${parameter}`] },
+  {
+    places: ['health/metrics/declarations.ts#metrics'],
+    describe: (name, { type, label = '' }: { type: string; label?: string }) => [`metric ${name}{${label}} ${type}`],
+  },
+  { places: ['health/metrics/alerts.ts#alerts'], describe: (name) => [`alert ${name}`] },
+  {
+    places: ['wal/settings.ts#defaultSettings', 'wal/settings.ts#defaults'],
+    describe: (key, value: unknown) => [`file wal.conf ${key} default ${JSON.stringify(value ?? null)}`],
+  },
+];
+
+export async function listTableFacts(tree: string): Promise<readonly string[]> {
+  const facts: string[] = [];
+  for (const { places, describe } of tables) {
+    const rows = Object.entries((await loadConstant(tree, places)) ?? {});
+    facts.push(...rows.flatMap(([key, row]) => describe(key, row as never)));
+  }
+  return facts;
+}
