@@ -2,7 +2,7 @@
 // also reads whether the site's packet filter (the gate) admits clients. Simultaneous requests share one check.
 import { limits } from '../lib/limits.ts';
 import { createPersistentSession, type PersistentSession } from '../lib/postgres/client/persistent-session.ts';
-import { probePostmaster } from '../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../lib/postgres/client/ssl-probe.ts';
 import type { SessionFailure } from '../lib/postgres/client/failure.ts';
 import type { ConnectionTarget } from '../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../lib/postgres/sql/quoting.ts';

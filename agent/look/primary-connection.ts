@@ -7,7 +7,7 @@ import { getOwnIdentity, type User } from '../../lib/host/identity.ts';
 import { isAlive, listProcessesInDirectory, sendSignal } from '../../lib/host/processes/processes.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { withServiceClient, type ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
-import { probeWithStartupMessage } from '../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage } from '../../lib/postgres/client/ssl-probe.ts';
 import { queryTimelineHistory, type HistoryAnswer } from '../../lib/postgres/wal/walsender.ts';
 import { makeTmpdir } from '../records/tmpdir.ts';
 import type { AgentCall } from '../invocation.ts';

@@ -2,7 +2,7 @@
 // only at the next monitor, or when Corosync's token timeout expires.
 import type { Exec } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import { corosyncLinksArgv, parseUnreachableNodes } from '../../lib/pacemaker/corosync-links.ts';
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { repeatIfBusy } from './fair-limit.ts';

@@ -5,7 +5,7 @@ import { getOwn } from '../../lib/own-property.ts';
 import { findPrimaryNode, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import type { MeasureContext, Measurer } from '../measurements/measurer.ts';
 import { readTopic, type Measurements, type Topic } from '../measurements/topic.ts';

@@ -18,7 +18,7 @@ import {
   type ServerIdentity,
 } from '../../lib/host/processes/processes.ts';
 import { parsePidFile } from '../../lib/postgres/server/pidfile.ts';
-import { probePostmaster } from '../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster } from '../../lib/postgres/client/ssl-probe.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import type { WatcherContext } from './region.ts';
 import { findReasonNotToReport, findReasonNotToAct } from './rules.ts';

@@ -1,7 +1,7 @@
 // Recognises a running server whose Unix socket is gone.
 import { replaceWildcard } from '../../host/network/address.ts';
 import type { PidFile } from '../server/pidfile.ts';
-import { probePostmaster } from '../server/ssl-probe.ts';
+import { probePostmaster } from './ssl-probe.ts';
 import type { SessionFailure } from './failure.ts';
 import type { ConnectionTarget } from './session.ts';
 

@@ -11,7 +11,7 @@ import { query } from '../../../lib/postgres/client/session.ts';
 import { parsePidFile, type PidFile } from '../../../lib/postgres/server/pidfile.ts';
 import { serverStatusSql } from '../../../lib/postgres/server/queries.ts';
 import { shutDown } from '../../../lib/postgres/server/shutdown.ts';
-import { probePostmaster, probeWithStartupMessage } from '../../../lib/postgres/server/ssl-probe.ts';
+import { probePostmaster, probeWithStartupMessage } from '../../../lib/postgres/client/ssl-probe.ts';
 import { findUnloggedLossOnHost } from '../../../lib/postgres/server/unlogged.ts';
 import { asSuperuser, must, type Server } from '../../harness/bootstrap/server.ts';
 import type { Case } from '../../harness/suite/case.ts';

@@ -16,7 +16,7 @@ import {
 import { buildCertificatesInstalledGoals, buildSettingsWrittenGoal } from '../../../bootstrap/plan/goals/server.ts';
 import { listClearTextFindings } from '../../../bootstrap/preflight/findings/access.ts';
 import { waitForSocketEvent, upgradeToTls } from '../../../lib/postgres/client/tls-upgrade.ts';
-import { probeWithStartupMessage } from '../../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage } from '../../../lib/postgres/client/ssl-probe.ts';
 import { localReplicationSql } from '../../../operate/status/local-server.ts';
 import { openDrillSession } from '../../../verify/client/session.ts';
 import { asSuperuser, contextOf, drift, look, must, reach, type Server } from '../../harness/bootstrap/server.ts';

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from '@jest/globals';
-import { probeWithStartupMessage, probePostmaster } from '../../../../../lib/postgres/server/ssl-probe.ts';
+import { probeWithStartupMessage, probePostmaster } from '../../../../../lib/postgres/client/ssl-probe.ts';
 
 /** The time limit of a probe that must get an answer. A busy machine can stall for seconds. */
 const patienceMs = 30_000;

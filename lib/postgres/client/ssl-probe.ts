@@ -2,7 +2,7 @@
 // for a process that a signal has stopped.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createConnection, type Socket } from 'node:net';
-import { upgradeToTls } from '../client/tls-upgrade.ts';
+import { upgradeToTls } from './tls-upgrade.ts';
 
 type ServerAddress = { readonly host: string; readonly port: number };
 
