@@ -84,3 +84,13 @@ export function isEarlierVersion(version: string, than: readonly number[]): bool
 export function isPromotedRole(role: string | undefined): boolean {
   return parseRole(role) === 'Promoted';
 }
+
+/**
+ * Describes the values that this Pacemaker can store in the CIB, if `value` is not one of them. Before 2.1.3, Pacemaker replaces each byte
+ * outside ASCII by its number. Up to 2.1.7, it escapes nothing after such a byte, and so may write a CIB that it cannot read.
+ */
+export function describeStorableValue(value: string, pacemaker: string): string | undefined {
+  if (isEarlierVersion(pacemaker, [2, 1, 3])) return /[^ -~]/.test(value) ? 'printable ASCII' : undefined;
+  const breaksXml = isEarlierVersion(pacemaker, [2, 1, 8]) && /[^ -~].*["<&]/s.test(value);
+  return breaksXml ? 'without ", < and & after a character outside ASCII' : undefined;
+}

@@ -1,4 +1,4 @@
-// The part of the probe script that asks the fence devices for the state of each machine. The list of a device only explains a failure:
+// The part of the probe script that asks the fence devices for the state of each machine. The list of a device only explains a failure.
 // Pacemaker does not need it, it has no UUIDs or paths, and some devices cannot produce it.
 import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
 import { getOwn } from '../../../lib/own-property.ts';

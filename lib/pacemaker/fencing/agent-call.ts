@@ -1,4 +1,4 @@
-// Builds the call of a fence agent as Pacemaker's fencer does (make_args in lib/fencing), so that a test asks for the machine that a
+// Builds the call of a fence agent as Pacemaker's fencer does (make_args in lib/fencing). So a test asks for the machine that a
 // fencing would switch. https://github.com/ClusterLabs/fence-agents/blob/main/doc/FenceAgentAPI.md
 import { quoted } from '../../host/processes/shell.ts';
 import { getOwn } from '../../own-property.ts';

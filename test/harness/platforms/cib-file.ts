@@ -29,12 +29,22 @@ export type CibFile = Readonly<{
   configure: (spec: RegionSpec) => Promise<readonly string[]>;
 }>;
 
+// Pacemaker gives a fence agent only a few seconds for its metadata, which a busy machine exceeds.
+const saveFenceMetadata = `cd /usr/sbin; fence_vmware_soap -o metadata >/run/metadata; mv fence_vmware_soap /usr/lib
+cat >fence_vmware_soap <<'END'
+#!/bin/sh
+input=$(cat)
+case $*$input in *metadata*) cat /run/metadata ;; *) printf '%s\\n' "$input" | /usr/lib/fence_vmware_soap "$@" ;; esac
+END
+chmod 755 fence_vmware_soap`;
+
 /** Installs the resource agent, and creates an empty CIB. */
 export async function createCibFile(release: Release): Promise<CibFile> {
   copyFileSync(join(root, 'dist/cfha'), join(release.root, 'usr/sbin/cfha'));
   await release.shell(
     `cd /usr/lib/ocf/resource.d; mkdir custom; ln -s /usr/sbin/cfha custom/cfpgsql; cibadmin --empty >${cibPath}`,
   );
+  await release.shell(saveFenceMetadata);
   const survey = parseSurvey(await release.run(['sh', '-c', formatSurveyScript([])]));
   const read = (): string => readFileSync(join(release.root, cibPath), 'utf8');
   const correct: CibFile['correct'] = async (compare) => {

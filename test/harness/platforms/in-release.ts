@@ -19,7 +19,7 @@ export type Release = Readonly<{
 const namespaces = ['--mount', '--net', '--ipc', '--uts', '--pid'];
 const environment = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' };
 
-// The first process prints its id as the caller sees it. It ends with its standard input, and takes all processes and mounts with it.
+// The first process prints its id as the caller sees it. The end of its standard input ends all processes and mounts.
 const firstProcess = `set -eu
 read -r pid _ </proc/self/stat
 mount -t tmpfs release /mnt

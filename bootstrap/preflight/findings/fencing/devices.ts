@@ -1,10 +1,12 @@
 // Findings about fence devices: invalid options, missing machines, and a missing delay that lets two nodes fence each other.
 import { findClosestWord } from '../../../../lib/host/did-you-mean.ts';
+import { hideSecretsInSetting } from '../../../../lib/host/log.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
+import { describeStorableValue } from '../../../../lib/pacemaker/dialect.ts';
 import { powerOffExitCode } from '../../../../lib/pacemaker/fencing/agent-call.ts';
 import { summariseAgentError } from '../../../../lib/pacemaker/fencing/agent-error.ts';
 import { usesDisk } from '../../../../lib/pacemaker/fencing/device.ts';
-import { fitsHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
+import { fitsHostMap, formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
 import { listShortTimeouts } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { describeExpectedValue, type FenceMetadata } from '../../../../lib/pacemaker/fencing/metadata.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -18,11 +20,13 @@ import type { Survey } from '../../../inventory/survey.ts';
 /** Returns findings about the fence devices in the region file: invalid options, a missing delay, unchecked TLS certificates. */
 export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Survey[]): Message[] {
   const devices = listFenceDevices(spec);
+  const versions = [...new Set(surveys.flatMap((survey) => survey.versions['pacemaker'] ?? []))];
   const metadata = (agent: string) =>
     surveys.map(({ fenceAgents }) => getOwn(fenceAgents, agent)).find((one) => one !== undefined);
   return [
     ...devices.flatMap((device) => listOptionFindings(device, metadata(device.agent))),
-    ...devices.flatMap((device) => listMachineNameFindings(device, surveys)),
+    ...devices.flatMap((device) => listMachineNameFindings(device, versions)),
+    ...devices.flatMap((device) => versions.flatMap((version) => listUnstorableValueFindings(device, version))),
     ...listTimeoutNotes(spec, devices),
     ...(risksFenceRace(spec, devices) ? [{ code: 'FENCE_RACE' } as const] : []),
     ...(devices.some(({ options }) => isTrueOption(options['ssl_insecure']))
@@ -31,12 +35,25 @@ export function listFenceDeviceFindings(spec: RegionSpec, surveys: readonly Surv
   ];
 }
 
-function listMachineNameFindings({ name: device, machines = {} }: FenceDevice, surveys: readonly Survey[]): Message[] {
-  const versions = surveys.flatMap((survey) => survey.versions['pacemaker'] ?? []);
+function listMachineNameFindings({ name: device, machines = {} }: FenceDevice, versions: readonly string[]): Message[] {
   return Object.values(machines).flatMap((machine): Message[] => {
     const version = versions.find((one) => !fitsHostMap(machine, one));
     return version === undefined ? [] : [{ code: 'FENCING_MACHINE_NAME', device, machine, version }];
   });
+}
+
+function listUnstorableValueFindings(
+  { name: device, options, machines = {} }: FenceDevice,
+  version: string,
+): Message[] {
+  return Object.entries({ ...options, hosts: formatHostMap(machines, version) }).flatMap(
+    ([option, given]): Message[] => {
+      const storable = describeStorableValue(given, version);
+      if (storable === undefined) return [];
+      const expected = `${storable}, because Pacemaker ${version} cannot store it otherwise`;
+      return [{ code: 'FENCING_OPTION_WRONG', device, option, value: hideSecretsInSetting(option, given), expected }];
+    },
+  );
 }
 
 /** A short timeout is intended where the watchdog is the next level. */

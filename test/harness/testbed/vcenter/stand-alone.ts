@@ -1,4 +1,4 @@
-// A vCenter without a testbed, on the loopback interface of a release. Its machines are only data.
+// A vCenter without a testbed, on the loopback interface of a release. The machines are only data.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Release } from '../../platforms/in-release.ts';

@@ -1,4 +1,4 @@
-// The commands of pcs that cfha prints as advice. They are read from the sources, so new advice is tested too.
+// The commands of pcs that cfha prints as advice. The commands are read from the sources, so new advice is tested too.
 import assert from 'node:assert/strict';
 import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { staticChecks } from '../../../../verify/static/checks.ts';

@@ -7,6 +7,7 @@ import { deriveFencingKeys } from '../../../../bootstrap/region-file/init/runnin
 import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
+import { describeStorableValue } from '../../../../lib/pacemaker/dialect.ts';
 import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts';
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { root } from '../../../harness/checkout.ts';
@@ -43,7 +44,7 @@ async function changeDevice(release: Release): Promise<void> {
     corosync: { ...parseCorosyncConf(''), nodes: aFile.nodes },
   });
   assert.partialDeepStrictEqual(derived, { hosts: { db1: 'old vm' } });
-  const options = { ip: '127.0.0.2', username: `ops\\o'brien, "é" = <a&b>` };
+  const options = { ip: '127.0.0.2', username: `ops\\o'brien, "x" = <a&b>` };
   const hosts = { db1: `DB 1's "new" (prod)`, db2: '3,4' };
   await cib.configure(aSpec({ fencing: { ...aFile.fencing, options, hosts, power_on: 'watcher' } }));
   assert.doesNotMatch(cib.read(), /canary|old vm|"1h"/);
@@ -92,7 +93,20 @@ async function changeCorosync(release: Release): Promise<void> {
   assert.doesNotMatch(text, /consensus|\btimeout/);
 }
 
+async function storeValues(release: Release): Promise<void> {
+  const version = (await release.shell('pacemakerd --version')).split(/\s/)[1] ?? '';
+  const script = 'cibadmin --empty >$CIB_file; cibadmin --create --scope crm_config --xml-pipe; cibadmin --query';
+  for (const value of ['"<&', `"é'>`, 'a日b', 'é"', 'é&', 'é<']) {
+    const escaped = value.replaceAll(/["<&]/g, (character) => `&#${character.charCodeAt(0)};`);
+    const input = `<cluster_property_set id="set"><nvpair id="a" name="a" value="${escaped}"/></cluster_property_set>`;
+    const { code, stdout } = await release.run(['sh', '-c', script], { input, env: { CIB_file: cibPath } });
+    const isKept = code === 0 && parseCibConfiguration(stdout).properties['a'] === value;
+    assert.equal(describeStorableValue(value, version) === undefined, isKept, value);
+  }
+}
+
 export const pcsCommandCases = [
+  ...inEachRelease('the CIB keeps exactly the values that the preflight accepts', 'sampled', storeValues),
   ...inEachRelease('pcs builds and repairs a region', 'full', buildAndRepair),
   ...inEachRelease(
     'pcs changes the address, password, machines and monitor of a fence device',

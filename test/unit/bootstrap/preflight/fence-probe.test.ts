@@ -35,3 +35,15 @@ it('the preflight refuses a machine name that the Pacemaker of one node cannot r
     { code: 'FENCING_MACHINE_NAME', device: 'pdu', machine: 'outlet 3', version: '2.0.5' },
   ]);
 });
+
+it.each([
+  ['2.1.2', ['username', 'hosts']],
+  ['2.1.7', ['hosts']],
+  ['2.1.8', []],
+])('the preflight refuses the values that Pacemaker %s would damage in the CIB', (pacemaker, refused) => {
+  const device = { ...outlets, options: { username: 'büro' }, hosts: { db1: 'Zürich', db2: 'R&D' } };
+  const findings = listFenceDeviceFindings(aSpec({ fencing: { devices: [device] } }), [
+    { ...aSurvey, versions: { pacemaker } },
+  ]);
+  expect(findings).toMatchObject(refused.map((option) => ({ code: 'FENCING_OPTION_WRONG', option })));
+});
