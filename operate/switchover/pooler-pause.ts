@@ -132,12 +132,21 @@ async function resumeDatabase(session: Session, name: string): Promise<void> {
 
 /** Runs `cfha switchover --resume-poolers`. Returns exit code 1 if a pooler might still be paused. */
 export async function resumePoolersCommand({ out, err }: Output): Promise<0 | 1> {
-  const poolers = readPoolers();
-  const problems =
-    poolers === undefined
-      ? ['this host has no list of poolers. Run the command on a node, as root']
-      : await callEachPoolerDatabase(poolers, resumeDatabase);
+  const problems = await resumeListedPoolers();
   if (problems.length > 0) err(`cfha: ${problems.join('; ')}\n`);
   else out('no pooler is paused\n');
   return problems.length === 0 ? 0 : 1;
+}
+
+/** Resumes the poolers of this host's list, and returns the problems. */
+async function resumeListedPoolers(): Promise<readonly string[]> {
+  try {
+    const poolers = readPoolers();
+    return poolers === undefined
+      ? ['this host has no list of poolers. Run the command on a node, as root']
+      : await callEachPoolerDatabase(poolers, resumeDatabase);
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    return [error.message];
+  }
 }
