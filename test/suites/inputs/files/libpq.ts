@@ -60,7 +60,7 @@ async function logInWithAwkwardPasswords(server: Server): Promise<void> {
   assert.ok(user);
   const passfile = join(server.root, 'owner.pgpass');
   const services = { primary: { host: '127.0.0.1', port: String(server.port), dbname, user: owner, passfile } };
-  for (const password of ['final blank ', ' a:b\\#\u00A0', '€'.repeat(500)]) {
+  for (const password of ['final blank ', ' a:b\\#\u00A0', 'typed\u001B[D', '\u{1F5DD}\uFE0Fkey', '€'.repeat(500)]) {
     await asSuperuser(server, `alter role ${owner} password '${createVerifier(password)}'`);
     replaceFile(passfile, formatPassfileLine({ password }), { ...user, mode: 0o600 });
     const { stdout, stderr }: Result = await withServiceClient(
@@ -75,7 +75,7 @@ export const libpqCases: readonly Case<Server>[] = [
   { name: 'libpq reads connection strings and URIs as cfha does', level: 'default', play: compareConnectionStrings },
   { name: 'libpq finds the same password in a password file as cfha', level: 'default', play: comparePasswordFiles },
   {
-    name: 'libpq logs in for a rejoin with a password that has outer blanks, or is long',
+    name: 'libpq logs in for a rejoin with a password that has outer blanks or invisible characters, or is long',
     level: 'default',
     play: logInWithAwkwardPasswords,
   },

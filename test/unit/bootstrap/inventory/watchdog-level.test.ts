@@ -73,6 +73,7 @@ describe('the watchdog level of a running region', () => {
       ?.commands(hosts.facts)
       .map(({ on, summary }) => `${on}: ${summary}`);
     expect(lines?.filter((line) => !line.includes('CIB'))).toEqual([
+      'db1: create a private file',
       'db1: change the copy: property set stonith-watchdog-timeout=',
       'db1: push the changes to the cluster',
       `db2: restart the cluster ${word} sbd`,
