@@ -65,7 +65,7 @@ file_complaints() {
 export const testFilesFunction = String.raw`${unitComplaintsFunction}${fileComplaintsFunction}
 has_text() { [ -r "$1" ] && [ "$(cat -- "$1"; echo .)" = "$2." ]; }
 test_files() (
-  stage=$(mktemp -d /tmp/cfha-files.XXXXXX)
+  stage=$(unset TMPDIR; mktemp -d)
   trap 'rm -rf -- "$stage"' EXIT
   umask 022; chmod 0755 "$stage"
   complaints=$(

@@ -21,7 +21,7 @@ export function removeStaleSocket(directory: string, { data, port }: { data: str
   for (const file of [socket, lockFile].filter(isOwnEntry)) deleteFile(file);
 }
 
-/** In /tmp, any user can create a file or a link with these names. Its removal would fail, and with it the start of the server. */
+/** In /tmp, any user can create a file or a link with these names. A failed removal would prevent the start of the server. */
 function isOwnEntry(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false })?.uid === getOwnIdentity().uid;
 }
