@@ -55,7 +55,7 @@ Paths may start with \`~/\`; relative paths start at the file’s directory.
 
 A _safe path_ is ${safePathRule}.
 Such a path may have letters of any alphabet, digits, single blanks between words, and \`${pathPunctuation}\`.
-A directory of PostgreSQL’s data or programs cannot have \`"\`, because pg_ctl passes it to a shell without escapes.
+A directory of PostgreSQL’s data, programs, archive or backups cannot have \`"\`, because pg_ctl and pg_verifybackup pass paths to a shell without escapes.
 
 ## Password sources
 

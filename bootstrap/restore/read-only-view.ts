@@ -29,8 +29,7 @@ open_place() {
       mount -n --rbind -- "$name" "$name" || return
     fi
     mount -n -o remount,bind,ro -- "$archive" || return
-    escaped=$(printf '%s' "$archive" | sed 's/"/\\\\"/g')
-    place="\\"archive\\": { \\"directory\\": \\"$escaped\\", \\"keepDays\\": 3650 }, \\"backup\\": {}"
+    place="\\"archive\\": { \\"directory\\": \\"$archive\\", \\"keepDays\\": 3650 }, \\"backup\\": {}"
   else place="\\"backup\\": { \\"$tool\\": \\"$name\\" }"
   fi
   printf '%s\\n' "{ \\"data\\": \\"$data\\", \\"programs\\": \\"$bindir\\", \\"standbys\\": 0, $place }" >"$work/jobs.json"

@@ -13,9 +13,9 @@ export function findPathFault(path: string): string | undefined {
   return /[/ ] | (\/|$)/.test(path) ? 'a path in which each blank is between two words' : undefined;
 }
 
-/** Like `findPathFault`, for a directory of PostgreSQL's data or programs. */
+/** Like `findPathFault`, for a directory of PostgreSQL's data, programs or backups. */
 export function findServerPathFault(path: string): string | undefined {
   const [character] = /["$`\\]/.exec(path) ?? [];
   if (character === undefined) return findPathFault(path);
-  return `a path without ${character}, because pg_ctl passes this path to a shell without escapes`;
+  return `a path without ${character}, because pg_ctl and pg_verifybackup pass paths to a shell without escapes`;
 }

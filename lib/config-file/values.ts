@@ -133,7 +133,7 @@ const absolutePathPattern = /^(?=.{1,80}$)(\/(?!\.{1,2}(\/|$))[\w .+@,'"()%\u00a
 
 /** The Zod type of a path on a node. */
 export const absolutePath = checkedText(absolutePathText, absolutePathPattern, { findFault: findPathFault });
-/** The Zod type of a directory of PostgreSQL's data or programs. */
+/** The Zod type of a directory of PostgreSQL's data, programs or backups. */
 export const serverPath = checkedText(absolutePathText, absolutePathPattern, { findFault: findServerPathFault });
 export const filePath = text('the path of a file', /^[^\0]+$/);
 /** The Zod type of a key that names the source of a password: a file, an environment variable or a prompt. */

@@ -100,8 +100,8 @@ const failoverSection = mapping({
 });
 
 const archiveSection = mapping({
-  write: key(absolutePath, 'directory into which each site archives while it is the primary'),
-  read: key(absolutePath, 'directory at which each site reads the other site’s archive, or a mirror of it'),
+  write: key(serverPath, 'directory into which each site archives while it is the primary'),
+  read: key(serverPath, 'directory at which each site reads the other site’s archive, or a mirror of it'),
   days: key(
     duration('days', [1, 3650]).default(7),
     'days for which WAL files are kept at least, counted back from the newest file',

@@ -1,14 +1,14 @@
 // Declares the region-file key `postgres.archive`: a directory that all nodes share, or an administrator's own archive commands.
 import { duration } from '../../../lib/config-file/unit-values.ts';
 import { mountSchema, sizeSchema } from './storage.ts';
-import { absolutePath, key, mapping, text } from '../../../lib/config-file/values.ts';
+import { key, mapping, serverPath, text } from '../../../lib/config-file/values.ts';
 
 const buildCommandSchema = (has: string, pattern: RegExp) =>
   text(`a command on one line that begins with the absolute path of a program and has ${has}`, pattern);
 
 export const archiveSchema = mapping({
   directory: key(
-    absolutePath.optional(),
+    serverPath.optional(),
     'directory that all nodes share (NFS), into which `cfha wal` archives ([wal](wal.md))',
     '`archive_command` and `restore_command` are used',
   ),

@@ -1,13 +1,13 @@
 // Declares the region-file key `postgres.source.backup`: the region is built from a backup and the WAL archive.
 import * as z from 'zod';
 import {
-  absolutePath,
   checkedText,
   flag,
   integer,
   key,
   mapping,
   mappingOrShortForm,
+  serverPath,
   text,
 } from '../../../lib/config-file/values.ts';
 import { stanzaOrServerName } from '../../../lib/jobs/settings.ts';
@@ -42,7 +42,7 @@ const keys = mapping({
     'the newest backup before `to`',
   ),
   directory: key(
-    absolutePath.optional(),
+    serverPath.optional(),
     'the archive with the backups, on the first node; cfha only reads it',
     '`postgres.archive.directory`',
   ),

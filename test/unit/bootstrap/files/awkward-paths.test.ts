@@ -88,8 +88,8 @@ it('a pair of sites quotes its paths', () => {
 });
 
 it.each([
-  ['/srv/"a"', /pg_ctl passes/],
-  ['/srv/$HOME', /pg_ctl passes/],
+  ['/srv/"a"', /pg_ctl/],
+  ['/srv/$HOME', /pg_ctl/],
   ['/srv/a*', /without \*/],
   ['/srv/a /b', /between two words/],
   ['/srv/a\u00a0b', /U\+00A0/],
@@ -97,4 +97,10 @@ it.each([
   ['/srv/../etc', /no component/],
 ])('the data directory %j is refused with the cause', (data, cause) => {
   expect(() => aSpec({ postgres: { ...aFile.postgres, data } })).toThrow(cause);
+});
+
+it('an archive in which no backup could be verified is refused', () => {
+  expect(() => aSpec({ postgres: { ...aFile.postgres, archive: { directory: '/srv/"a"' } } })).toThrow(
+    'pg_verifybackup',
+  );
 });
