@@ -26,7 +26,7 @@ echo "boot $(systemctl is-enabled ${quoted(`${service}.service`)} 2>/dev/null)"
 echo "passfile $(server stat -c '%a %U' ${quoted(database.passfile)} 2>/dev/null)"
 echo "archived $(${psql} 2>/dev/null)"
 echo "readable $(${archive === undefined ? 'true' : `server test -r ${quoted(site === 'first' ? archive.write : archive.read)} && echo yes`})"
-echo "bytes $(server du -sxk ${quoted(data)} 2>/dev/null | cut -f 1) $(df -kP ${quoted(data.slice(0, data.lastIndexOf('/')) || '/')} | awk 'NR == 2 { print $4 }')"
+echo "bytes $(server du -sxk ${quoted(data)} 2>/dev/null | cut -f 1) $(df -k --output=avail ${quoted(data.slice(0, data.lastIndexOf('/')) || '/')} | awk 'NR == 2 { print $1 }')"
 echo "status $(${ownStatusVariable}=1 cfha global status --json 2>/dev/null | base64 -w0)"
 echo end
 `;

@@ -95,7 +95,7 @@ ip -o link show | sed -n 's/^[0-9]*: *\\([^:@]*\\).*link\\/ether \\([0-9a-f:]*\\
 for name in $nodes; do echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"; done
 for place in "data $pgdata" "WAL $pgdata/pg_wal"; do
   set -- "\${place%% *}" "\${place#* }"
-  df -PB1 "$(readlink -f "$2")" 2>/dev/null | sed -n "2s/^[^ ]* *\\([0-9]*\\) *[0-9]* *\\([0-9]*\\).*/disk $1 \\2 \\1/p"
+  df -B1 --output=avail,size "$(readlink -f "$2")" 2>/dev/null | sed -n "2s/^ *\\([0-9]*\\) *\\([0-9]*\\).*/disk $1 \\1 \\2/p"
 done
 for name in $nodes; do
   [ "$name" = "$own" ] && continue

@@ -77,7 +77,7 @@ ${remarkFunction}`;
  */
 export const roomFunctions = `find_full_volume() (
   for place in "$1" "$1"/pg_tblspc/*/; do
-    [ ! -d "$place" ] || df -Pk -- "$place" | awk 'NR == 2 && $4 < 524288 && $4 < $2 / 20 { sub(/^[^%]*% +/, ""); print }'
+    [ ! -d "$place" ] || df -k --output=avail,size,target -- "$place" | awk 'NR == 2 && $1 < 524288 && $1 < $2 / 20 { sub("^[^/]*", ""); print }'
   done | head -n 1
 )
 with_room() (

@@ -71,7 +71,7 @@ done`;
 const measureProgram = `${locationFunctions}building=$1; shift
 measure() {
   spare=0; [ ! -d "$3" ] || spare=$(du -sb -- "$3" | cut -f 1)
-  df -PB1 -- "$(nearest_directory "$2")" | awk -v can="$1" -v spare="$spare" 'NR == 2 { free = $4 + spare; sub(/^[^%]*% +/, ""); printf "place %s %.0f %s\\n", can, free, $0 }'
+  df -B1 --output=avail,target -- "$(nearest_directory "$2")" | awk -v can="$1" -v spare="$spare" 'NR == 2 { free = $1 + spare; sub("^[^/]*", ""); printf "place %s %.0f %s\\n", can, free, $0 }'
 }
 measure yes "$final" "$building"
 for location; do

@@ -20,7 +20,7 @@ const helperFunctions = `location_of() {
 version_of() { if [ -f "$1/PG_VERSION" ]; then head -c 8 -- "$1/PG_VERSION"; else echo none; fi; }
 relink() { ln -sfn -- "$2" "\${1%/*}.cfha-link"; mv -fT -- "\${1%/*}.cfha-link" "$1"; sync -- "\${1%/*}"; }
 remove_if_empty() { [ ! -d "$1" ] || rmdir --ignore-fail-on-non-empty -- "$1"; }
-free_kb() { df -Pk -- "$1" | awk 'NR == 2 { print $4 }'; }
+free_kb() { df -k --output=avail -- "$1" | awk 'NR == 2 { print $1 }'; }
 # shellcheck disable=SC3013 # dash and bash have -ef
 is_same() { [ "$1" -ef "$2" ]; }
 require_unused() (

@@ -5,6 +5,7 @@ import { formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
 import { stopServerArgv } from '../../../../bootstrap/plan/goals/data/standby-data.ts';
 import { isFileUpToDate } from '../../../../bootstrap/plan/goals/nodes.ts';
 import { getHostFacts } from '../../../../bootstrap/look/facts.ts';
+import { volumeFunctions } from '../../../../lib/postgres/data/volumes.ts';
 import { expandRestoreCommand } from '../../../../lib/postgres/wal/restore-command.ts';
 import { archiveScripts } from '../../../../lib/postgres/wal/unarchived.ts';
 import { buildRestoreCommand } from '../../../../sites/commands/standby-files.ts';
@@ -52,6 +53,11 @@ async function restoreOnSite({ root }: Server): Promise<void> {
   expectEqual(words, `wal|restore|${segment}|copy|--directory|${write}|--mirror|${read}|`, 'the arguments');
 }
 
+async function measureRoom({ root }: Server): Promise<void> {
+  const script = `${volumeFunctions}mount -t tmpfs -o size=1m 'filer:/wal 100% full' "$1"; free_kb "$1"`;
+  expectEqual(Number(await must(['unshare', '--mount', 'sh', '-euc', script, 'room', root])), 1024, 'the free kB');
+}
+
 async function matchLabels({ root }: Server): Promise<void> {
   installPackages({ 'selinux-utils': '/usr/sbin/matchpathcon' });
   const [file, folder] = [join(root, 'file_contexts'), `/a b/"${awkwardName}"`];
@@ -72,5 +78,6 @@ export const pathCases: readonly Case<Server>[] = [
     play: archiveQueue,
   },
   { name: 'names: the restore_command of a site keeps awkward paths whole', level: 'default', play: restoreOnSite },
+  { name: 'names: free space is measured on a mount whose source has blanks', level: 'default', play: measureRoom },
   { name: 'names: libselinux matches the pattern of an awkward path', level: 'sampled', play: matchLabels },
 ];
