@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { exists, listDirectory } from '../../lib/host/files/disk.ts';
 import { asPathOwner, asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
+import { inputScriptArgv } from '../../lib/host/processes/shell.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { hasSystemd } from '../../lib/host/processes/systemd.ts';
 import { parseSourceSize, sourceSizeArgv, type SourceSize } from '../../lib/postgres/data/base-backup.ts';
@@ -153,6 +154,13 @@ function readPreservedWal(name: string, end: string | undefined, context: Action
 export function runRejoinProgram(context: ActionContext, argv: Argv, timeoutMs = timeLeftMs(context)): Promise<Result> {
   return withPrimaryClient(context, ({ folder }) =>
     execAs(context.user, context.exec)({ argv, cwd: folder, timeoutMs }),
+  );
+}
+
+/** Like `runRejoinProgram`, for a shell script that may have a secret, and so must not be an argument. */
+export function runRejoinScript(context: ActionContext, script: string, timeoutMs: number): Promise<Result> {
+  return withPrimaryClient(context, ({ folder }) =>
+    execAs(context.user, context.exec)({ argv: inputScriptArgv, input: script, cwd: folder, timeoutMs }),
   );
 }
 

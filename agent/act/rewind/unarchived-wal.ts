@@ -5,14 +5,14 @@ import { dirname, join } from 'node:path';
 import { monotonicMs } from '../../../lib/host/clock.ts';
 import { asServiceUser } from '../../../lib/host/files/as-owner.ts';
 import { copyFile, deleteFile, listDirectory, makeDirectory, replaceFile } from '../../../lib/host/files/disk.ts';
-import { OperationalError, type Argv } from '../../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { formatCommandLine, quoted } from '../../../lib/host/processes/shell.ts';
 import { hasSystemd, isUnitActive, isUnitActiveArgv } from '../../../lib/host/processes/systemd.ts';
 import { findLackOfRoom } from '../../../lib/postgres/data/disk-space.ts';
 import type { Lsn } from '../../../lib/postgres/wal/lsn.ts';
 import { archiveScripts } from '../../../lib/postgres/wal/unarchived.ts';
 import { timeLeftMs, type ActionContext } from '../../context.ts';
-import { findUnarchivedWal, runRejoinProgram } from '../../look/rejoin-facts.ts';
+import { findUnarchivedWal, runRejoinScript } from '../../look/rejoin-facts.ts';
 import { makeTmpdir } from '../../records/tmpdir.ts';
 import { describeProgramExit, type StepOutcome } from '../outcome.ts';
 
@@ -21,8 +21,10 @@ const [patienceMs, fileLimitMs] = [20_000, 60_000];
 
 const getQueue = ({ call }: ActionContext): string => join(call.parameters.tmpdir, 'unarchived');
 
-function archiveArgv(script: string, path: string, { call: { parameters: p } }: ActionContext): Argv {
-  return ['sh', '-euc', script, 'archive', `${dirname(p.pgctl)}/postgres`, p.pgdata, p.config, p.restore_command, path];
+/** Returns one of `archiveScripts` together with its arguments. */
+function formatScript(script: string, path: string, { call: { parameters: p } }: ActionContext): string {
+  const words = [`${dirname(p.pgctl)}/postgres`, p.pgdata, p.config, p.restore_command, path];
+  return `set -eu -- ${formatCommandLine(words)}\n${script}\n`;
 }
 
 /**
@@ -48,8 +50,8 @@ async function archiveAtOnce(names: string[], context: ActionContext): Promise<s
   const until = monotonicMs() + Math.min(patienceMs, timeLeftMs(context) / 4);
   for (let name = names[0]; name !== undefined; name = names[0]) {
     if (monotonicMs() > until && findLackOfQueueRoom(names, context) === undefined) return 'there are many';
-    const argv = archiveArgv(archiveScripts.file, `pg_wal/${name}`, context);
-    const result = await runRejoinProgram(context, argv, Math.min(fileLimitMs, timeLeftMs(context) / 4));
+    const script = formatScript(archiveScripts.file, `pg_wal/${name}`, context);
+    const result = await runRejoinScript(context, script, Math.min(fileLimitMs, timeLeftMs(context) / 4));
     if (result.code !== 0) return `archive_command: ${describeProgramExit(result)}`;
     markArchived(name, context);
     names.shift();
@@ -102,7 +104,7 @@ function addToQueue(name: string, context: ActionContext): void {
 async function startArchivingUnit(context: ActionContext): Promise<string> {
   const { call, user, exec } = context;
   const script = join(getQueue(context), 'archive.sh');
-  const text = `exec ${formatCommandLine(archiveArgv(archiveScripts.queue, getQueue(context), context))}\n`;
+  const text = formatScript(archiveScripts.queue, getQueue(context), context);
   asServiceUser(user, () => replaceFile(script, text, { ...user, mode: 0o600 }));
   const byHand = `Run: runuser --pty -u ${user.name} -- sh ${quoted(script)}`;
   if (!hasSystemd()) return byHand;
@@ -123,7 +125,7 @@ export async function resumeArchiving(context: ActionContext): Promise<StepOutco
   if (count() === 0) return {};
   const problem = await startArchivingUnit(context).catch((error: unknown) => String(error));
   const limitMs = Math.min(patienceMs, timeLeftMs(context) / 4);
-  if (problem !== '') await runRejoinProgram(context, archiveArgv(archiveScripts.queue, queue, context), limitMs);
+  if (problem !== '') await runRejoinScript(context, formatScript(archiveScripts.queue, queue, context), limitMs);
   const what = `${count()} WAL files wait in ${queue} for the archive${problem === '' ? '' : `. ${problem}`}`;
   return count() === 0 ? {} : { remark: { code: 'REJOIN_NOTE', what } };
 }

@@ -42,3 +42,6 @@ export function buildEnvArgv(command: Command): [string, ...string[]] {
   const env = { PATH: programPath, LC_ALL: 'C', ...command.env };
   return ['env', ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...command.argv];
 }
+
+/** Runs the script on the standard input. Unlike with `sh -s`, an empty input fails, and no program can read a part of the script. */
+export const inputScriptArgv = ['sh', '-c', 'script=$(cat) && eval "${script:?}"'] as const;

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { readByteRange } from '../../host/files/bounded-read.ts';
 import { listDirectory } from '../../host/files/disk.ts';
+import { formatCommandLine, inputScriptArgv } from '../../host/processes/shell.ts';
 import type { Lsn } from './lsn.ts';
 import { buildSegmentName } from './timeline-history.ts';
 import { isSegmentName, matchesSegmentName } from './wal-files.ts';
@@ -39,7 +40,7 @@ command=$("$postgres" -D "$data" -c "config_file=$config" -C archive_command)
 case $command in '' | '(disabled)') echo 'archive_command is not set' >&2; exit 1 ;; esac
 run() {
   path=$(printf '%s\\n' "$2" | sed 's/[|&\\\\]/\\\\&/g')
-  sh -c "$(printf '%s\\n' "$1" | sed "s/%%/\\n/g; s/%[fr]/$3/g; s|%p|$path|g; s/\\n/%/g")" </dev/null
+  printf '%s\\n' "$1" | sed "s/%%/\\n/g; s/%[fr]/$3/g; s|%p|$path|g; s/\\n/%/g" | ${formatCommandLine(inputScriptArgv)}
 }
 is_archived() (
   trap 'rm -f -- "$1.archived"' EXIT
