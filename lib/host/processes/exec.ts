@@ -1,4 +1,5 @@
 // Defines how a program is run on this host or another one, and what the run returns.
+import { formatSize } from '../../units/size.ts';
 
 /** A program and its arguments. No shell reads the arguments, so they need no quotes. */
 export type Argv = readonly [string, ...string[]];
@@ -31,8 +32,13 @@ export type Result = {
   /** The last part of the standard error, without control characters. */
   readonly stderr: string;
   /** Why there is no exit code. */
-  readonly failure?: 'timed out' | 'not found' | 'killed' | 'wrote too much output' | `not started: ${string}`;
+  readonly failure?:
+    'timed out' | 'not found' | 'killed' | `wrote too much output (limit: ${string})` | `not started: ${string}`;
 };
+
+export function describeOutputExcess(maxChars: number): NonNullable<Result['failure']> {
+  return `wrote too much output (limit: ${formatSize(maxChars)})`;
+}
 
 /** Runs a command on one host. The promise resolves even if the program fails. */
 export type Exec = (command: Command) => Promise<Result>;

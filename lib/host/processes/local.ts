@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { limits } from '../../limits.ts';
-import { programPath, type Command, type Result } from './exec.ts';
+import { describeOutputExcess, programPath, type Command, type Result } from './exec.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { encodeLosslessly } from '../files/lossless-text.ts';
 
@@ -23,6 +23,7 @@ export type ExecWithInputFile = (command: CommandWithInputFile) => Promise<Resul
  */
 export const localExec: ExecWithInputFile = async (command) => {
   const [file, ...args] = command.argv;
+  const maxBuffer = command.maxOutputChars ?? limits.programOutput.max;
   const running = execa(file, args, {
     reject: false,
     detached: true,
@@ -30,7 +31,7 @@ export const localExec: ExecWithInputFile = async (command) => {
     extendEnv: false,
     env: { PATH: programPath, LC_ALL: 'C', ...command.env },
     cwd: command.cwd ?? '/',
-    maxBuffer: command.maxOutputChars ?? limits.programOutput.max,
+    maxBuffer,
     ...selectInput(command),
     ...(command.timeoutMs === undefined ? {} : { timeout: command.timeoutMs, killSignal: 'SIGKILL' as const }),
     ...command.as,
@@ -39,7 +40,7 @@ export const localExec: ExecWithInputFile = async (command) => {
   const result = await running;
   const { stdout } = result;
   const stderr = cleanOutputEnd(result.stderr);
-  if (result.isMaxBuffer) return { code: undefined, stdout, stderr, failure: 'wrote too much output' };
+  if (result.isMaxBuffer) return { code: undefined, stdout, stderr, failure: describeOutputExcess(maxBuffer) };
   if (result.exitCode !== undefined) return { code: result.exitCode, stdout, stderr };
   return { code: undefined, stdout, stderr, failure: classifyFailure(result) };
 };

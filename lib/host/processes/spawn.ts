@@ -5,7 +5,7 @@ import { limits } from '../../limits.ts';
 import { needsPipes, throughPipesArgv } from '../isolation/confined-output.ts';
 import { startWithoutTerminal } from '../isolation/own-session.ts';
 import { refuseServerProgramAsRoot } from './server-programs.ts';
-import { programPath, type Command, type Exec, type Result } from './exec.ts';
+import { describeOutputExcess, programPath, type Command, type Exec, type Result } from './exec.ts';
 import { watchProgress } from './progress.ts';
 import { cleanOutputEnd } from '../foreign-text.ts';
 import { describeSystemError, getErrorCode } from '../system-error.ts';
@@ -100,7 +100,7 @@ function runCommand(command: Command, env: Readonly<Record<string, string>>, lau
           code === null || isOutputTooLong(out, most)
             ? {
                 code: undefined,
-                failure: isOutputTooLong(out, most) ? 'wrote too much output' : timedOut ? 'timed out' : 'killed',
+                failure: isOutputTooLong(out, most) ? describeOutputExcess(most) : timedOut ? 'timed out' : 'killed',
               }
             : { code },
         );

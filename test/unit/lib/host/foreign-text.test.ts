@@ -102,3 +102,8 @@ function run(args: readonly string[], env: Readonly<Record<string, string>>) {
     env: { PATH: '/usr/bin:/bin', ...env },
   });
 }
+
+it.each([localExec, createSpawnExec()])('too much output of a program is reported with the limit', async (exec) => {
+  const { failure } = await exec({ argv: ['seq', '10000'], maxOutputChars: 2048 });
+  expect(failure).toBe('wrote too much output (limit: 2 kB)');
+});

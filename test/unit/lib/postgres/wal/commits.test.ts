@@ -15,8 +15,8 @@ it('has plain and two-phase commits, and no rollback', () =>
 
 it('is incomplete if pg_waldump was killed, and has no line that was cut', () => {
   const cut = { code: undefined, stdout: stdout.slice(0, stdout.indexOf('346150')), stderr: '' };
-  expect(parseCommitList({ ...cut, failure: 'wrote too much output' })).toEqual({
+  expect(parseCommitList({ ...cut, failure: 'wrote too much output (limit: 64 MB)' })).toEqual({
     transactions: [expect.objectContaining({ xid: '723' })],
-    incomplete: 'pg_waldump: wrote too much output',
+    incomplete: 'pg_waldump: wrote too much output (limit: 64 MB)',
   });
 });
