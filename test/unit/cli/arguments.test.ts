@@ -38,7 +38,6 @@ describe.each(calls)('cfha %s', (call) => {
         flag,
         !array.includes(name),
       ]);
-      expect(add(`--no-${name}`).objections).toEqual([`there is no option --no-${name}: ${flag} takes a value`]);
     }
   });
 });
@@ -74,6 +73,10 @@ it.each([
   ['pause --for 1h --why.not a', 'Unknown argument: why.not'],
   ['resume --constructor x', 'Unknown argument: constructor'],
   ['pause --why --for 1h', '--why needs a value'],
+  ['serve --no-port', 'there is no option --no-port: --port takes a value'],
+  ['serve --no-allow', 'there is no option --no-allow'],
+  ['stats', 'Unknown argument: stats'],
+  ['backup lst', 'Unknown argument: lst'],
   ['serve --port', '--port needs a value'],
   ['serve --port ""', 'the value of --port is empty'],
   ['serve --port http', '--port: given "http"; expected a number'],

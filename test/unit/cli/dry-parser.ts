@@ -22,7 +22,11 @@ export function parseWithoutHandlers(args: readonly string[]): Readonly<DryRun> 
   const parser = yargs().locale('en').exitProcess(false).version('1');
   const declare = parser.command.bind(parser);
   parser.command = ((words: string | string[], summary: string, build: () => Argv) => {
-    run.commands.push([words].flat()[0] ?? '');
+    const usages = [words].flat();
+    run.commands.push(usages[0] ?? '');
+    // Declaring all commands takes longer than the parsing. Without any command, yargs would accept an unknown one.
+    const isCalled = usages.some((usage) => ['$0', ...args].includes(usage.split(' ')[0] ?? ''));
+    if (!isCalled && run.commands.length > 1) return parser;
     return declare(words, summary, build, (values) => {
       run.values = values;
       run.declarations = getDeclarations(parser);
