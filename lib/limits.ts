@@ -66,6 +66,19 @@ export const limits = {
     max: 1024 * megabyte,
     unit: 'bytes',
   },
+  // Compression can make the largest segment a little larger.
+  toolFile: {
+    of: 'a stored file of pgBackRest or Barman, also after bzip2 is unpacked',
+    max: 1536 * megabyte,
+    unit: 'bytes',
+  },
+  toolManifest: { of: 'the manifest of a backup of pgBackRest or Barman', max: 500 * megabyte, unit: 'bytes' },
+  fenceSecret: {
+    of: 'a fence device’s password or cibsecret file',
+    max: megabyte,
+    unit: 'bytes',
+    beyond: 'counts as unreadable',
+  },
   statusRecord: { of: 'the recorded status for the health endpoint', max: 256 * kilobyte, unit: 'bytes' },
   savedHistory: { of: 'the saved log of `cfha history`', max: 20_000, unit: 'lines', beyond: 'the oldest are dropped' },
   waitingEvents: { of: 'the queue of undelivered events', max: 1000, unit: 'events', beyond: 'the oldest are dropped' },

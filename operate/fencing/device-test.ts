@@ -99,7 +99,7 @@ export async function testDevice(queries: readonly PowerQuery[], exec: Exec, clo
 
 /** Returns what changes when the options, the password or the agent's program change. */
 async function inspectFiles(device: Device): Promise<readonly unknown[]> {
-  return [await revealSecrets(device), await stat(locateAgent(device)).then(({ ctimeMs }) => ctimeMs, String)];
+  return [revealSecrets(device), await stat(locateAgent(device)).then(({ ctimeMs }) => ctimeMs, String)];
 }
 
 /** Returns the address of a device that speaks HTTPS, if it accepts no connection. This probe needs neither a process nor a login. */

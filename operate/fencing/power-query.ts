@@ -13,7 +13,7 @@ export type QueryOptions = { readonly seconds: number; readonly directory?: stri
 
 /** Returns the power state of a node, or why the query has failed. */
 export async function queryPower(query: PowerQuery, exec: Exec, options: QueryOptions): Promise<PowerAnswer> {
-  const { device, secrets } = await revealSecrets(query.device);
+  const { device, secrets } = revealSecrets(query.device);
   const [unread] = listHiddenOptions(device);
   if (unread !== undefined) return { problem: `${unread.path} cannot be read` };
   const { seconds, directory = '/run', argv = buildAgentArgv(device, seconds) } = options;

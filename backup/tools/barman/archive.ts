@@ -1,11 +1,12 @@
 // Reads WAL from Barman's directories. `barman get-wal` exits with 1 after every error, so only the directories show that a file is missing.
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { describeError } from '../../../lib/jobs/job.ts';
+import { limits } from '../../../lib/limits.ts';
 import { parseWalHeader } from '../../../lib/postgres/wal/wal-header.ts';
 import type { ToolArchive } from '../external/archive.ts';
 import { decompress } from '../external/compression.ts';
-import { ToolError } from '../external/program.ts';
+import { readToolFile, ToolError } from '../external/program.ts';
 import type { Barman } from './catalog.ts';
 
 export const openArchive = (getBarman: () => Promise<Barman>): ToolArchive => ({
@@ -29,7 +30,7 @@ async function listFiles(barman: Barman): Promise<readonly string[]> {
 async function readWalFile(barman: Barman, name: string): Promise<Buffer | undefined> {
   const archived = join(barman.directories.wals_directory, name.endsWith('.history') ? '' : name.slice(0, 16), name);
   for (const path of [archived, ...listQueues(barman).map((folder) => join(folder, name)), archived]) {
-    const stored = await unlessMissing(readFile(path));
+    const stored = await unlessMissing(readToolFile(path, limits.toolFile));
     if (stored !== undefined) return decode(barman, name, stored);
   }
   return undefined;

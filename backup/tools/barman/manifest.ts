@@ -1,11 +1,11 @@
 // Compares a backup of Barman with the backup_manifest that pg_basebackup has written. `barman verify-backup` does not serve: Barman 2
 // lacks it, and it fails on every compressed backup.
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing } from '../../../lib/host/files/disk.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { locateProgram } from '../../../lib/jobs/programs.ts';
-import { openToolProgram } from '../external/program.ts';
+import { limits } from '../../../lib/limits.ts';
+import { openToolProgram, readToolFile } from '../external/program.ts';
 
 /** A backup with `backup_method = rsync` has no manifest. */
 export const hasManifest = (directory: string): boolean => !isMissing(join(directory, 'backup_manifest'));
@@ -19,8 +19,9 @@ export async function verifyFiles(job: Job, directory: string, ignored: readonly
 /** Returns the size of the files in the manifest whose paths begin with `prefix`; 0 without a manifest. */
 export async function addManifestSizes(directory: string, prefix = ''): Promise<number> {
   if (!hasManifest(directory)) return 0;
-  const text = await readFile(join(directory, 'backup_manifest'), 'utf8');
-  return text
+  const bytes = await readToolFile(join(directory, 'backup_manifest'), limits.toolManifest);
+  return bytes
+    .toString()
     .matchAll(/"Path": "(.*)", "Size": (\d+)/g)
     .reduce((sum, [, path = '', size]) => sum + (path.startsWith(prefix) ? Number(size) : 0), 0);
 }

@@ -1,9 +1,10 @@
 // Runs pgBackRest or Barman. Both tools exit with 0 after a warning, so their warnings are printed for the administrator.
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../../lib/host/processes/exec.ts';
 import type { Job } from '../../../lib/jobs/job.ts';
 import { formatLastOutputLines, tryProgram } from '../../../lib/jobs/programs.ts';
+import { formatLimit, limits, type Limit } from '../../../lib/limits.ts';
 import { withTemporaryDirectory } from '../../work-directory.ts';
 
 /** A tool has failed, or has delivered a damaged file. A check reports this error as damage; a missing or killed program is no damage. */
@@ -14,11 +15,16 @@ export type ToolProgram = {
   readonly attempt: (...words: readonly string[]) => Promise<Result>;
   /** Returns the standard output. Throws `ToolError` for a non-zero exit code. */
   readonly run: (...words: readonly string[]) => Promise<string>;
-  /** Like `run`, for binary output, or for output of any size. */
+  /** Like `run`, for binary output, or for output up to `limits.toolFile`. */
   readonly readBytes: (...words: readonly string[]) => Promise<Buffer>;
   /** Prints a warning, unless it has been printed already. */
   readonly warn: (text: string) => void;
 };
+
+/** Returns the words before a program that save its output in a file, up to one byte beyond the limit. */
+function saveOutputArgv(file: string, { max }: Limit): Argv {
+  return ['bash', '--norc', '-o', 'pipefail', '-c', `"$@" | head -c ${max + 1} >"$0"`, file];
+}
 
 /** `command`: the program, and the options that each call gets. `handled`: a warning whose cause cfha removes. */
 export function openToolProgram(job: Job, command: Argv, handled?: RegExp): ToolProgram {
@@ -33,22 +39,36 @@ export function openToolProgram(job: Job, command: Argv, handled?: RegExp): Tool
     for (const [, text = ''] of result.stderr.matchAll(/^(?:P\d+ +)? *WARN(?:ING)?: (.*)/gm)) warn(`${name}: ${text}`);
     return result;
   };
-  const run = async (argv: Argv): Promise<string> => {
-    const result = await attempt(argv);
+  const requireSuccess = (result: Result): Result => {
     if (result.code !== 0) throw new ToolError(`${name} failed: ${describeFailure(result)}`);
-    return result.stdout;
+    return result;
   };
   return {
     attempt: (...words) => attempt([...command, ...words]),
-    run: (...words) => run([...command, ...words]),
+    run: async (...words) => requireSuccess(await attempt([...command, ...words])).stdout,
     readBytes: (...words) =>
       withTemporaryDirectory(async (folder) => {
         const file = join(folder, 'output');
-        await run(['sh', '-c', 'exec "$@" >"$0"', file, ...command, ...words]);
-        return readFile(file);
+        const result = await attempt([...saveOutputArgv(file, limits.toolFile), ...command, ...words]);
+        // The limit comes first, because a program fails when its output is cut off.
+        const bytes = await readToolFile(file, limits.toolFile, `the output of ${name}`);
+        requireSuccess(result);
+        return bytes;
       }),
     warn,
   };
+}
+
+/** Throws `ToolError` for a pipe, a device or a file beyond the limit. `what` names the file in that error. */
+export async function readToolFile(path: string, limit: Limit, what = path): Promise<Buffer> {
+  const found = await stat(path);
+  if (!found.isFile()) throw new ToolError(`${what} is not a regular file`);
+  requireSize(found.size, limit, what);
+  return readFile(path);
+}
+
+export function requireSize(bytes: number, limit: Limit, what: string): void {
+  if (bytes > limit.max) throw new ToolError(`${what} is larger than ${formatLimit(limit)}`);
 }
 
 /** Returns the first error and its next lines. The last lines of both tools are only hints. */

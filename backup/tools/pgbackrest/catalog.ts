@@ -1,7 +1,8 @@
 // Lists the backups in all repositories of a pgBackRest stanza.
 import type { Job } from '../../../lib/jobs/job.ts';
 import { runProgram } from '../../../lib/jobs/programs.ts';
-import { catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
+import { limits } from '../../../lib/limits.ts';
+import { requireSize, catchToolError, openToolProgram, ToolError, type ToolProgram } from '../external/program.ts';
 import type { ToolBackup } from '../external/wal-check.ts';
 import { parseStanza, type ListedBackup, type Stanza } from './info.ts';
 import { parseManifest, type Manifest } from './manifest.ts';
@@ -61,5 +62,6 @@ export async function readManifest(
   { id, repository }: Pick<StoredBackup, 'id' | 'repository'>,
 ): Promise<Manifest> {
   const bytes = await readBytes('repo-get', `--repo=${repository}`, `backup/${stanza}/${id}/backup.manifest`);
+  requireSize(bytes.length, limits.toolManifest, `the manifest of the backup ${id}`);
   return parseManifest(bytes.toString());
 }

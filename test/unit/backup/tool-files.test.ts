@@ -1,0 +1,46 @@
+import { mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it, jest } from '@jest/globals';
+import { openArchive } from '../../../backup/tools/barman/archive.ts';
+import type { Barman } from '../../../backup/tools/barman/catalog.ts';
+import { addManifestSizes } from '../../../backup/tools/barman/manifest.ts';
+import { openToolProgram } from '../../../backup/tools/external/program.ts';
+import type { Job } from '../../../lib/jobs/job.ts';
+import { limits } from '../../../lib/limits.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'cfha-tool-files-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const job = { signal: new AbortController().signal, home: folder } as Job;
+
+function createHugeFile(name: string): void {
+  writeFileSync(join(folder, name), '');
+  truncateSync(join(folder, name), limits.toolFile.max + 1);
+}
+
+it('refuses a huge manifest of Barman', async () => {
+  createHugeFile('backup_manifest');
+  await expect(addManifestSizes(folder)).rejects.toThrow('backup_manifest is larger than 500 MB');
+});
+
+it('refuses a huge or endless file in Barman’s archive', async () => {
+  const directories = { wals_directory: folder, incoming_wals_directory: folder, streaming_wals_directory: folder };
+  const archive = openArchive(() => Promise.resolve({ directories } as Barman));
+  createHugeFile('00000002.history');
+  symlinkSync('/dev/zero', join(folder, '00000003.history'));
+  await expect(archive.read('00000002.history')).rejects.toThrow('is larger than 1.5 GB');
+  await expect(archive.read('00000003.history')).rejects.toThrow('is not a regular file');
+  expect(await archive.read('00000004.history')).toBeUndefined();
+});
+
+it('returns the binary output of a tool, or its failure', async () => {
+  expect(await openToolProgram(job, ['printf']).readBytes('\\377\\0')).toEqual(Buffer.from([255, 0]));
+  await expect(openToolProgram(job, ['false']).readBytes()).rejects.toThrow('false failed');
+});
+
+it('ends a tool whose output never ends', async () => {
+  const lowered = jest.replaceProperty(limits.toolFile, 'max', 2048);
+  await expect(openToolProgram(job, ['yes']).readBytes()).rejects.toThrow('the output of yes is larger than 2 kB');
+  lowered.restore();
+});
