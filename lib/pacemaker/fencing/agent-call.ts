@@ -36,7 +36,9 @@ export function formatAgentInput(call: AgentCall): string {
   const own = Object.entries(device.attributes).filter(([name]) => !fencerOptionPattern.test(name));
   const options = new Map([['action', selectAction(call)], ['nodename', node], ...own]);
   if (argument !== undefined && plug !== undefined) options.set(argument, plug);
+  // To an agent, `plug` and `port` are one option, whose last value counts. Pacemaker sends `plug` after `port`.
   return [...options]
+    .toSorted(([a], [b]) => Number(a === 'plug') - Number(b === 'plug'))
     .flatMap(([name, value]) => (value === undefined || value === hiddenValue ? [] : [`${name}=${value}\n`]))
     .join('');
 }
