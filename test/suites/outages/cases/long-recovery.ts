@@ -64,7 +64,7 @@ async function promoteWithBacklog(stage: Stage): Promise<void> {
       new RegExp(`(Unpromoted|Slaves?):? (\\[ )?${primary}`).test((await stage.look())?.text ?? ''),
     );
     for (const node of stage.nodes)
-      await untilSaid(stage, node, /being promoted: replaying WAL, \d+ .B left, about \d+ s[^]*To do: +wait/);
+      await untilSaid(stage, node, /being promoted: replaying WAL, [\d.]+ .B left, about \d+ s[^]*To do: +wait/);
     await stage.must(standby, ['pcs', 'resource', 'refresh', 'postgresql']);
     await untilMonitorsContinue(stage, standby);
     await endDelay(stage, standby);
