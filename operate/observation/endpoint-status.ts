@@ -56,7 +56,8 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
   ]);
   const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
-  return { ...status, ...selectExitCodeAndAdvice(status) };
+  // The sentences of one node's record could contradict what the other endpoints report.
+  return { ...status, ...selectExitCodeAndAdvice(status), write: undefined, loss: undefined, failover: undefined };
 }
 
 function selectExitCodeAndAdvice({

@@ -42,6 +42,9 @@ export function formatStatusJson(view: View, facts: FactsOutsideCib, status: Reg
       last: buildLastFencingJson(facts),
       tested: formatTime(facts.fenceProof?.atMs),
     },
+    write: status.write,
+    loss: status.loss,
+    failover: status.failover,
     rejoins,
     todo,
   };

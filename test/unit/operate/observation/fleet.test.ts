@@ -33,6 +33,11 @@ describe('the status from endpoints', () => {
     const region = combineStatus([primary, standby].map(answer), []);
     expect(combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem }]).code).toBe(code);
   });
+
+  it('does not repeat the "yes" of an outdated record', () => {
+    const region = { ...combineStatus([primary, standby].map(answer), []), write: 'yes', failover: ['yes'] };
+    expect(JSON.stringify(combineStatus([{ ...answer(hung, 0), region }], []))).not.toContain('"yes"');
+  });
 });
 
 async function withServer<T>(listener: RequestListener, work: (host: string) => Promise<T>): Promise<T> {

@@ -242,6 +242,9 @@ describe('cfha status --json', () => {
     const facts = { ...asked, lags: [{ node: 'DB2', state: 'streaming', bytes: 512, seconds: 0.5 }], fencing: [fencing('db2', 'success')] };
     expect(JSON.parse(formatStatusJson(view, facts, judgeRegion(view, facts)))).toMatchObject({
       ...{ code: 3, writable: true, not_writable: null, failover_ready: false, primary: 'db1', address: '10.77.0.100', loss_bytes: 512, change: null },
+      write: expect.stringMatching(/^yes, at 10\.77\.0\.100/),
+      loss: expect.stringMatching(/^512 bytes that DB2 /),
+      failover: [expect.stringMatching(/^no: fencing/)],
       problems: [{ code: 'FENCING_OFF', node: null, todo: 'pcs property set stonith-enabled=true' }],
       nodes: [{ name: 'db1', role: 'primary', lag_bytes: null }, { name: 'db2', role: 'standby', answers: true, lag_bytes: 512, lag_seconds: 0.5, failures: 0 }],
       fencing: { enabled: false, last: { target: 'db2', status: 'success', ended: '2025-11-25T05:53:22.000Z' } },
