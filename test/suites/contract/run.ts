@@ -3,7 +3,9 @@ import { root } from '../../harness/checkout.ts';
 import { say } from '../../harness/suite/case.ts';
 import { countsLine, countVerdicts } from '../../harness/suite/counts.ts';
 import { findBrokenFacts, findNewFacts } from './facts.ts';
+import { findUnlistedPrinters } from './json/values.ts';
 import { readExceptions, readRecordings } from './recordings.ts';
+import { readSources } from './sources.ts';
 import { deriveFacts } from './surface.ts';
 
 function expectNone(problem: string, facts: readonly string[]): 'passed' | 'failed' {
@@ -12,7 +14,8 @@ function expectNone(problem: string, facts: readonly string[]): 'passed' | 'fail
   return 'failed';
 }
 
-const current = await deriveFacts(root);
+const sources = readSources(root);
+const current = await deriveFacts(root, sources);
 const recordings = readRecordings();
 const recorded = [...recordings.values()].flat();
 const broken = new Set(findBrokenFacts(recorded, current));
@@ -27,6 +30,7 @@ const counts = countVerdicts([
     ),
   ),
   expectNone('not recorded; run: npm run contract', findNewFacts(recorded, current)),
+  expectNone('prints JSON, and is missing in json/outputs.ts', findUnlistedPrinters(sources)),
   expectNone('needless in exceptions.txt', [...exceptions.difference(broken)]),
 ]);
 say(countsLine(counts));

@@ -1,4 +1,4 @@
-// The facts that the product declares in tables: the agent's interface, node attributes, routes, metrics, alerts and wal.conf.
+// The facts that the product declares in tables: the agent's interface, node attributes, routes, metrics, checks, alerts and wal.conf.
 import { loadConstant } from './modules.ts';
 
 type Table = Readonly<{ places: readonly string[]; describe: (key: string, row: never) => readonly string[] }>;
@@ -22,11 +22,16 @@ const tables: readonly Table[] = [
       `attribute ${name('RESOURCE')} lifetime ${lifetime}`,
     ],
   },
+  { places: ['meta/job-results.ts#jobNames'], describe: (_, job: string) => [`attribute of the job ${job}`] },
   { places: ['health/paths.ts#requestsByPath', 'health/question.ts#names'], describe: (path) => [`route ${path}`] },
   { places: ['health/paths.ts#fixedValueParameters'], describe: (parameter) => [`route parameter ${parameter}`] },
   {
     places: ['health/metrics/declarations.ts#metrics'],
     describe: (name, { type, label = '' }: { type: string; label?: string }) => [`metric ${name}{${label}} ${type}`],
+  },
+  {
+    places: ['verify/static/checks.ts#staticChecks', 'verify/checks.ts#checks'],
+    describe: (_, { code }: { code: string }) => [`code ${code}`],
   },
   { places: ['health/metrics/alerts.ts#alerts'], describe: (name) => [`alert ${name}`] },
   {

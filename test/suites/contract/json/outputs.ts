@@ -1,0 +1,86 @@
+// Where the product builds the JSON that it prints, serves or stores. Today's place comes first, and those of earlier releases follow.
+
+export type Output = Readonly<{
+  name: string;
+  /** Files, or folders with a final slash. */
+  paths: readonly string[];
+  /** Matches the text of the calls that receive the value, or of the properties or variables that hold it. Default: calls of `JSON.stringify`. */
+  at?: RegExp;
+  /** `text`, `event`: what the call receives before the value. */
+  after?: 'text' | 'event';
+  /** An undefined value is printed as `null`. */
+  printsNull?: true;
+}>;
+
+const job = { at: /^job\.print\(/, after: 'text' } as const;
+const bootstrap = ['bootstrap/apply/printer.ts', 'bootstrap/print.ts'];
+const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
+
+const printed: readonly Output[] = [
+  { name: 'status', paths: ['operate/observation/status-json.ts', 'cli/commands/status.ts'], printsNull: true },
+  { name: 'status FILE', paths: ['operate/observation/remote-status.ts'] },
+  { name: 'status --host', paths: ['operate/observation/fleet.ts'] },
+  { name: 'explain', paths: ['operate/explain.ts', 'cli/commands/explain.ts'] },
+  { name: 'explain CODE', paths: ['operate/messages/documented-message.ts'] },
+  { name: 'history', paths: ['operate/history/report.ts'] },
+  { name: 'diagnose', paths: ['verify/diagnosis/command.ts'] },
+  { name: 'report', paths: ['verify/bundle/answers.ts'], at: /^json: (?!z\.)/ },
+  { name: 'verify', paths: ['verify/report/json.ts', 'cli/commands/drills.ts', 'cli/commands/global-verify.ts'] },
+  { name: 'verify --static', paths: ['verify/static/command.ts', 'cli/commands/verify.ts'] },
+  { name: 'bootstrap', paths: bootstrap },
+  { name: 'bootstrap', paths: bootstrap, at: /^line\(/, after: 'event' },
+  { name: 'day-two', paths: dayTwo },
+  { name: 'day-two', paths: dayTwo, at: /^event\(/, after: 'event' },
+  { name: 'update', paths: ['update/command.ts'] },
+  { name: 'wal status', paths: ['wal/administration.ts', 'cli/commands/wal.ts'], at: /^JSON\.stringify\(status/ },
+  {
+    name: 'wal prune',
+    paths: ['wal/prune/pruning-text.ts', 'wal/pruning-text.ts', 'cli/commands/wal.ts'],
+    at: /^JSON\.stringify\(\{/,
+  },
+  { name: 'backup', paths: ['backup/commands.ts', 'backup/take.ts'], ...job },
+  { name: 'backup restore', paths: ['backup/restore.ts'], ...job },
+  { name: 'backup proof', paths: ['backup/proof.ts'], ...job },
+  { name: 'maintenance', paths: ['maintenance/commands.ts'], ...job },
+  { name: 'scan', paths: ['maintenance/scan/', 'maintenance/scan.ts'], ...job },
+  { name: 'feed', paths: ['feed/commands/feed-command.ts'] },
+  { name: 'feed', paths: ['feed/commands/'], at: /^(\w+\.)*report\(/, after: 'event' },
+  { name: 'feed status', paths: ['feed/commands/status.ts'] },
+  {
+    name: 'sites status',
+    paths: ['sites/status/command.ts', 'sites/host-commands.ts', 'cli/commands/global.ts'],
+    at: /^JSON\.stringify\(found/,
+  },
+  { name: 'sites status --both', paths: ['sites/status/command.ts'], at: /^JSON\.stringify\(report/ },
+  { name: 'sites archive', paths: ['sites/archive/commands.ts'] },
+  { name: 'sites migrate', paths: ['sites/migration/command.ts'] },
+];
+
+const served: readonly Output[] = [
+  { name: '/primary', paths: ['health/answer.ts', 'health/question.ts'], at: /^body$/ },
+  { name: '/cluster', paths: ['health/answer.ts'], at: /^body: buildPatroniCluster/ },
+  { name: '/status', paths: ['health/server.ts'], at: /^body: buildNodeStatusBody/ },
+  { name: '/history', paths: ['health/server.ts'], at: /^body: timelines/ },
+  { name: '/events', paths: ['health/server.ts'], at: /^body: events/ },
+  { name: 'bad request', paths: ['health/paths.ts', 'health/question.ts'], at: /^body: \{/ },
+  { name: 'monitoring.events', paths: ['operate/recorder/outbox.ts'], at: /^named = / },
+];
+
+const stored: readonly Output[] = [
+  { name: 'stored rejoin', paths: ['agent/act/rejoin.ts', 'agent/act-rejoin.ts'] },
+  { name: 'stored archive mark', paths: ['wal/archive-contents/mark.ts', 'wal/mark.ts'] },
+  { name: 'stored standby note', paths: ['wal/archive-contents/standby-notes.ts', 'wal/notes.ts'] },
+  { name: 'stored backup', paths: ['wal/archive-contents/backups.ts'] },
+  { name: 'stored procedure', paths: ['bootstrap/procedure/record.ts', 'update/procedure.ts'] },
+  { name: 'stored monitoring', paths: ['bootstrap/files/monitoring.ts'] },
+  { name: 'stored gate', paths: ['sites/gate/gate.ts', 'global/gate.ts'] },
+  { name: 'stored site', paths: ['sites/site/saved-state.ts', 'global/state.ts'] },
+  {
+    name: 'stored vote',
+    paths: ['sites/lease/protocol.ts', 'global/keeper.ts'],
+    at: /^JSON\.stringify\((\{ epoch|memory)/,
+  },
+  { name: 'stored feed', paths: ['feed/rules/continuity.ts'] },
+];
+
+export const outputs: readonly Output[] = [...printed, ...served, ...stored];
