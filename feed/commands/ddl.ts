@@ -35,10 +35,8 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
     terminal.err(`cfha: ${problem}. Nothing was changed\n`);
     return 2;
   };
-  const read = readExactFile(options.sql);
+  const read = readStatements(options.sql);
   if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
-  if (/\btruncate\b/i.test(read.text))
-    return refuse(`${options.sql} contains TRUNCATE. Delete the rows in the regions instead`);
   const io = { ...terminal, report: createReporter(options.json, terminal) };
   return runReportingErrors(terminal, async () => {
     const streams = (await readStreamFacts(file)).filter(({ region }) => !options.done.includes(region));
@@ -51,6 +49,18 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
     if (rejection !== undefined) return refuse(`${options.sql}: ${rejection}`);
     return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], io);
   });
+}
+
+/** TRUNCATE counts wherever it is, because a quoted text can be executed too. */
+function readStatements(path: string): { text: string } | { problem: string } {
+  const read = readExactFile(path);
+  if ('problem' in read) return read;
+  if (read.text.trim() === '') return { problem: 'is empty' };
+  const line = read.text.split('\n').findIndex((text) => /\btruncate\b/i.test(text)) + 1;
+  if (line === 0) return read;
+  return {
+    problem: `contains TRUNCATE in line ${line}. Delete the rows in the regions instead; in a comment, use another word`,
+  };
 }
 
 type DdlChange = { readonly file: FeedFile; readonly sql: string; readonly streams: readonly StreamFacts[] };

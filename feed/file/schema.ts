@@ -15,6 +15,7 @@ import { idsPerRegion } from '../rules/region-ids.ts';
 import { excludePresetNames } from './exclude-presets.ts';
 
 const objectName = text('a name of at most 63 characters, without quotes', /^[^"'\\\p{Cc}]{1,63}$/u);
+const tableName = text('the name of a table, of at most 63 characters', /^\P{Cc}{1,63}$/u);
 const slotName = text('at most 63 lower-case letters, digits and _', /^[a-z0-9_]{1,63}$/);
 const host = text(
   'a host name, an address, or the directory of a Unix socket',
@@ -36,12 +37,12 @@ const tableSelectionKeys = {
     'none',
   ),
   exclude_tables: key(
-    valueList(objectName, 'a list of tables', [0, 10_000]).default([]),
+    valueList(tableName, 'a list of tables', [0, 10_000]).default([]),
     'further tables that are not replicated',
     'none',
   ),
   row_filters: key(
-    valueMap(objectName, text('an SQL condition', /\S/), 'a mapping from tables to SQL conditions').default({}),
+    valueMap(tableName, text('an SQL condition', /\S/), 'a mapping from tables to SQL conditions').default({}),
     'SQL condition that a table’s rows must meet to be replicated; PostgreSQL 15 and later',
     'all rows',
   ),

@@ -19,6 +19,7 @@ import {
 } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
 import { formatIdCondition, isIdOfRegion } from '../rules/region-ids.ts';
+import { formatColumnsForJson, formatColumnsFromJson } from '../rules/row-transfer.ts';
 import { optional, parseFactsRow } from './table-facts.ts';
 
 /**
@@ -186,7 +187,7 @@ async function replaceBatch(
   { ids, filter = 'true', unpublished = [] }: RowSelection,
 ): Promise<void> {
   const own = formatTableWithoutChildren(table);
-  const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
+  const columns = formatColumnsForJson(table);
   await feed.global.query('begin');
   try {
     // The table lock below blocks the apply workers of all regions. The timeouts free the lock if the region stops answering or this host
@@ -196,7 +197,7 @@ async function replaceBatch(
     );
     await feed.global.query(`lock table ${own} in share row exclusive mode`);
     const list = `{${ids.join()}}`;
-    const sql = `select coalesce(json_agg(r), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
+    const sql = `select coalesce(json_agg(r.*), '[]')::text as rows from (select ${columns} from ${own} where id = any ($1::bigint[]) and (${filter})) r`;
     const [row] = await feed.region.query(sql, [list]);
     await deleteAndInsertRows(feed.global, table, { rows: row?.['rows'], list, unpublished });
     await feed.global.query('commit');
@@ -219,7 +220,7 @@ async function deleteAndInsertRows(
   const columns = Object.keys(table.columns).map(quoteIdentifier).join(', ');
   const others = unpublished.map(quoteIdentifier).join(', ');
   const chosen = `${formatTableWithoutChildren(table)} where id = any ($1::bigint[])`;
-  const source = `(select ${columns} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])) source`;
+  const source = `(select ${formatColumnsFromJson(table)} from json_populate_recordset(null::${name}, $1::json) where id = any ($2::bigint[])) source`;
   const insert = (names: string, rest: string) =>
     global.query(`insert into ${name} (${names}) overriding system value select ${names} from ${source} ${rest}`, [
       rows,

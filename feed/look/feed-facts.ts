@@ -135,6 +135,7 @@ async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionF
     hasPassword:
       spec.login.passfile !== undefined || findServerPassword(passwords, region, spec.login.user) !== undefined,
     filters: getRowFilters(spec, region),
+    excludedByName: [...spec.exclude_tables, ...region.exclude_tables],
     links: { wanted: parseConnectionTarget(wanted), present: parseConnectionTarget(present) },
     mayReplace: replaced.includes(region.number),
     changes: findTableChanges(facts, listExcludedTables(spec, region)),

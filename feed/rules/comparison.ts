@@ -36,10 +36,14 @@ export function listComparableTables(region: readonly Table[], global: readonly 
 export const formatTableWithoutChildren = ({ name, isParent }: Table): string =>
   `${isParent ? 'only ' : ''}public.${quoteIdentifier(name)}`;
 
+/** Two databases may store the same text in different encodings. The bytes of a database in SQL_ASCII cannot be converted. */
+const checksumEncodingSql =
+  "(select case getdatabaseencoding() when 'SQL_ASCII' then 'SQL_ASCII' else 'UTF8' end::name)";
+
 /** Returns the SQL for a row's checksum. The checksum is the same on all servers if the sessions use the same output formats and UTC. */
 function formatChecksumExpression({ columns }: Table): string {
   const names = Object.keys(columns).toSorted().map(quoteIdentifier);
-  const bytes = `convert_to(row(${names.join(', ')})::text, getdatabaseencoding())`;
+  const bytes = `convert_to(row(${names.join(', ')})::text, ${checksumEncodingSql})`;
   // A server in FIPS mode refuses MD5.
   return `('x' || left(encode(sha256(${bytes}), 'hex'), 16))::bit(64)::bigint`;
 }

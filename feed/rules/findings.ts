@@ -1,5 +1,7 @@
 // Checks whether a feed can be created, before anything is changed. All findings are reported together.
+import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../lib/own-property.ts';
+import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import {
   findSubscription,
   type GlobalFacts,
@@ -64,6 +66,8 @@ export type InspectedRegion = {
   /** True if the password file has a password for `login`, or if the global server has its own password file. */
   readonly hasPassword: boolean;
   readonly filters: Readonly<Record<string, string>>;
+  /** The names in `exclude_tables`, without those of the presets. */
+  readonly excludedByName: readonly string[];
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
@@ -121,9 +125,12 @@ export function findRegionProblems(region: InspectedRegion, global: GlobalFacts)
   ];
   return [
     ...errors.map(createFindingConverter('error', `region ${region.number}`)),
-    ...[...findRegionWarnings(region, global), ...findConnectionRisks(region), ...tables.warnings].map(
-      createFindingConverter('warning', `region ${region.number}`),
-    ),
+    ...[
+      ...findRegionWarnings(region, global),
+      ...findConnectionRisks(region),
+      ...findUnknownTables(region),
+      ...tables.warnings,
+    ].map(createFindingConverter('warning', `region ${region.number}`)),
   ];
 }
 
@@ -253,9 +260,22 @@ function findRegionWarnings(
   return [
     ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
     ...unless(Math.min(facts.version, global.version) >= 170000, 'FAILOVER', 'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
-    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${publication} set (${publishWithoutTruncateOption})`),
+    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${quoteIdentifier(publication)} set (${publishWithoutTruncateOption})`),
     ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
   ]; // prettier-ignore
+}
+
+/** With a misspelt name, the feed would send the rows that an administrator wanted to leave out. */
+function findUnknownTables({ facts, excludedByName, filters }: InspectedRegion): readonly FeedProblem[] {
+  const known = new Set(facts.tables.map(({ name }) => name));
+  const unknown = [...excludedByName, ...Object.keys(filters)].filter((name) => !known.has(name));
+  const problem = `these names in exclude_tables or row_filters match no table: ${revealHiddenCharacters(formatNames(unknown))}`;
+  return unless(
+    unknown.length === 0,
+    'TABLES',
+    problem,
+    'write each name in its exact case, without schema or SQL quotes',
+  );
 }
 
 function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {

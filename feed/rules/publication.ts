@@ -23,7 +23,10 @@ export function hasNumericId({ columns }: Table): boolean {
 /** Returns a table and its row filter in the syntax of CREATE PUBLICATION and ALTER PUBLICATION. */
 export function formatPublishedTable(name: string, filters: Readonly<Record<string, string>>): string {
   const filter = getOwn(filters, name);
-  return `public.${quoteIdentifier(name)}${filter === undefined ? '' : ` where (${filter})`}`;
+  const table = `public.${quoteIdentifier(name)}`;
+  if (filter === undefined) return table;
+  const endOfComment = filter.includes('--') ? '\n' : '';
+  return `${table} where (${filter}${endOfComment})`;
 }
 
 /** The publication option that leaves out TRUNCATE. A published TRUNCATE would remove the rows of all regions from the global table. */

@@ -5,9 +5,10 @@ import { cases } from './cases.ts';
 import { changeCases } from './changes.ts';
 import { failoverCases } from './failover.ts';
 import { largeCase } from './large.ts';
+import { oddTableCase } from './odd-tables.ts';
 import { makeWorld, stopWorld } from './servers.ts';
 
 await runSuite({
-  cases: [...cases, ...changeCases, ...failoverCases, largeCase],
+  cases: [...cases, ...changeCases, ...failoverCases, oddTableCase, largeCase],
   play: onServers({ prefix: '/var/tmp/cff-', jobs: 2, open: makeWorld, close: stopWorld }),
 });

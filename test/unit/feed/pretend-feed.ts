@@ -62,6 +62,7 @@ export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}):
     ...{ number: 10, name: 'region_10_subscription', publication: 'miq', user: 'cloudforms', login: 'cfha_feed' },
     ...{ hasPassword: true, filters: {}, mayReplace: false, tables: [vms], changes: { added: [], removed: [] } },
     facts: { ...aRegion, ...facts },
+    excludedByName: [],
     links: { wanted: aLink, present: aLink },
     merge: { occupied: [], unclear: [], loginFailure: undefined, ...merge },
     ...others,
