@@ -2,7 +2,6 @@
 import { statfsSync } from 'node:fs';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
-import { readSavedText } from '../lib/host/files/disk.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseWalHeader, walHeaderBytes } from '../lib/postgres/wal/wal-header.ts';
 import { queryServerWalState } from './server-query.ts';
@@ -14,7 +13,7 @@ import { readArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './prune/pruning-text.ts';
-import { parseWalSettings, settingsFile, type WalSettings } from './settings.ts';
+import { readWalSettings, settingsFile, type WalSettings } from './settings.ts';
 import { buildWalStatus, formatWalStatus } from './status.ts';
 import {
   initArchive,
@@ -138,7 +137,7 @@ export function walInitCommand(options: DirectoryOptions, output: Output): Promi
 
 /** Reads the settings, which the command's options override, and changes this process to the service user. */
 async function readSettingsAndSwitchUser({ directory, data }: DirectoryOptions): Promise<SettingsWithDirectory> {
-  const file = parseWalSettings(readSavedText(settingsFile) ?? '');
+  const file = readWalSettings(nodeFileSystem);
   const settings = { ...file, ...(data === undefined ? {} : { data }), directory: directory ?? file.directory };
   if (settings.directory === undefined)
     throw new ExpectedError(

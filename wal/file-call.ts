@@ -1,19 +1,16 @@
 // Runs `cfha wal archive %p %f` and `cfha wal restore %f %p`. PostgreSQL calls these commands for every WAL file, so they must start fast.
 // Like the resource agent, they are part of the executable's V8 startup snapshot, and load no modules.
 import { hostname } from 'node:os';
-import { limits } from '../lib/limits.ts';
 import { archiveFile } from './archive.ts';
 import type { WalFileCommand } from './command-line.ts';
 import { cleanLine, cleanLines } from '../lib/host/foreign-text.ts';
 import { primaryHistoryVariable } from '../lib/postgres/wal/timeline-fit.ts';
-import { nodeFileSystem, readWithinLimit, type FileSystem } from './disk.ts';
-import { getErrorCode } from '../lib/host/system-error.ts';
+import { nodeFileSystem, type FileSystem } from './disk.ts';
 import { ExpectedError, formatError, type WalOutcome } from './outcome.ts';
 import { readRequestingServer, type RequestingServer } from './archive-contents/histories.ts';
 import { restoreFromEitherArchive } from './mirror.ts';
 import { restoreFile, type RestoreRequest } from './restore.ts';
-import { parseWalSettings, settingsFile } from './settings.ts';
-import { decodeSavedText } from '../lib/host/files/saved-text.ts';
+import { readWalSettings, settingsFile } from './settings.ts';
 
 /** Runs the command and returns its exit code. Prints at most one line, which appears in PostgreSQL's log. */
 export function runWalFileCommand(call: WalFileCommand, disk: FileSystem = nodeFileSystem): number {
@@ -69,19 +66,10 @@ function findRequestingServer(standby: boolean, disk: FileSystem): RequestingSer
 }
 
 function readArchiveDirectory(disk: FileSystem): string {
-  const { directory } = parseWalSettings(readSettingsText(disk));
+  const { directory } = readWalSettings(disk);
   if (directory === undefined)
     throw new ExpectedError(
       `no archive directory is configured: set directory = … in ${settingsFile}, or use --directory`,
     );
   return directory;
-}
-
-function readSettingsText(disk: FileSystem): string {
-  try {
-    return decodeSavedText(readWithinLimit(disk, settingsFile, limits.configFile));
-  } catch (error) {
-    if (getErrorCode(error) === 'ENOENT') return '';
-    throw error;
-  }
 }

@@ -1,9 +1,12 @@
 // Reads /etc/cfha/wal.conf: the directory of the archive and the retention times. Each line has the form `key = value`, and # starts a
 // comment. Every archive_command reads the file, so the format must be fast to parse.
+import { decodeSavedText, hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
+import { getErrorCode } from '../lib/host/system-error.ts';
+import { limits } from '../lib/limits.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { parseDurationIn } from '../lib/units/duration.ts';
+import { readWithinLimit, type FileSystem } from './disk.ts';
 import { ExpectedError } from './outcome.ts';
-import { hiddenCharacter, revealHiddenCharacters } from '../lib/host/files/saved-text.ts';
 
 export type WalSettings = {
   readonly directory: string | undefined;
@@ -44,6 +47,17 @@ const settingReaders: Readonly<Record<keyof WalSettings, { read: ValueParser; ex
   data: { read: parsePath, expects: 'an absolute path' },
   user: { read: (value) => (/^[a-z_][a-z0-9_.-]*$/.test(value) ? value : undefined), expects: 'a user’s name' },
 };
+
+/** Only a missing file gives the defaults. An unreadable one is an error, because it may ask to retain WAL for longer. */
+export function readWalSettings(disk: FileSystem): WalSettings {
+  try {
+    return parseWalSettings(decodeSavedText(readWithinLimit(disk, settingsFile, limits.configFile)));
+  } catch (error) {
+    const code = getErrorCode(error);
+    if (code === 'ENOENT') return defaultSettings;
+    throw code === undefined ? error : new ExpectedError(`${settingsFile} cannot be read (${code})`);
+  }
+}
 
 /** Returns the settings in the text of the file. Throws `ExpectedError` with the number of an invalid line. */
 export function parseWalSettings(text: string): WalSettings {
