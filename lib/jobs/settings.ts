@@ -3,8 +3,11 @@ import * as z from 'zod';
 import { duration, megabytes } from '../config-file/unit-values.ts';
 import { absolutePath, integer, key, mapping, oneOf, serverPath, text, valueList } from '../config-file/values.ts';
 import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
-import { isMissing, readSavedText } from '../host/files/disk.ts';
+import { readBoundedText } from '../host/files/bounded-read.ts';
+import { encodeLosslessly } from '../host/files/lossless-text.ts';
+import { decodeSavedText } from '../host/files/saved-text.ts';
 import { OperationalError } from '../host/processes/exec.ts';
+import { limits } from '../limits.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
@@ -49,7 +52,7 @@ export const maintenanceSchema = mapping({
   interval: key(duration('seconds', [1, 86_400]).default(300), 'seconds between two measurements of bloat', '300'),
   tables: key(
     valueList(
-      text('the name of a table, in which * matches any text', /^[\w*]{1,63}$/),
+      text('the name of a table without its schema, in which * matches any text', /^[^."\p{C}]{1,63}$/u),
       'a list of tables',
       [0, 200],
     ).default([]),
@@ -98,18 +101,20 @@ export type JobSettings = z.infer<typeof jobSettingsSchema>;
 export type BackupSettings = z.infer<typeof backupSchema>;
 export type MaintenanceSettings = z.infer<typeof maintenanceSchema>;
 
-function describeUnreadableSettings(file: string): string {
-  return isMissing(file)
-    ? `this command runs on a node, and this host has no ${file}. From a workstation: ssh NODE cfha … If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
-    : `${file} cannot be read. Run the command as root; cfha bootstrap REGION.yaml writes it again`;
+function readSettingsText(file: string): string {
+  const read = readBoundedText(file, limits.configFile.max);
+  if ('text' in read) return decodeSavedText(encodeLosslessly(read.text));
+  throw new OperationalError(
+    'missing' in read
+      ? `this command runs on a node, and this host has no ${file}. From a workstation: ssh NODE cfha … If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
+      : `${file} ${read.problem}. cfha bootstrap REGION.yaml writes the file again`,
+  );
 }
 
 /** Returns the settings in a file. Throws `OperationalError` if the file is missing or invalid. */
 export function readJobSettings(file: string): JobSettings {
-  const json = readSavedText(file);
-  if (json === undefined) throw new OperationalError(describeUnreadableSettings(file));
   // JSON is YAML, whose reader names the line of each problem.
-  const read = parseConfigText(json, jobSettingsSchema);
+  const read = parseConfigText(readSettingsText(file), jobSettingsSchema);
   if ('spec' in read) return read.spec;
   throw new OperationalError(
     `${formatFileProblems(file, read.problems)}. cfha bootstrap REGION.yaml writes the file again`,

@@ -51,7 +51,10 @@ export const minRelationBytes = { listed: bloatLimits.listed.wastedBytes, other:
 
 /** Returns one regular expression, for JavaScript and PostgreSQL, that matches the names in `maintenance.tables`. */
 export const formatTablePatterns = (patterns: readonly string[]): string =>
-  `^(${patterns.join('|').replaceAll(/\*+/g, '.*')})$`;
+  `^(${patterns.map(convertWildcards).join('|')})$`;
+
+const convertWildcards = (pattern: string): string =>
+  pattern.replaceAll(/[$()+.?[\\\]^{|}]/g, '\\$&').replaceAll(/\*+/g, '.*');
 
 export const matchesTablePatterns = (table: string, patterns: readonly string[]): boolean =>
   new RegExp(formatTablePatterns(patterns)).test(table);

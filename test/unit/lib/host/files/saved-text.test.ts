@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
@@ -6,7 +6,8 @@ import { readSavedText } from '../../../../../lib/host/files/disk.ts';
 import { readExactFile } from '../../../../../lib/host/files/transfer.ts';
 import { readJobSettings } from '../../../../../lib/jobs/settings.ts';
 import { parseSysconfig } from '../../../../../sites/config/import-sysconfig.ts';
-import { parseWalSettings } from '../../../../../wal/settings.ts';
+import { nodeFileSystem } from '../../../../../wal/disk.ts';
+import { parseWalSettings, readWalSettings } from '../../../../../wal/settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -51,6 +52,16 @@ describe('a refusal names', () => {
 
   it('an invisible character in wal.conf', () => {
     expect(() => parseWalSettings('directory = /wal\u200B')).toThrow('line 1: "directory = /wal<U+200B>"');
+  });
+
+  it.each([
+    ['a directory', () => folder, /is not a regular file|EISDIR/],
+    ['an endless device', () => '/dev/zero', /is not a regular file|is larger than 1 MB/],
+    ['too long a text', () => save(' '.repeat(2 ** 20 + 1)), /is larger than 1 MB/],
+  ])('%s in place of jobs.json or wal.conf', (_, create, cause) => {
+    const file = create();
+    expect(() => readJobSettings(file)).toThrow(cause);
+    expect(() => readWalSettings({ ...nodeFileSystem, openSync: () => openSync(file, 'r') })).toThrow(cause);
   });
 
   it('the line of a missing comma in jobs.json', () => {
