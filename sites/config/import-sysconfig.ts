@@ -1,5 +1,8 @@
 // Translates /etc/sysconfig/pgsql-replication, the configuration of Red Hat's `pgsql-*` failover scripts, into a global.yaml.
 import { formatYaml } from '../../lib/config-file/yaml/writer.ts';
+import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
+import { redactSecrets } from '../../lib/host/log.ts';
+import { expandShellValue } from './shell-value.ts';
 
 /** The variables in /etc/sysconfig/pgsql-replication that cfha understands. */
 const sysconfigNames = [
@@ -51,25 +54,14 @@ export function assignTopLevelVariables(script: string, variables = new Map<stri
 /** Evaluates NAME=value. Returns the line's problem, if any. If the value cannot be evaluated, removes the variable from `variables`. */
 function assignVariable(line: string, variables: Map<string, string>): string | undefined {
   const [, name = '', text = ''] = /^\s*(?:export\s+|readonly\s+)?(\w+)=(.*)$/.exec(line) ?? [];
-  const value = name === '' ? undefined : expandValue(text, variables);
+  const value = name === '' ? undefined : expandShellValue(text, variables);
   if (value === undefined) {
     variables.delete(name);
-    return ` is not of the form NAME=value with literal text and known variables: ${line.trim().slice(0, 60)}`;
+    const shown = revealHiddenCharacters(redactSecrets(line, []).slice(0, 60)).trim();
+    return ` is not of the form NAME=value with literal text and known variables: ${shown}`;
   }
   variables.set(name, value);
   return isSysconfigName(name) ? undefined : `: ${name} is not used by cfha, except in the values of other variables`;
-}
-
-const valuePattern = /^(?:"([^"`\\]*)"|'([^']*)'|([\w./:@%+${}-]*))(?:\s+#.*|\s*)$/;
-
-/** Returns a value without its quotes, with $NAME and ${NAME} replaced; undefined for an unknown variable or any other expansion. */
-function expandValue(text: string, variables: ReadonlyMap<string, string>): string | undefined {
-  const [, quoted, literal, bare] = valuePattern.exec(text) ?? [];
-  // After the split, the parts with an odd index are the variables.
-  const parts = (quoted ?? bare)?.split(/(\$\{\w+\}|\$\w*)/);
-  if (parts === undefined) return literal;
-  const expanded = parts.map((part, n) => (n % 2 === 0 ? part : variables.get(part.replaceAll(/[${}]/g, ''))));
-  return expanded.includes(undefined) ? undefined : expanded.join('');
 }
 
 function isSysconfigName(name: string): name is SysconfigName {
@@ -90,6 +82,8 @@ export type HostValues = {
   readonly hasIptablesRules?: boolean;
 };
 
+const parseFailureCount = (text = '2'): number | '?' => (/^\s*\d+\s*$/.test(text) ? Number(text) : '?');
+
 /** Returns the text of a global.yaml. An unknown value is `?`, so that cfha refuses the file until an administrator corrects it. */
 export function formatImportedConfig({ values }: Sysconfig, found: HostValues): string {
   const { WAL_ARCHIVE_WRITE: write, WAL_ARCHIVE_READ: read } = values;
@@ -108,7 +102,7 @@ export function formatImportedConfig({ values }: Sysconfig, found: HostValues): 
       password_auth: 'md5', // Red Hat's scripts were written for PostgreSQL 9.2, which has no SCRAM
     },
     postgres: { programs: found.programs, data: found.data, service: found.service },
-    failover: { failures: Number(values.MAX_PRIMARY_FAILCOUNT ?? 2), interval: 60 },
+    failover: { failures: parseFailureCount(values.MAX_PRIMARY_FAILCOUNT), interval: 60 },
     ...(write === undefined ? {} : { archive: { write, read: read ?? write, days: 7 } }),
     ...(found.hasIptablesRules === true ? { gate: { firewall: 'iptables' } } : {}),
     ssh: { user: values.PGSQL_SSH_USER ?? 'root' },

@@ -70,3 +70,13 @@ it('lets cfha open the port in the iptables rules of the reference', () => {
   const text = formatImportedConfig(parseSysconfig(file), { ...found, hasIptablesRules: true });
   expect(pairSchema.parse(parse(text)).gate.firewall).toBe('iptables');
 });
+
+it('quotes a line with its invisible characters, and without its password', () => {
+  const problems = parseSysconfig('PRIMARY_HOST=a\u200B\nPGPASSWORD=canary$x').problems.join();
+  expect(problems).toContain('a<U+200B>');
+  expect(problems).not.toContain('canary');
+});
+
+it('writes ? for a count that is no number', () => {
+  expect(formatImportedConfig(parseSysconfig('MAX_PRIMARY_FAILCOUNT=two'), found)).toContain('failures: "?"');
+});
