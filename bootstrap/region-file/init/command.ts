@@ -2,14 +2,8 @@
 import { lookup } from 'node:dns/promises';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  buildRegionFile,
-  questions,
-  findAnswerProblems,
-  findInvalidAnswers,
-  type Answers,
-  type Question,
-} from './questions.ts';
+import { findAnswerProblems, findFileProblems } from './answer-problems.ts';
+import { buildRegionFile, questions, type Answers, type Question } from './questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
 import type { RunningCluster } from './cluster-facts.ts';
@@ -17,6 +11,7 @@ import { deriveRegionFile } from './running-cluster.ts';
 import { addManageiqKeys } from '../application-keys.ts';
 import { formatJsonSchema } from '../json-schema.ts';
 import { readSmallFile } from '../../../lib/host/files/transfer.ts';
+import { quoted } from '../../../lib/host/processes/shell.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../../../lib/pacemaker/cib/state.ts';
@@ -60,7 +55,7 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
   }
   const plain = { ...buildRegionFile(answers), ...selectSshKeys(options) };
   const file = options.preset === undefined ? plain : { ...plain, postgres: addManageiqKeys(plain.postgres) };
-  const wrong = findInvalidAnswers(file);
+  const wrong = findFileProblems(answers, file);
   for (const what of wrong) terminal.err(`cfha: ${what}\n`);
   if (wrong.length > 0) return 2;
   return writeRegionFile(
@@ -242,7 +237,7 @@ function writeRegionFile(text: string, { output, fromCluster }: InitOptions, { o
     return 2;
   }
   out(
-    `Wrote ${output}. Next: put the passwords into their files, then run cfha ${fromCluster ? 'adopt' : 'bootstrap'} ${output} --plan\n`,
+    `Wrote ${output}. Next: put the passwords into their files, then run cfha ${fromCluster ? 'adopt' : 'bootstrap'} ${quoted(output)} --plan\n`,
   );
   return 0;
 }

@@ -1,5 +1,4 @@
 // The questions of `cfha init`, and the region file that is built from the answers.
-import { regionFileSchema } from '../schema.ts';
 
 /** A question of `cfha init`. A flag on the command line can replace the typed answer. Blanks or commas separate several values. */
 export type Question = {
@@ -38,14 +37,14 @@ export type Answers = Readonly<Record<keyof typeof questions, string>>;
 
 const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 /** Parses `db1=vm-17 db2="DB 2"`. A value with blanks or commas needs quotes. */
-const parsePairs = (text: string): [string, string][] =>
+export const parsePairs = (text: string): [string, string][] =>
   [...text.matchAll(/([^\s,=]+)=?(?:(["'])(.*?)\2(?![^\s,])|([^\s,]*))/g)].map(
     ([, name = '', , inQuotes, plain = '']) => [name, inQuotes ?? plain],
   );
 
 /** Returns the region file that the answers describe. */
 export function buildRegionFile(answers: Answers) {
-  const [address = '', prefix = ''] = answers.vip.split('/');
+  const [address = '', prefix = ''] = answers.vip.split(/\/(.*)/);
   return {
     region: answers.region,
     nodes: parsePairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
@@ -62,17 +61,4 @@ export function buildRegionFile(answers: Answers) {
       clients: splitWords(answers.clients),
     },
   };
-}
-
-/** Returns a line for each answer that the region file's schema refuses: the key, and the expected value. */
-export function findInvalidAnswers(file: unknown): readonly string[] {
-  const read = regionFileSchema.safeParse(file);
-  return read.success ? [] : read.error.issues.map(({ path, message }) => `${path.join('.')}: expected ${message}`);
-}
-
-/** Returns the problems of a single answer, in the format of `findInvalidAnswers`. */
-export function findAnswerProblems(name: keyof Answers, answer: string): readonly string[] {
-  if (answer === '') return ['this question needs an answer'];
-  const examples = Object.fromEntries(Object.entries(questions).map(([other, { example }]) => [other, example]));
-  return findInvalidAnswers(buildRegionFile({ ...(examples as Answers), [name]: answer }));
 }

@@ -5,7 +5,8 @@ import { describe, expect, it } from '@jest/globals';
 import { parse } from 'yaml';
 import { findCibDifferences } from '../../../bootstrap/plan/cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
-import { buildRegionFile, findInvalidAnswers, type Answers } from '../../../bootstrap/region-file/init/questions.ts';
+import { findFileProblems } from '../../../bootstrap/region-file/init/answer-problems.ts';
+import { buildRegionFile, type Answers } from '../../../bootstrap/region-file/init/questions.ts';
 import { formatCommentedFile } from '../../../bootstrap/region-file/init/commented-file.ts';
 import { selectSettingsToPreserve } from '../../../bootstrap/region-file/init/present-settings.ts';
 import type { RunningCluster } from '../../../bootstrap/region-file/init/cluster-facts.ts';
@@ -67,12 +68,20 @@ describe('a region file made of answers', () => {
     expect(missing).toEqual([]);
   });
 
-  it('is not made of wrong answers', () => {
-    expect(findInvalidAnswers(buildRegionFile({ ...answers, nodes: 'db1', vip: '10.77.0.100' }))).toEqual([
-      expect.stringMatching(/^nodes.0.address: expected an IPv4/),
-      expect.stringMatching(/^nodes: expected two to five/),
-      expect.stringMatching(/^vip.prefix: expected a whole number/),
-    ]);
+  it.each([
+    [{ nodes: 'db1' }, /expected an IPv4.*expected two to five/],
+    [{ nodes: 'db1=10.77.0.11 db2=10.77.0.11' }, /a unique address/],
+    [{ vip: '10.77.0.100' }, /^vip.prefix/],
+    [{ vip: '10.77.0.100/24/8' }, /^vip.prefix/],
+    [{ region: 'dc1\u200B' }, /U\+200B/],
+    [{ machines: 'db1=a db3=b' }, /^fencing.hosts/],
+    [{ machines: 'db1=a db1=b db2=c' }, /^db1 has two values$/],
+    [{ machines: 'db1=DB 1 db2=DB 2' }, /quotes around blanks/],
+    [{ machines: 'db1=“a” db2="b' }, /db1 needs two straight quotes.*db2 needs/],
+    [{ options: 'password=canary' }, /^(?!.*canary).*fencing\.password/],
+  ])('is not made of %j', (change, cause) => {
+    const wrong = { ...answers, ...change };
+    expect(findFileProblems(wrong, buildRegionFile(wrong)).join()).toMatch(cause);
   });
 });
 
@@ -268,7 +277,7 @@ describe('cfha init', () => {
     const { said, terminal } = aTerminal(['', '10.77.0.100', '10.77.0.100/24']);
     const wanted = { answers: { ...answers, vip: undefined }, fromCluster: false, output: undefined };
     expect(await initCommand(wanted, terminal)).toBe(0);
-    expect(said.err).toMatch(/needs an answer\ncfha: vip\.prefix: expected/);
+    expect(said.err).toMatch(/needs an answer\ncfha: vip\.prefix: given/);
     expect(parse(said.out)).toMatchObject({ vip: { address: '10.77.0.100', prefix: 24 } });
   });
 
@@ -284,7 +293,7 @@ describe('cfha init', () => {
     const init = (user: string | undefined) =>
       initCommand({ answers, ssh: { user, identity: '/root/key' }, fromCluster: false, output: undefined }, terminal);
     expect([await init('no name'), await init(undefined)]).toEqual([2, 0]);
-    expect(said.err).toMatch(/^cfha: ssh\.user: expected/);
+    expect(said.err).toMatch(/^cfha: ssh\.user: given/);
     expect(parse(said.out)).toHaveProperty('ssh', { identity: '/root/key' });
   });
 
