@@ -1,7 +1,7 @@
 // Reads the TLS certificate of the endpoint from its files, and reloads it when the files change.
-import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { createSecureContext } from 'node:tls';
 import { readSmallFile } from '../lib/host/files/transfer.ts';
+import { findKeyPairProblem } from '../lib/host/network/key-pair.ts';
+import { hasCertificate } from '../lib/host/network/named-ca.ts';
 
 /** The paths of the PEM files. A path is empty if its option is not set. */
 export type TlsFiles = {
@@ -46,20 +46,11 @@ export function readTlsIdentity(files: TlsFiles): TlsReadResult {
   return error === undefined ? { identity } : { problem: `${listTlsOptions(files).flat().join(' ')}: ${error}` };
 }
 
-/**
- * Returns why the certificate, key or CA is unusable; undefined if all are valid. Node.js itself ignores empty and unreadable PEM data, and
- * with an empty `ca` it would trust every public CA.
- */
+/** Returns why the certificate, key or CA is unusable. With an empty `ca`, Node.js would trust every public CA. */
 function findTlsError({ cert, key, ca }: TlsIdentity): string | undefined {
-  try {
-    if (ca !== undefined) new X509Certificate(ca);
-    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
-      return 'the key does not belong to the certificate';
-    createSecureContext({ cert, key });
-    return undefined;
-  } catch (error) {
-    return `a certificate or the key is missing or unusable (${error instanceof Error ? error.message : String(error)})`;
-  }
+  return ca === undefined || hasCertificate(ca)
+    ? findKeyPairProblem(cert, key)
+    : 'the CA has no certificate in PEM form';
 }
 
 const reloadIntervalMs = 5000;

@@ -3,6 +3,7 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { listVirtualIps } from '../inventory/virtual-ips.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
+import { findKeyFormProblem } from '../../lib/host/network/key-pair.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
 /** The TLS files of a node, as text in PEM form. */
@@ -45,7 +46,7 @@ export function findCertificateProblems({ pem }: NodeCertificate, wanted: Certif
   if (certificate === undefined) return ['the file has no certificate in PEM form'];
   const key = parsePrivateKey(pem);
   return [
-    ...(key === undefined ? ['the private key cannot be read without a passphrase'] : []),
+    ...(key === undefined ? [findKeyFormProblem(pem) ?? 'the private key is damaged'] : []),
     ...(key === undefined || certificate.checkPrivateKey(key)
       ? []
       : ['the private key belongs to another certificate']),

@@ -7,6 +7,7 @@ import { readSmallFile, resolveConfiguredPath } from '../../lib/host/files/trans
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { isAddress, formatUrlHost } from '../../lib/host/network/address.ts';
 import { sendRequest, type ClientTls } from '../../lib/host/network/http.ts';
+import { findKeyPairProblem } from '../../lib/host/network/key-pair.ts';
 import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -40,7 +41,13 @@ export function readFleetFile(file: string): readonly RemoteRegion[] {
     cert: read(files.cert),
     key: read(files.key ?? files.cert),
   };
+  if (tls !== undefined) requireKeyPair(file, tls);
   return Object.entries(regions).map(([name, hosts]) => createEndpointRegion(name, hosts, tls));
+}
+
+function requireKeyPair(file: string, { cert, key = '' }: ClientTls): void {
+  const problem = cert === undefined ? undefined : findKeyPairProblem(cert, key);
+  if (problem !== undefined) throw new OperationalError(`${file}: tls.cert and tls.key: ${problem}`);
 }
 
 const readCa = (path: string): string => requireCa(path, readSmallFile(path));

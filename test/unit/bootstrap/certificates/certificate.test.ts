@@ -107,7 +107,7 @@ describe('a certificate of an administrator', () => {
   type Change = (own: NodeCertificate) => { certificate?: NodeCertificate; at?: Date; names?: readonly string[] };
   it.each<readonly [string, Change]>([
     ['the file has no certificate in PEM form', (own) => ({ certificate: { ...own, pem: keyIn(own.pem) } })],
-    ['the private key cannot be read without a passphrase', (own) => ({ certificate: { ...own, pem: certIn(own.pem) } })],
+    ['there is no private key in PEM form', (own) => ({ certificate: { ...own, pem: certIn(own.pem) } })],
     ['the private key belongs to another certificate', (own) => ({ certificate: { ...own, pem: certIn(own.pem) + keyIn(other.pem) } })],
     ['the certificate is not valid before', () => ({ at: new Date(now.getTime() - 2 * day) })],
     ['the certificate expired on', () => ({ at: new Date(now.getTime() + 900 * day) })],
