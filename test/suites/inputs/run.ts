@@ -4,11 +4,13 @@ import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { libpqCases } from './files/libpq.ts';
+import { pemCase } from './files/pem.ts';
 import { regionFileCases } from './files/region-file.ts';
 import { balancerCases } from './balancers.ts';
 import { guardCases } from './guards/cases.ts';
 import { valueCommandCases } from './values/commands.ts';
 import { valueReaderCases } from './values/readers.ts';
+import { agentIncludeCase } from './postgres-files/agent-include.ts';
 import { changeCases } from './postgres-files/changes.ts';
 import { readerCases } from './postgres-files/readers.ts';
 import { pathCases } from './names/paths.ts';
@@ -20,7 +22,9 @@ const cases: readonly Case<Server>[] = [
   ...libpqCases,
   ...readerCases,
   ...changeCases,
+  agentIncludeCase,
   ...regionFileCases,
+  pemCase,
   ...balancerCases,
   ...valueCommandCases,
   ...valueReaderCases,

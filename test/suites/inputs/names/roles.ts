@@ -1,4 +1,5 @@
-// Roles and databases with names that every object of JavaScript inherits.
+// Roles, databases and tables with names that every object of JavaScript inherits.
+import { formatPublicationSql } from '../../../../feed/rules/publication.ts';
 import { expectEqual } from '../../../harness/bootstrap/goals.ts';
 import { asSuperuser, create, drift, reach, type Server } from '../../../harness/bootstrap/server.ts';
 import type { Case } from '../../../harness/suite/case.ts';
@@ -23,7 +24,14 @@ async function keepRolesWithoutPassword(server: Server): Promise<void> {
   expectEqual(await asSuperuser(server, withoutPasswordSql), '1\n', 'the repaired roles');
 }
 
+async function publishTable(server: Server): Promise<void> {
+  await create(server);
+  await asSuperuser(server, `CREATE TABLE constructor (); ${formatPublicationSql('miq', ['constructor'], {})}`);
+  expectEqual(await asSuperuser(server, 'SELECT tablename FROM pg_publication_tables'), 'constructor\n', 'the tables');
+}
+
 export const roleNameCases: readonly Case<Server>[] = [
+  { name: 'names: a table named constructor is published', level: 'sampled', play: publishTable },
   {
     name: 'names: a role named constructor gets no password, and loses the publicly known one',
     level: 'sampled',
