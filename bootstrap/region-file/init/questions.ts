@@ -48,7 +48,7 @@ export function buildRegionFile(answers: Answers) {
   return {
     region: answers.region,
     nodes: parsePairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
-    vip: { address, prefix: Number(prefix) },
+    vip: { address, prefix: /^\s*\d+$/.test(prefix) ? Number(prefix) : prefix },
     fencing: {
       agent: answers.agent,
       options: Object.fromEntries(parsePairs(answers.options)),

@@ -72,13 +72,13 @@ describe('a region file made of answers', () => {
     [{ nodes: 'db1' }, /expected an IPv4.*expected two to five/],
     [{ nodes: 'db1=10.77.0.11 db2=10.77.0.11' }, /a unique address/],
     [{ vip: '10.77.0.100' }, /^vip.prefix/],
-    [{ vip: '10.77.0.100/24/8' }, /^vip.prefix/],
+    [{ vip: '10.77.0.100/24/8' }, /^vip.prefix: given "24\/8"/],
     [{ region: 'dc1\u200B' }, /U\+200B/],
     [{ machines: 'db1=a db3=b' }, /^fencing.hosts/],
     [{ machines: 'db1=a db1=b db2=c' }, /^db1 has two values$/],
     [{ machines: 'db1=DB 1 db2=DB 2' }, /quotes around blanks/],
     [{ machines: 'db1=“a” db2="b' }, /db1 needs two straight quotes.*db2 needs/],
-    [{ options: 'password=canary' }, /^(?!.*canary).*fencing\.password/],
+    [{ options: 'password=canary' }, /^(?!.*canary).*use the keys password/],
   ])('is not made of %j', (change, cause) => {
     const wrong = { ...answers, ...change };
     expect(findFileProblems(wrong, buildRegionFile(wrong)).join()).toMatch(cause);
