@@ -52,7 +52,7 @@ export const maintenanceSchema = mapping({
   interval: key(duration('seconds', [1, 86_400]).default(300), 'seconds between two measurements of bloat', '300'),
   tables: key(
     valueList(
-      text('the name of a table without its schema, in which * matches any text', /^[^."\p{C}]{1,63}$/u),
+      text('the name of a table without its schema, in which * matches any text', /^(?!.*[."])[ -~\xa1-\uffff]{1,63}$/),
       'a list of tables',
       [0, 200],
     ).default([]),
