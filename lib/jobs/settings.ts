@@ -1,7 +1,7 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { duration, megabytes } from '../config-file/unit-values.ts';
-import { absolutePath, integer, key, mapping, oneOf, serverPath, text, valueList } from '../config-file/values.ts';
+import { integer, key, mapping, oneOf, serverPath, text, valueList } from '../config-file/values.ts';
 import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
 import { readBoundedText } from '../host/files/bounded-read.ts';
 import { encodeLosslessly } from '../host/files/lossless-text.ts';
@@ -37,7 +37,7 @@ export const backupSchema = mapping({
     'cfha does not use Barman',
   ),
   scratch: key(
-    absolutePath.optional(),
+    serverPath.optional(),
     'work directory for restored data; it must belong to the user postgres, and have room for one restored database',
     'the home directory of postgres',
   ),
@@ -89,9 +89,7 @@ const jobSettingsSchema = z.object({
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),
   /** The WAL archive that `cfha wal` manages. `mirror`: on a site of a pair, the read-only copy of the other site's archive. */
-  archive: z
-    .object({ directory: absolutePath, mirror: absolutePath.optional(), keepDays: integer(1, 3650) })
-    .optional(),
+  archive: z.object({ directory: serverPath, mirror: serverPath.optional(), keepDays: integer(1, 3650) }).optional(),
   backup: backupSchema.optional(),
   maintenance: maintenanceSchema.optional(),
   scan: scanSchema.optional(),
