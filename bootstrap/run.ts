@@ -13,7 +13,7 @@ import {
 import {
   printDrift,
   reportOutcome,
-  findDriftedGoals,
+  printOffers,
   findUnreachedGoals,
   printPlan,
   type ExitCode,
@@ -62,6 +62,7 @@ import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
 import { collectArchiveFindings } from './restore/preflight.ts';
+import { separateOffers } from './upgrade/defaults/offers.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
 import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
@@ -224,7 +225,9 @@ export async function runPreflightAndGoals<F extends Facts>(
   const findings = classifyFindings(await addConfigurationFindings(run, facts, found), accepted);
   if (request.mode === 'check') {
     request.printer.notes({ accepted: [], notes: findings.notes.filter(isDriftNote) });
-    return printDrift(run, findDriftedGoals(steps.listGoals(context), facts), findings.blocking);
+    const { drift, offers } = separateOffers(context, steps.listGoals(context), facts);
+    if (drift.length === 0) printOffers(request, offers);
+    return printDrift(run, drift, findings.blocking);
   }
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);

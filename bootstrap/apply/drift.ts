@@ -3,7 +3,8 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
-import { findDriftedGoals } from './run-result.ts';
+import { separateOffers } from '../upgrade/defaults/offers.ts';
+import type { UnreachedGoal } from './run-result.ts';
 import type { CfhaExecutable } from '../context.ts';
 import type { Hosts } from '../hosts/connections.ts';
 import { listGoals } from '../plan/plan.ts';
@@ -24,22 +25,27 @@ type DriftCheckInput = {
 
 const silentPrinter = createPrinter({ out: () => undefined, err: () => undefined, json: false });
 
-/** Returns one line "GOAL: PROBLEM" for each difference; undefined if the facts of a node could not be collected. */
-export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<readonly string[] | undefined> {
+/** One line "GOAL: PROBLEM" for each difference. `drift` is undefined if the facts of a node could not be collected. */
+export type Differences = { readonly drift: readonly string[] | undefined; readonly offers?: readonly string[] };
+
+const listLines = (unreached: readonly UnreachedGoal[]): readonly string[] =>
+  unreached.flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
+
+export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<Differences> {
   const usable = selectUsableHosts(await surveyNodes(given.spec, hosts));
   const context = buildContextFromSurveys(given, usable);
-  if ('code' in context || usable.length < given.spec.nodes.length) return undefined;
+  if ('code' in context || usable.length < given.spec.nodes.length) return { drift: undefined };
   const log = { write: () => undefined, close: () => Promise.resolve() };
   const run = { context, hosts, printer: silentPrinter, log, stopping: () => false, mayRestart: false };
   const names = usable.map(({ host }) => host);
   try {
     const seen = await createSideEffects(run, names).collectFacts();
-    if ('lost' in seen) return undefined;
-    return findDriftedGoals(listGoals(context), seen.facts)
-      .filter(({ goal }) => given.executable !== undefined || goal.id !== 'nodes/executable')
-      .flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
+    if ('lost' in seen) return { drift: undefined };
+    const goals = listGoals(context).filter(({ id }) => given.executable !== undefined || id !== 'nodes/executable');
+    const { drift, offers } = separateOffers(context, goals, seen.facts);
+    return { drift: listLines(drift), offers: listLines(offers) };
   } catch (error) {
-    if (error instanceof OperationalError) return undefined;
+    if (error instanceof OperationalError) return { drift: undefined };
     throw error;
   }
 }

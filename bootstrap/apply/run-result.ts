@@ -26,7 +26,7 @@ import { moveSecretsToInput } from './secret-parameters.ts';
  */
 export type ExitCode = 0 | 1 | 2 | 3 | 130;
 
-type UnreachedGoal<F = Facts> = {
+export type UnreachedGoal<F = Facts> = {
   readonly goal: Goal<F>;
   readonly lacks: readonly string[];
   readonly restarts: readonly string[];
@@ -42,9 +42,13 @@ export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): Unre
     .filter(({ lacks }) => lacks.length > 0);
 }
 
-/** Returns the unreached goals that count as drift. */
-export function findDriftedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
-  return findUnreachedGoals(goals, facts).filter(({ goal }) => goal.isOffer?.(facts) !== true);
+/** Tells the administrator of newer defaults, if there are any. */
+export function printOffers({ printer, file }: BootstrapRequest, offers: readonly Pick<PlannedGoal, 'goal'>[]): void {
+  if (offers.length === 0) return;
+  const ids = offers.map(({ goal }) => goal.id).join(', ');
+  printer.hint(
+    `This cfha has newer defaults (${ids}). They are optional: see cfha bootstrap ${quoted(file.name)} --plan`,
+  );
 }
 
 /** Prints the commands that cfha bootstrap would run, and how the CIB would change. Changes nothing. */

@@ -47,8 +47,3 @@ export function formatLogReopening({ data }: NodeLayout): string {
       if [ "/proc/$pid/cwd" -ef ${quoted(data)} ]; then kill -USR1 "$pid"; fi
     done`;
 }
-
-/** Returns the script that earlier releases wrote instead. Without SELinux it works, and is no drift. */
-export function formatFormerLogReopening({ data, bindir }: NodeLayout): string {
-  return `! [ -e ${data}/postmaster.pid ] || runuser -u postgres -- ${bindir}/pg_ctl logrotate -s -D ${data} || true`;
-}

@@ -90,11 +90,7 @@ log_rotation_size = 0
 } as const;
 
 /** Returns the logrotate configuration; none if PostgreSQL rotates its log. copytruncate is not used, because it can lose lines. */
-export function listLogrotateFiles(
-  { postgres: { log } }: RegionSpec,
-  layout: NodeLayout,
-  reopening = formatLogReopening(layout),
-) {
+export function listLogrotateFiles({ postgres: { log } }: RegionSpec, layout: NodeLayout) {
   if (log.rotate !== 'logrotate') return [];
   const [directory, mode, group] =
     log.group === undefined ? [`${layout.data}/log`, '0600', 'postgres'] : [groupLogDirectory, '0640', log.group];
@@ -110,7 +106,7 @@ ${quoteLogPath(`${directory}/postgresql.log`)} {
   su postgres ${group}
   create ${mode} postgres ${group}
   postrotate
-    ${reopening}
+    ${formatLogReopening(layout)}
   endscript
 }
 `;

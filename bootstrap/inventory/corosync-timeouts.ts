@@ -47,21 +47,7 @@ export function listCorosyncTimeouts({ nodes, cluster }: TimeoutKeys): CorosyncT
   const profile = profiles[cluster.failover];
   const token = cluster.token ?? profile.token;
   if (nodes.length > 2 || profile.consensus === undefined) return { token };
-  return { token, consensus: scaleConsensus(token, profile.consensus) };
-}
-
-const scaleConsensus = (token: number, leastMs: number): number =>
-  Math.max(Math.round(token * consensusFraction), leastMs);
-
-/** Whether Corosync has the timeouts that earlier releases of cfha set for these keys. */
-export function hasFormerTimeouts(
-  keys: TimeoutKeys,
-  { token = defaultTokenMs, consensus }: Partial<CorosyncTimeouts>,
-): boolean {
-  const wanted = listCorosyncTimeouts(keys);
-  return (
-    wanted.consensus !== undefined && token === wanted.token && consensus === scaleConsensus(token, minConsensusMs)
-  );
+  return { token, consensus: Math.max(Math.round(token * consensusFraction), profile.consensus) };
 }
 
 function calculateRunningTimeouts(keys: TimeoutKeys): Required<CorosyncTimeouts> {

@@ -32,8 +32,6 @@ export type Goal<F = Facts> = {
   readonly title: string;
   /** Returns one message for each thing that the nodes lack for this goal; an empty list if the goal is reached. */
   readonly lacks: (facts: F) => readonly string[];
-  /** Whether the nodes lack only a default that earlier releases did not set. Bootstrap sets that default, but its absence is no drift. */
-  readonly isOffer?: (facts: F) => boolean;
   readonly commands: (facts: F) => readonly Command[];
   /**
    * Returns the resources or servers that the commands restart. If the list is not empty, the commands run only with --restart or

@@ -2,7 +2,7 @@
 // region stays healthy.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
-import { findUnreachedGoals, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
+import { findUnreachedGoals, printOffers, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
 import type { RegionContext } from '../context.ts';
 import type { Facts } from '../look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../look/installed-executable.ts';
@@ -14,6 +14,7 @@ import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../preflig
 import { lockIdleNodes } from '../procedure/guard.ts';
 import type { BootstrapRunContext } from '../request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
+import { separateOffers } from './defaults/offers.ts';
 
 /** Runs the preflight of an upgrade, then prints the plan or upgrades the nodes. `surveyed`: the findings about the hosts. */
 export async function upgradeRegion(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
@@ -117,12 +118,14 @@ function reportUpgrade(
   { facts, executed }: { facts: Facts; executed: number },
 ): ExitCode {
   const unreached = findUnreachedGoals(listGoals(context), facts).map(({ goal }) => goal.id);
+  const { drift, offers } = separateOffers(context, listGoals(context), facts);
+  printOffers(request, offers);
   const result =
     executed === 0 ? 'all nodes have this cfha already; nothing was executed' : 'all nodes have this cfha now';
   const next =
-    unreached.length === 0
+    drift.length === 0
       ? ''
-      : `. Other goals are not reached (${unreached.join(', ')}): run cfha bootstrap ${quoted(request.file.name)} --plan`;
+      : `. Other goals are not reached (${drift.map(({ goal }) => goal.id).join(', ')}): run cfha bootstrap ${quoted(request.file.name)} --plan`;
   request.printer.end('done', `region ${context.spec.region}: ${result}${next}`, { executed, unreached });
   return 0;
 }

@@ -1,5 +1,5 @@
 // cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
-import { findDrift } from '../../bootstrap/apply/drift.ts';
+import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
 import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
@@ -77,7 +77,7 @@ async function verifyWithDrills(
   const findings = await verifyRegion({
     drills: selected.map((drill) => ({ ...drill, seconds: spec.verify.max_recovery ?? drill.seconds })),
     ...{ resource: options.resource, database: spec.postgres.database.name },
-    drift: await readDrift(region),
+    differences: await readDrift(region),
     context: createDrillContext(region, hosts, terminal),
     limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
@@ -111,13 +111,8 @@ function selectGapAndLossLimits(
   return { maxGapSeconds: maxGapSeconds ?? file.max_gap, noLoss: noLoss || file.no_loss === 'always' };
 }
 
-/** Returns the differences between the region and its region file; undefined if the two could not be compared. */
-async function readDrift({
-  spec,
-  passwords,
-  certificates,
-  folder,
-}: RegionFileContent): Promise<readonly string[] | undefined> {
+/** Returns the differences between the region and its region file. */
+async function readDrift({ spec, passwords, certificates, folder }: RegionFileContent): Promise<Differences> {
   const hosts = connectHosts(spec, folder);
   const path = findOwnExecutable();
   try {

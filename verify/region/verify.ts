@@ -24,7 +24,7 @@ export type VerifyRegionOptions = {
   readonly database: string;
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
-  readonly drift: VerifyFacts['drift'];
+  readonly differences: Pick<VerifyFacts, 'drift' | 'offers'>;
   /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
   readonly confirm: (baseline: RegionBaseline) => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
@@ -34,9 +34,14 @@ export type RegionVerificationResult = VerificationResult & { readonly facts: Om
 
 export async function verifyRegion(verification: VerifyRegionOptions): Promise<RegionVerificationResult> {
   const beganMs = timeOfDayMs();
-  const { context, resource, drift } = verification;
+  const { context, resource, differences } = verification;
   const facts = await collectFacts(context.hosts, resource);
-  const checked = { subject: 'region', checks: judgeStaticChecks({ ...facts, drift }), facts, beganMs } as const;
+  const checked = {
+    subject: 'region',
+    checks: judgeStaticChecks({ ...facts, ...differences }),
+    facts,
+    beganMs,
+  } as const;
   const baseline = buildRegionBaseline({ ...facts, ...verification });
   const refusal = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification, baseline));
   if (refusal !== undefined || baseline === undefined)

@@ -80,7 +80,7 @@ async function readStaticFacts(
     const places = { names: region.spec.nodes.map(({ name }) => name), run: hosts.run };
     const facts = await collectFacts(places, resource);
     const executable = path === undefined ? undefined : await fingerprintFile(path);
-    return { ...facts, drift: await findDrift({ ...region, hosts, executable }) };
+    return { ...facts, ...(await findDrift({ ...region, hosts, executable })) };
   } finally {
     await hosts.close();
   }

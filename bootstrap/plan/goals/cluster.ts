@@ -5,12 +5,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode, findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
 import type { RegionContext } from '../../context.ts';
-import {
-  defaultTokenMs,
-  hasFormerTimeouts,
-  listCorosyncTimeouts,
-  type CorosyncTimeouts,
-} from '../../inventory/corosync-timeouts.ts';
+import { defaultTokenMs, listCorosyncTimeouts, type CorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import {
   findClusterFacts,
   getHostFacts,
@@ -131,8 +126,6 @@ export function buildCorosyncTimeoutsGoal(context: RegionContext): Goal {
       listProblemsOnNodes(listNodeNames(context), facts, (host) =>
         Object.entries(changes(host)).map(([name, value]) => `${name} is not ${value || 'the default'}`),
       ),
-    isOffer: (facts) =>
-      listNodeNames(context).every((name) => hasFormerTimeouts(context.spec, getHostFacts(facts, name).corosync ?? {})),
     commands: (facts) => {
       const all = listNodeNames(context).flatMap((name) => Object.entries(changes(getHostFacts(facts, name))));
       const totem = Object.fromEntries(all);

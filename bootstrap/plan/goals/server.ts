@@ -1,12 +1,12 @@
 // Goals for a PostgreSQL instance: cfha.conf matches the region file, the log is rotated, no setting waits for a restart.
 import { getOwn } from '../../../lib/own-property.ts';
-import { withSizeAndHash, type RegionContext } from '../../context.ts';
+import type { RegionContext } from '../../context.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
 import { executablePath, groupLogDirectory } from '../../inventory/paths.ts';
 import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type ServerFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { formatFormerLogReopening, formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
-import { formatRegionMarkerLine, listLogrotateFiles } from '../../files/server-settings.ts';
+import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
+import { formatRegionMarkerLine } from '../../files/server-settings.ts';
 import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
@@ -128,19 +128,14 @@ export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
 
 /** The goal that logrotate rotates PostgreSQL's log. The goal exists only with `postgres.log.rotate: logrotate`. */
 export function buildLogRotatedGoals(context: RegionContext): Goal[] {
-  const { logFiles, spec, layout } = context;
+  const { logFiles } = context;
   const all = listNodeNames(context);
   if (logFiles.length === 0) return [];
   const missing = (host: HostFacts) => logFiles.filter((file) => !isFileUpToDate(file, host));
-  const formerFiles = listLogrotateFiles(spec, layout, formatFormerLogReopening(layout)).map(withSizeAndHash);
-  const rotates = (host: HostFacts): boolean =>
-    missing(host).length === 0 ||
-    (host.labels === undefined && formerFiles.every((file) => isFileUpToDate(file, host)));
   return [
     {
       id: 'postgres/logrotate',
       title: 'logrotate rotates the server’s log',
-      isOffer: (facts) => all.every((name) => rotates(getHostFacts(facts, name))),
       lacks: (facts) =>
         listProblemsOnNodes(all, facts, (host) => missing(host).map(({ path }) => `${path} is missing or differs`)),
       commands: (facts) =>

@@ -145,4 +145,13 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ drift }) => (drift === undefined ? createUnknownVerdict('no region file was given, or the region could not be compared') : drift.length === 0 ? passCheck('no drift') : failIfProblems(drift)),
     remedy: 'run cfha bootstrap REGION --plan, then without --plan; or change the region file',
   },
+  {
+    code: 'NEWER_DEFAULTS',
+    severity: 'advice',
+    asks: 'region',
+    says: 'the region has the defaults of this version of cfha',
+    source: 'docs/upgrade.md',
+    judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
+    remedy: 'the region works as before; cfha bootstrap REGION --plan shows the changes, and whether they need a restart',
+  },
 ];

@@ -22,7 +22,6 @@ export function buildFenceDirectoryGoal(context: RegionContext): Goal {
     id: 'cluster/fence-directory',
     title: 'fence agents need no room in /tmp, from the next start of Pacemaker on',
     lacks: (facts) => listLacking(facts).map((name) => `${name}: ${file.path} is missing or differs`),
-    isOffer: () => true,
     commands: (facts) =>
       listLacking(facts).flatMap((on) => [
         writeFileCommand(on, file),

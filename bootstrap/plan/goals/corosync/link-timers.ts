@@ -53,7 +53,6 @@ export function buildLinkTimersGoal(context: RegionContext): Goal {
     id: 'cluster/link-timers',
     title: `Corosync’s links have the timers for a stall of ${String(calculateStallTimes(context.spec).survived)} s`,
     lacks: (facts) => listProblemsOnNodes(all, facts, listProblems),
-    isOffer: () => true,
     commands: (facts) =>
       all
         .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)

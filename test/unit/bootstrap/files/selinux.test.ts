@@ -1,9 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listLabelledFolders, formatLabelsScript, formatLabelPattern } from '../../../../bootstrap/files/selinux.ts';
-import { withSizeAndHash } from '../../../../bootstrap/context.ts';
-import { formatFormerLogReopening } from '../../../../bootstrap/files/server-log.ts';
-import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
@@ -60,17 +57,6 @@ describe('where SELinux enforces', () => {
     const [log, port] = goal?.commands(facts) ?? [];
     expect(log?.run).toContain('postgresql_log_t');
     expect(port?.run.slice(-2)).toEqual(['postgresql_port_t', '5433']);
-  });
-
-  it('a log rotation that calls pg_ctl is drift, which it is not elsewhere', () => {
-    const goal = listGoals(rotating).find(({ id }) => id === 'postgres/logrotate');
-    const former = listLogrotateFiles(rotating.spec, rotating.layout, formatFormerLogReopening(rotating.layout));
-    const files = Object.fromEntries(former.map((file) => [file.path, withSizeAndHash(file)]));
-    const isOffer = (hosts: PretendHosts) => {
-      for (const host of Object.values(hosts.hosts)) host.files = files;
-      return goal?.isOffer?.(hosts.facts);
-    };
-    expect([enforcing(), new PretendHosts(rotating)].map(isOffer)).toEqual([false, true]);
   });
 
   it('the rule holds for what is made beside the data, and for nothing else', () => {

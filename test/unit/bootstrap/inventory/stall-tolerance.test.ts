@@ -1,13 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
-import { findDriftedGoals, findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { calculateStallTimes } from '../../../../bootstrap/inventory/corosync-timeouts.ts';
 import { linkOptionsAwk } from '../../../../bootstrap/plan/goals/corosync/link-timers.ts';
-import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { parseCorosyncConf } from '../../../../lib/pacemaker/corosync-conf.ts';
-import { aContext, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { aSpec } from '../pretend-hosts.ts';
 
 describe('the stall tolerance', () => {
   it('is at least 3 s by default', () => expect(calculateStallTimes(aSpec()).survived).toBeGreaterThanOrEqual(3));
@@ -19,22 +16,6 @@ describe('the stall tolerance', () => {
     expect(readFileSync('docs/tuning.md', 'utf8').replaceAll(/ +/g, ' ')).toContain(
       `| \`${failover}\` | ${cells.join(' | ')} |`,
     );
-  });
-
-  it.each([
-    ['an earlier release is no drift', 600, []],
-    ['an administrator is drift', 300, ['cluster/timeouts']],
-  ])('of %s, and bootstrap raises it', async (_, consensus, drift) => {
-    const context = aContext();
-    const hosts = new PretendHosts(context);
-    const goals = listGoals(context);
-    await reachGoals(goals, hosts.facts, hosts);
-    for (const host of Object.values(hosts.hosts)) host.corosync &&= { ...host.corosync, consensus, links: {} };
-    expect(findDriftedGoals(goals, hosts.facts).map(({ goal }) => goal.id)).toEqual(drift);
-    expect(findUnreachedGoals(goals, hosts.facts).map(({ goal }) => goal.id)).toEqual([
-      'cluster/timeouts',
-      'cluster/link-timers',
-    ]);
   });
 });
 

@@ -1,0 +1,52 @@
+// The defaults that have changed since release 1.0.0.
+import { selinuxTypes } from '../../../lib/postgres/selinux.ts';
+import { healthRole } from '../../../lib/postgres/server/health-role.ts';
+import { findLabelType, listLabelledFolders } from '../../files/selinux.ts';
+import { formatLogReopening } from '../../files/server-log.ts';
+import { listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
+import { fenceDirectoryDropInPath } from '../../inventory/paths.ts';
+import type { HostFacts } from '../../look/facts.ts';
+import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
+
+const missingGrant = 'no archive status';
+
+const lacksGrant = ({ server }: HostFacts): boolean =>
+  server.state === 'primary' && server.attributes[healthRole]?.includes(missingGrant) === true;
+
+const grantArchiveStatus: ChangedDefault = ({ server }) => {
+  if (server.state !== 'primary') return {};
+  const granted = server.attributes[healthRole]?.filter((one) => one !== missingGrant) ?? [];
+  return { server: { ...server, attributes: { ...server.attributes, [healthRole]: granted } } };
+};
+
+const raiseConsensus: ChangedDefault = ({ corosync }, { spec }) => {
+  const { token, consensus } = listCorosyncTimeouts(spec);
+  const isFormer = corosync?.consensus === Math.max(Math.round(token / 5), 600);
+  return isFormer && consensus !== undefined ? { corosync: { ...corosync, consensus } } : {};
+};
+
+/** Where SELinux is enforcing, the former script cannot rotate the log. The region file asks for the rotation, so that is drift. */
+const signalLogger: ChangedDefault = (host, { logFiles, layout }) => {
+  if (host.labels !== undefined) return {};
+  const { data, bindir } = layout;
+  const former = `! [ -e ${data}/postmaster.pid ] || runuser -u postgres -- ${bindir}/pg_ctl logrotate -s -D ${data} || true`;
+  return renewFiles(host, logFiles, ({ content }) => content.replace(formatLogReopening(layout), () => former));
+};
+
+/** The release knew only the type for data, and labelled neither ports nor tablespaces. */
+const labelMoreThanData: ChangedDefault = ({ labels }, { spec, layout }) => {
+  if (labels === undefined) return {};
+  const known = spec.nodes
+    .flatMap(({ name }) => listLabelledFolders(spec, layout, name))
+    .filter((folder) => findLabelType(folder, spec, layout) === selinuxTypes.data);
+  return { labels: Object.fromEntries(Object.entries(labels).filter(([name]) => known.includes(name))) };
+};
+
+export const release100: EarlierRelease = {
+  hasBuilt: ({ hosts }, { spec }) =>
+    spec.pair === undefined
+      ? Object.values(hosts).every(({ files }) => files[fenceDirectoryDropInPath] === undefined)
+      : Object.values(hosts).some(lacksGrant),
+  unknownGoals: ['cluster/fence-directory', 'cluster/link-timers', 'backup/taken'],
+  changedDefaults: [grantArchiveStatus, raiseConsensus, signalLogger, labelMoreThanData],
+};
