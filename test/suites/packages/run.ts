@@ -14,6 +14,8 @@ import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
 import { expectAgentNames, runUnderAlias } from './alias.ts';
+import { storedReleases } from '../../harness/packages/stored.ts';
+import { upgradeFromCommit } from './defaults.ts';
 import { rollWhileWriting } from './rolling.ts';
 import { root } from '../../harness/checkout.ts';
 
@@ -48,6 +50,10 @@ const cases: readonly Case[] = [
   ...[packageTools.dpkg, packageTools.rpm].map((tool): Case => [
     `.${tool.kind}: a region of the last release is upgraded and downgraded node by node, and loses no row`,
     (stage, made) => replaceWhileWriting(stage, made, tool),
+  ]),
+  ...storedReleases.map((commit): Case => [
+    `a region of ${commit} passes the static checks after cfha upgrade alone`,
+    (stage) => upgradeFromCommit(stage, commit),
   ]),
   ['cfha upgrade rolls the nodes, stops at a failure, and refuses an unsafe downgrade', rollWhileWriting],
   ['a region with the alias ocf:cfha:pgsql is a region for every command', runUnderAlias],

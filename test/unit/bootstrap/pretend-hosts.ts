@@ -427,6 +427,7 @@ type Effect = (call: { host: Host; args: readonly string[]; sent: string }) => s
 function called(run: readonly string[]): { program: string; args: readonly string[] } {
   const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
   const [program = '', , , script = ''] = words;
+  if (script === 'keep-sbd') return called(words.slice(5));
   return program === 'sh'
     ? { program: script, args: words.slice(4) }
     : { program: basename(program), args: words.slice(1) };

@@ -1,0 +1,43 @@
+// Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a node.
+import type { Command, Goal } from '../../../../../bootstrap/plan/goal.ts';
+import type { BuiltRegion } from '../../../../harness/packages/stored.ts';
+import type { PretendHosts } from '../../../../unit/bootstrap/pretend-hosts.ts';
+import { firstRegions, laterRegions, latestRegions } from './region-keys.ts';
+import { call, load } from './release-code.ts';
+
+const simulation = 'test/unit/bootstrap/pretend-hosts.ts';
+const readers = ['bootstrap/region-file/region-file.ts#parseRegionFile', 'bootstrap/read-spec.ts#readSpec'];
+const planners = ['bootstrap/plan/plan.ts#listGoals', 'bootstrap/plan.ts#goalsOf'];
+
+async function build(tree: string, spec: object): Promise<Omit<BuiltRegion, 'keys' | 'spec'>> {
+  const context = await call(tree, `${simulation}#aContext`, spec);
+  const Hosts = (await load(tree, `${simulation}#PretendHosts`)) as new (of: unknown) => PretendHosts;
+  const hosts = new Hosts(context);
+  const commands: Command[] = [];
+  for (const goal of (await call(tree, planners, context)) as readonly Goal[])
+    for (const command of goal.lacks(hosts.facts).length === 0 ? [] : goal.commands(hosts.facts)) {
+      commands.push(command);
+      await hosts.act(command);
+    }
+  const { units, corosync } = hosts.host('db1');
+  const sql = commands.find(({ input }) => input?.includes('CREATE DATABASE'))?.input ?? '';
+  const access = commands.find(
+    ({ run }) => run.includes('put') && run.some((word) => word.endsWith('/pg_hba.conf')),
+  )?.input;
+  return {
+    host: { units, corosync, access },
+    files: Object.fromEntries(Object.entries(hosts.hosts).map(([name, { files }]) => [name, files])),
+    configuration: hosts.facts.hosts['db1']?.cluster?.configuration ?? {},
+    grants: sql.match(/^GRANT .*/gm) ?? [],
+  };
+}
+
+/** Returns the regions by name. A region is left out if the release refuses its keys. */
+export async function recordRegions(tree: string): Promise<Readonly<Record<string, BuiltRegion>>> {
+  const regions: Record<string, BuiltRegion> = {};
+  for (const [name, keys] of Object.entries({ ...firstRegions, ...laterRegions, ...latestRegions })) {
+    const { spec } = (await call(tree, readers, JSON.stringify(keys), '/etc/cfha')) as { spec?: object };
+    if (spec !== undefined) regions[name] = { keys, spec, ...(await build(tree, spec)) };
+  }
+  return regions;
+}

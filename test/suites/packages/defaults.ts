@@ -1,0 +1,62 @@
+// A region that an earlier release has built passes the static checks after `cfha upgrade` alone.
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { isFailedCheck } from '../../../verify/static/checks.ts';
+import type { JudgedCheck } from '../../../verify/static/check.ts';
+import { root } from '../../harness/checkout.ts';
+import { cloneRepository } from '../../harness/packages/packages.ts';
+import { expectUpgrade } from '../../harness/packages/upgrade.ts';
+import { begin, expectBootstrap, untilHealthy, withRegionFile, type Stage } from '../../harness/region/stage.ts';
+import { whileUndisturbed } from '../../harness/region/writing.ts';
+import { expect } from '../../harness/waiting.ts';
+
+/** Returns a stage on which the administrator has the executable of this commit. */
+function buildCommit(stage: Stage, commit: string): Stage {
+  const checkout = mkdtempSync(join(root, 'dist/.earlier-'));
+  const cfha = join(stage.region.folder, `cfha-${commit}`);
+  try {
+    cloneRepository(checkout);
+    execFileSync('git', ['-C', checkout, 'checkout', '--quiet', commit]);
+    execFileSync(process.execPath, ['scripts/build.ts'], { cwd: checkout });
+    copyFileSync(join(checkout, 'dist/cfha'), cfha);
+  } finally {
+    rmSync(checkout, { recursive: true });
+  }
+  return withRegionFile({ ...stage, cfha }, 'earlier.yaml', stage.region.text);
+}
+
+async function expectChecks(stage: Stage, wanted: Readonly<{ failed: string; hasOffers: boolean }>): Promise<void> {
+  const { code, stdout, stderr } = await stage.on('admin', [
+    stage.cfha,
+    'verify',
+    stage.region.path,
+    '--static',
+    '--json',
+  ]);
+  expect(code === 0 || code === 1, `verify: exit code ${String(code)}\n${stderr}`);
+  const broken = (JSON.parse(stdout) as { checks: JudgedCheck[] }).checks.filter(({ verdict }) => verdict === 'broken');
+  for (const check of broken) stage.say([`${check.code} (${check.severity})`, ...check.evidence].join('\n  '));
+  const failed = broken
+    .filter(isFailedCheck)
+    .map((check) => check.code)
+    .join();
+  expect(failed === wanted.failed && (code === 0) === (failed === ''), `exit code ${String(code)}; failed: ${failed}`);
+  expect(broken.some((check) => check.code === 'NEWER_DEFAULTS') === wanted.hasOffers, 'NEWER_DEFAULTS is wrong');
+}
+
+export async function upgradeFromCommit(given: Stage, commit: string): Promise<void> {
+  // Release 0.1.0 knows neither `cluster.failover` nor `agent`.
+  const stage = withRegionFile(given, 'earlier.yaml', given.region.text.replaceAll(/^(cluster:|agent:\n).*\n/gm, ''));
+  await begin(buildCommit(stage, commit), 'bootstrapped', { saves: false });
+  await whileUndisturbed(stage, 'upgrade', () => expectUpgrade(stage, 0));
+  await expectChecks(stage, { failed: '', hasOffers: true });
+  await expectBootstrap(stage, 0, '--check');
+
+  await stage.must(stage.nodes[0], ['crm_attribute', '--name=dc-deadtime', '--update=9s']);
+  await expectChecks(stage, { failed: 'DRIFT', hasOffers: true });
+
+  await expectBootstrap(stage, 0, '--restart');
+  await untilHealthy(stage, 180);
+  await expectChecks(stage, { failed: '', hasOffers: false });
+}
