@@ -1,23 +1,10 @@
 // Settles the arguments of every command before yargs validates them. By itself, yargs makes a list of a repeated option, and false of
 // `--dry-run=yes` or `--no-why`. yargs reads `--port ""` as 0 and `--port 5 --port 1` as 6, and ignores all words after `--`.
-import type { Argv } from 'yargs';
 import { Parser } from 'yargs/helpers';
 import { getOwn } from '../lib/own-property.ts';
 import { parseBoolean } from '../lib/pacemaker/cib/values.ts';
+import { isList, takesValue, type Parameter } from './parameter.ts';
 import { UsageError, findPastingProblem } from './usage-error.ts';
-
-/** What the running command has declared: the names of its options and positional arguments, by type. */
-export type Declarations = Readonly<Record<'array' | 'boolean' | 'number', readonly string[]>> &
-  Readonly<{
-    key: Readonly<Record<string, boolean>>;
-    alias: Readonly<Record<string, readonly string[]>>;
-    defaultDescription: Readonly<Record<string, string>>;
-  }>;
-
-/** The types of yargs lack this method. */
-export function getDeclarations(parser: Argv): Declarations {
-  return (parser as Argv & { getOptions: () => Declarations }).getOptions();
-}
 
 type Option = Readonly<{
   name: string;
@@ -34,34 +21,26 @@ type Option = Readonly<{
 type Use = Readonly<{ option: Option; text: string | undefined }>;
 type Values = Record<string, unknown>;
 
-/** Makes the parser give each option one value of its declared type, or throw `UsageError`. `args`: the words that it will parse. */
-export function settleArguments(parser: Argv, args: readonly string[]): Argv {
-  let isSettled = false;
-  return parser.parserConfiguration({ 'dot-notation': false }).middleware((values: Values) => {
-    // After a subcommand has run, yargs calls this function again for its parent.
-    if (isSettled) return;
-    isSettled = true;
-    const uses = listUses(args, listOptions(getDeclarations(parser)));
-    for (const [option, own] of Map.groupBy(uses, (use) => use.option)) {
-      const value = settleValue(
-        option,
-        own.map(({ text }) => text),
-        getOwn(values, option.name),
-      );
-      Object.assign(values, Object.fromEntries(option.keys.map((key) => [key, value])));
-    }
-  }, true);
+/** Gives each option in `values` one value of its declared type, or throws `UsageError`. `args`: the words that yargs has parsed. */
+export function settleArguments(values: Values, args: readonly string[], parameters: readonly Parameter[]): void {
+  const uses = listUses(args, parameters.map(toOption));
+  for (const [option, own] of Map.groupBy(uses, (use) => use.option)) {
+    const texts = own.map(({ text }) => text);
+    const value = settleValue(option, texts, getOwn(values, option.name));
+    Object.assign(values, Object.fromEntries(option.keys.map((key) => [key, value])));
+  }
 }
 
-function listOptions({ key, alias, array, boolean, number, defaultDescription }: Declarations): readonly Option[] {
-  return Object.keys(key).map((name) => ({
+function toOption(parameter: Parameter): Option {
+  const { name, alias = [], type, defaultDescription } = parameter;
+  return {
     name,
-    keys: [name, Parser.camelCase(name), ...(getOwn(alias, name) ?? [])],
-    isSwitch: boolean.includes(name),
-    isNumber: number.includes(name),
-    isList: array.includes(name),
-    mayBeEmpty: Object.hasOwn(defaultDescription, name) && !number.includes(name),
-  }));
+    keys: [name, Parser.camelCase(name), alias].flat(),
+    isSwitch: !takesValue(parameter),
+    isNumber: type === 'number',
+    isList: isList(parameter),
+    mayBeEmpty: defaultDescription !== undefined && type !== 'number',
+  };
 }
 
 /** Returns the appearances of the declared options, and checks the other words. yargs itself refuses an unknown option. */

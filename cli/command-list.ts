@@ -1,70 +1,80 @@
-// Every command of cfha, in the order of the help.
-import { addAdoptCommand } from './commands/adopt.ts';
-import { addBootstrapCommand } from './commands/bootstrap.ts';
-import { addCertificatesCommand } from './commands/certificates.ts';
-import { addCheckCommand } from './commands/check.ts';
-import { addCleanupCommand } from './commands/cleanup.ts';
-import { addDiagnoseCommand } from './commands/diagnose.ts';
-import { addExplainCommand } from './commands/explain.ts';
-import { addExportCommand } from './commands/export.ts';
-import { addConfirmOffCommand } from './commands/confirm-off.ts';
-import { addFailoverCommand } from './commands/failover.ts';
-import { addFeedCommands } from './commands/feed/index.ts';
-import { addHistoryCommand } from './commands/history.ts';
-import { addInitCommand } from './commands/init.ts';
-import { addLbCommand } from './commands/lb.ts';
-import { addMigrateCommand } from './commands/migrate.ts';
-import { addPauseCommand } from './commands/pause.ts';
-import { addRejoinCommand } from './commands/rejoin.ts';
-import { addReportCommand } from './commands/report.ts';
-import { addRestartCommand } from './commands/restart.ts';
-import { addResumeCommand } from './commands/resume.ts';
-import { addSchemaCommand } from './commands/schema.ts';
-import { addServeCommand } from './commands/serve.ts';
-import { addStandbyCommand } from './commands/standby.ts';
-import { addStatusCommand } from './commands/status.ts';
-import { addSwitchoverCommand } from './commands/switchover.ts';
-import { addUnlockCommand } from './commands/unlock.ts';
-import { addUnstandbyCommand } from './commands/unstandby.ts';
-import { addVerifyCommand } from './commands/verify.ts';
-import { addWatcherCommand } from './commands/watcher.ts';
-import { addWalCommands } from './commands/wal/index.ts';
-import { addSitesCommands } from './commands/sites/index.ts';
-import { addBackupCommands } from './commands/backup/index.ts';
-import { addMaintenanceCommand } from './commands/maintenance.ts';
-import { addScanCommand } from './commands/scan.ts';
-import { addUpgradeCommand } from './commands/upgrade.ts';
-import { addUpdateCommand } from './commands/update.ts';
+// Every command of cfha. Within a group, the help keeps this order.
+import { adoptDeclaration } from './commands/adopt.ts';
+import { bootstrapDeclaration } from './commands/bootstrap.ts';
+import { certificatesDeclaration } from './commands/certificates.ts';
+import { checkDeclaration } from './commands/check.ts';
+import { cleanupDeclaration } from './commands/cleanup.ts';
+import { diagnoseDeclaration } from './commands/diagnose.ts';
+import { explainDeclaration } from './commands/explain.ts';
+import { exportDeclaration } from './commands/export.ts';
+import { confirmOffDeclaration } from './commands/confirm-off.ts';
+import { failoverDeclaration } from './commands/failover.ts';
+import { feedFamily } from './commands/feed/index.ts';
+import { historyDeclaration } from './commands/history.ts';
+import { initDeclaration } from './commands/init.ts';
+import { lbDeclaration } from './commands/lb.ts';
+import { migrateDeclaration } from './commands/migrate.ts';
+import { pauseDeclaration, resumeDeclaration } from './commands/pause.ts';
+import { rejoinDeclaration } from './commands/rejoin.ts';
+import { reportDeclaration } from './commands/report.ts';
+import { restartDeclaration } from './commands/restart.ts';
+import { schemaDeclaration } from './commands/schema.ts';
+import { serveDeclaration } from './commands/serve.ts';
+import { standbyDeclaration, unstandbyDeclaration } from './commands/standby.ts';
+import { statusDeclaration } from './commands/status.ts';
+import { switchoverDeclaration } from './commands/switchover.ts';
+import { unlockDeclaration } from './commands/unlock.ts';
+import { verifyDeclaration } from './commands/verify.ts';
+import { watcherDeclaration } from './commands/watcher.ts';
+import { walFamily } from './commands/wal/index.ts';
+import { sitesFamily } from './commands/sites/index.ts';
+import { backupFamily } from './commands/backup/index.ts';
+import { maintenanceDeclaration } from './commands/maintenance.ts';
+import { scanDeclaration } from './commands/scan.ts';
+import { upgradeDeclaration } from './commands/upgrade.ts';
+import { updateDeclaration } from './commands/update.ts';
+import { buildCommandTree, type CommandNode } from './command-tree.ts';
 
-/** Functions that each add one command of cfha. */
-export const commands = [
-  ...[
-    addInitCommand,
-    addSchemaCommand,
-    addBootstrapCommand,
-    addAdoptCommand,
-    addCertificatesCommand,
-    addExportCommand,
-    addVerifyCommand,
-    addMigrateCommand,
+export const program: CommandNode = buildCommandTree({
+  word: 'cfha',
+  summary: 'PostgreSQL high availability on two to five servers, with Pacemaker and Corosync',
+  note: 'Each command has its own --help. All commands: docs/commands.md',
+  commands: [
+    initDeclaration,
+    schemaDeclaration,
+    bootstrapDeclaration,
+    adoptDeclaration,
+    migrateDeclaration,
+    certificatesDeclaration,
+    exportDeclaration,
+    lbDeclaration,
+    statusDeclaration,
+    historyDeclaration,
+    checkDeclaration,
+    diagnoseDeclaration,
+    reportDeclaration,
+    explainDeclaration,
+    verifyDeclaration,
+    scanDeclaration,
+    switchoverDeclaration,
+    failoverDeclaration,
+    confirmOffDeclaration,
+    rejoinDeclaration,
+    unlockDeclaration,
+    cleanupDeclaration,
+    standbyDeclaration,
+    unstandbyDeclaration,
+    restartDeclaration,
+    pauseDeclaration,
+    resumeDeclaration,
+    maintenanceDeclaration,
+    updateDeclaration,
+    upgradeDeclaration,
+    backupFamily,
+    walFamily,
+    sitesFamily,
+    feedFamily,
+    serveDeclaration,
+    watcherDeclaration,
   ],
-  ...[
-    addStatusCommand,
-    addHistoryCommand,
-    addCheckCommand,
-    addDiagnoseCommand,
-    addReportCommand,
-    addExplainCommand,
-    addSwitchoverCommand,
-    addFailoverCommand,
-    addConfirmOffCommand,
-    addRejoinCommand,
-    addUnlockCommand,
-    addCleanupCommand,
-    addStandbyCommand,
-    addUnstandbyCommand,
-  ],
-  ...[addRestartCommand, addPauseCommand, addResumeCommand],
-  ...[addBackupCommands, addMaintenanceCommand, addScanCommand, addUpdateCommand, addUpgradeCommand],
-  ...[addWalCommands, addServeCommand, addWatcherCommand, addLbCommand, addFeedCommands, addSitesCommands],
-] as const;
+});

@@ -1,4 +1,4 @@
-// The context that `main` passes to each command: the output, the environment, and a function that sets the exit code.
+// The context that `main` passes to each command: the output and the environment.
 import type { Environment } from '../agent/invocation.ts';
 import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
@@ -14,6 +14,4 @@ export type CommandContext = {
    */
   readonly output: Output;
   readonly environment: Environment;
-  /** Sets the exit code; the process exits after the command has returned. */
-  readonly exitWith: (code: number) => void;
 };

@@ -1,74 +1,42 @@
-// Parts of the help that several commands share.
-import type { Argv } from 'yargs';
+// The text of --help.
+import { wrapWords } from '../lib/host/text-box.ts';
+import { describeCommand, listGroups, listPlaceholders, omitHidden, type CommandNode } from './command-tree.ts';
+import { builtInOptions, describeParameter, formatOption, formatPositional } from './parameter.ts';
 
-export const programSummary = 'PostgreSQL high availability on two to five servers, with Pacemaker and Corosync';
+type Row = readonly [term: string, text: string];
 
-/** Returns the table of exit codes at the end of a command's help. */
-export function formatExitCodes(meanings: Readonly<Record<number, string>>): string {
-  const rows = Object.entries(meanings).map(([code, meaning]) => `  ${code}\t  ${meaning}`);
-  return ['Exit codes:', ...rows].join('\n');
+const width = 80;
+
+export function formatHelp(whole: CommandNode): string {
+  const node = omitHidden(whole);
+  const positionals = node.positionals.map((one): Row => [formatPositional(one), describeParameter(one)]);
+  const options = [...node.options, ...builtInOptions].map((one): Row => [formatOption(one), describeParameter(one)]);
+  const examples = node.examples.flatMap(([line, comment]) => [`  ${line}`, wrapAfter('      ', comment)]);
+  const wordWidth = Math.max(0, ...node.subcommands.map(({ word }) => word.length));
+  const toRow = ({ word, summary }: CommandNode): Row => [word.padEnd(wordWidth), summary];
+  const paragraphs = [
+    ['Usage:', node.name, ...listPlaceholders(node)].join(' '),
+    ...describeCommand(node).map((text) => wrapAfter('', text)),
+    ...listGroups(node).map(([heading, members]) => formatSection(heading, alignRows(members.map(toRow)))),
+    formatSection('Arguments', alignRows(positionals)),
+    formatSection('Options', alignRows(options)),
+    formatSection('Examples', examples),
+    formatSection('Exit codes', alignRows(Object.entries(node.exitCodes))),
+    wrapAfter('', node.note),
+  ];
+  return `${paragraphs.filter((text) => text !== '').join('\n\n')}\n`;
 }
 
-/** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
-export const planOptions = {
-  plan: { type: 'boolean', default: false, describe: 'Print the steps and change nothing' },
-  accept: {
-    type: 'array',
-    string: true,
-    requiresArg: true,
-    default: [],
-    describe: 'Codes of preflight warnings to accept, or of notes to hide',
-  },
-  json: { type: 'boolean', default: false, describe: 'Print JSON lines' },
-} as const;
-
-export const resourceOption = {
-  type: 'string',
-  requiresArg: true,
-  describe: 'ID of the PostgreSQL resource; required if the cluster has several',
-} as const;
-
-/** Adds the options and exit codes that are common to all commands that change a running region. */
-export function addRegionCommandOptions<T>(command: Argv<T>) {
-  return command
-    .option('resource', resourceOption)
-    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
-    .option('json', { type: 'boolean', default: false, describe: 'Print JSON lines' })
-    .epilogue(
-      formatExitCodes({
-        0: 'done, or nothing to do',
-        1: 'failed, or not finished in time',
-        2: 'refused; nothing was changed',
-        130: 'interrupted',
-      }),
-    );
+function formatSection(heading: string, lines: readonly string[]): string {
+  return lines.length === 0 ? '' : [`${heading}:`, ...lines].join('\n');
 }
 
-/** Adds the region file, the options and the exit codes of `cfha update` and `cfha backup restore-region`. */
-export function addUpdateAndRestoreOptions<T>(command: Argv<T>) {
-  return command
-    .positional('file', {
-      type: 'string',
-      demandOption: true,
-      describe: 'Region file, whose nodes are reached over ssh',
-    })
-    .option('back', {
-      type: 'boolean',
-      describe: 'Roll back to the data from before the upgrade or restore; the region loses all later commits',
-    })
-    .option('accept', {
-      type: 'boolean',
-      conflicts: 'back',
-      describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
-    })
-    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
-    .options({ plan: planOptions.plan, json: planOptions.json })
-    .epilogue(
-      formatExitCodes({
-        0: 'done',
-        1: 'a step has failed; run the same command again to continue',
-        2: 'refused; nothing was changed',
-        130: 'interrupted; run the same command again to continue',
-      }),
-    );
+function alignRows(rows: readonly Row[]): readonly string[] {
+  const termWidth = Math.max(0, ...rows.map(([term]) => term.length));
+  return rows.map(([term, text]) => wrapAfter(`  ${term.padEnd(termWidth)}  `, text));
+}
+
+/** Further lines start below the first word of the text. */
+function wrapAfter(start: string, text: string): string {
+  return start + wrapWords(text, width - start.length).join(`\n${' '.repeat(start.length)}`);
 }

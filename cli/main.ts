@@ -1,11 +1,11 @@
 // cfha: the command line of the administrator. The code of a command is loaded only when that command runs.
 import { basename } from 'node:path';
-import yargs from 'yargs';
 import { closeInheritedTerminals } from '../lib/host/isolation/own-session.ts';
 import { formatUnhandledError } from '../lib/host/processes/snapshot-start.ts';
 import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
-import { declareCommandLine } from './command-line.ts';
+import { createParser, parseCommandLine } from './command-line.ts';
+import { formatHelp } from './help.ts';
 import { cleanLines } from '../lib/host/foreign-text.ts';
 import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
 import { UsageError, formatUsageError } from './usage-error.ts';
@@ -13,17 +13,13 @@ import { UsageError, formatUsageError } from './usage-error.ts';
 /** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
 export async function main(): Promise<number> {
   closeInheritedTerminals();
-  let end = 0;
-  const exitWith = (code: number): void => void (end = code);
   const args = resolveArguments(process.argv0, process.argv.slice(2));
-  const context = { terminal: openTerminal, exitWith, output: standardOutput, environment: process.env };
+  const context = { terminal: openTerminal, output: standardOutput, environment: process.env };
   try {
-    await declareCommandLine(yargs(args).version(formatVersionLine(process.version)), args, context)
-      .fail((message: string | null, error: Error | undefined) => {
-        throw message === null ? (error ?? new Error('no reason given')) : new UsageError(message);
-      })
-      .parseAsync();
-    return end;
+    const { node, run } = parseCommandLine(createParser(formatVersionLine(process.version)), args);
+    if (run !== undefined) return await run(context);
+    openTerminal().out(formatHelp(node));
+    return 0;
   } catch (error) {
     const isUsageError = error instanceof UsageError;
     process.stderr.write(

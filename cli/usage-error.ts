@@ -1,4 +1,6 @@
 // The message for an invalid command line.
+import { program } from './command-list.ts';
+import { findSubcommand, type CommandNode } from './command-tree.ts';
 
 /** The command line is invalid, so no command has run. */
 export class UsageError extends Error {}
@@ -12,12 +14,15 @@ export function findPastingProblem(word: string): string | undefined {
     : undefined;
 }
 
-/** Commands that have subcommands, such as `cfha wal`. */
-const commandGroups: readonly (string | undefined)[] = ['backup', 'feed', 'sites', 'global', 'wal'];
+/** Counts the first words that name a family of commands: 2 for `sites witness run`. */
+function countFamilyWords([word, ...rest]: readonly string[], parent: CommandNode = program): number {
+  const node = findSubcommand(parent, word);
+  return node === undefined || node.command !== undefined ? 0 : 1 + countFamilyWords(rest, node);
+}
 
 /** Returns the message for an invalid command line, with the `--help` command to run. */
 export function formatUsageError(message: string, args: readonly string[]): string {
-  const names = args.slice(0, commandGroups.includes(args[0]) ? 2 : 1).filter((word) => !word.startsWith('-'));
+  const names = args.slice(0, countFamilyWords(args) + 1).filter((word) => !word.startsWith('-'));
   const meant = /^Did you mean (\S+)\?$/.exec(message)?.[1];
   if (meant !== undefined) return formatSuggestion(meant, args);
   const unknown = names.find((name) => message === `Unknown argument: ${name}`);
@@ -27,10 +32,10 @@ export function formatUsageError(message: string, args: readonly string[]): stri
   return `cfha: ${isIncomplete ? 'an argument is missing' : problem}\nTry ${help}.\n`;
 }
 
-/** `meant`: the command that is nearest to the first word which names no group of commands. */
+/** `meant`: the command that is nearest to the first word which names no family of commands. */
 function formatSuggestion(meant: string, args: readonly string[]): string {
   const words = args.filter((word) => !word.startsWith('-'));
-  const depth = commandGroups.includes(words[0]) ? (words[1] === 'archive' ? 2 : 1) : 0;
+  const depth = countFamilyWords(words);
   const pasted = findPastingProblem(words[depth] ?? '');
   if (pasted !== undefined) return `cfha: ${pasted}\n`;
   const command = ['cfha', ...words.slice(0, depth), meant].join(' ');

@@ -1,34 +1,27 @@
 // cfha confirm-off
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
-import { addRegionCommandOptions } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { regionChange } from '../options/shared.ts';
+import { declareSwitch } from '../options/values.ts';
 
-export function addConfirmOffCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'confirm-off <node>',
-    'Confirm that a lost node is off, if its fencing fails',
-    (command) =>
-      addRegionCommandOptions(command)
-        .positional('node', {
-          type: 'string',
-          demandOption: true,
-          describe: 'Lost node; refused if it shows a sign of life',
-        })
-        .option('plan', {
-          type: 'boolean',
-          default: false,
-          describe: 'Look for signs of life, show the plan, and change nothing',
-        })
-        .option('ignore-device', {
-          type: 'boolean',
-          default: false,
-          describe: 'Continue although a fence device reports the node as on',
-        })
-        .example('$0 confirm-off db1 --plan', 'on db2: show whether db1 still answers')
-        .example('$0 confirm-off db1', 'on db2, after you have made sure that db1 is off'),
-    async ({ plan, ...options }) => {
-      const { confirmOffCommand } = await import('../../operate/fencing/confirm-off.ts');
-      exitWith(await confirmOffCommand({ ...options, onlyPlan: plan }, terminal()));
-    },
-  );
-}
+export const confirmOffDeclaration = declareCommand({
+  ...regionChange,
+  word: 'confirm-off',
+  summary: 'Confirm that a lost node is off, if its fencing fails',
+  group: 'roles',
+  positionals: {
+    node: { type: 'string', demandOption: true, describe: 'Lost node; refused if it shows a sign of life' },
+  },
+  options: {
+    ...regionChange.options,
+    plan: declareSwitch('Look for signs of life, show the plan, and change nothing'),
+    'ignore-device': declareSwitch('Continue although a fence device reports the node as on'),
+  },
+  examples: [
+    ['cfha confirm-off db1 --plan', 'on db2: show whether db1 still answers'],
+    ['cfha confirm-off db1', 'on db2, after you have made sure that db1 is off'],
+  ],
+  run: async ({ plan, ...options }, { terminal }) => {
+    const { confirmOffCommand } = await import('../../operate/fencing/confirm-off.ts');
+    return confirmOffCommand({ ...options, onlyPlan: plan }, terminal());
+  },
+});

@@ -1,32 +1,33 @@
 // cfha failover
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
-import { addRegionCommandOptions } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { regionChange } from '../options/shared.ts';
+import { declareText } from '../options/values.ts';
 
-export function addFailoverCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'failover',
-    'Promote a node while the region has no primary',
-    (command) =>
-      addRegionCommandOptions(command)
-        .option('to', { type: 'string', requiresArg: true, demandOption: true, describe: 'Node to promote' })
-        .option('accept-loss', {
-          type: 'string',
-          requiresArg: true,
-          describe: 'Bytes of WAL that may be lost; "all" also promotes a node that is marked as out of date',
-        })
-        .example('$0 failover --to db2', 'show what may be lost, and ask for confirmation')
-        .example('$0 failover --to db2 --accept-loss all --yes', 'promote db2 with the data that it has'),
-    async ({ to, acceptLoss, ...options }) => {
-      if (acceptLoss !== undefined && !/^(all|[1-9]\d{0,17})$/.test(acceptLoss)) {
-        terminal().err(
-          `cfha: --accept-loss ${acceptLoss} is neither a number of bytes nor "all". To see the possible loss: cfha failover --to ${to}\n`,
-        );
-        return exitWith(2);
-      }
-      const { performRegionCommand } = await import('../../operate/command-run.ts');
-      const { promoteWithoutPrimary } = await import('../../operate/failover.ts');
-      exitWith(await performRegionCommand(promoteWithoutPrimary(to, acceptLoss), options, terminal()));
-    },
-  );
-}
+export const failoverDeclaration = declareCommand({
+  ...regionChange,
+  word: 'failover',
+  summary: 'Promote a node while the region has no primary',
+  group: 'roles',
+  options: {
+    ...regionChange.options,
+    to: { ...declareText('Node to promote'), demandOption: true },
+    'accept-loss': declareText(
+      'Bytes of WAL that may be lost; "all" also promotes a node that is marked as out of date',
+    ),
+  },
+  examples: [
+    ['cfha failover --to db2', 'show what may be lost, and ask for confirmation'],
+    ['cfha failover --to db2 --accept-loss all --yes', 'promote db2 with the data that it has'],
+  ],
+  run: async ({ to, acceptLoss, ...options }, { terminal }) => {
+    if (acceptLoss !== undefined && !/^(all|[1-9]\d{0,17})$/.test(acceptLoss)) {
+      terminal().err(
+        `cfha: --accept-loss ${acceptLoss} is neither a number of bytes nor "all". To see the possible loss: cfha failover --to ${to}\n`,
+      );
+      return 2;
+    }
+    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { promoteWithoutPrimary } = await import('../../operate/failover.ts');
+    return performRegionCommand(promoteWithoutPrimary(to, acceptLoss), options, terminal());
+  },
+});

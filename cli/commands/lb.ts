@@ -1,55 +1,51 @@
 // cfha lb
-import type { Argv } from 'yargs';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import type { LoadBalancerRegion } from '../../health/balancers/region.ts';
 import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import type { CommandContext } from '../context.ts';
-import { formatExitCodes } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { declareText } from '../options/values.ts';
 
 const programs = ['haproxy', 'keepalived', 'pgbouncer'] as const;
 
-export function addLbCommand(program: Argv, { output, exitWith }: CommandContext): Argv {
-  return program.command(
-    'lb <program> <file>',
-    'Print the configuration of HAProxy, keepalived or PgBouncer for the clients of a region',
-    (command) =>
-      command
-        .positional('program', { choices: programs, demandOption: true, describe: 'The balancer or pooler' })
-        .positional('file', { type: 'string', demandOption: true, describe: 'Region file' })
-        .option('health-port', {
-          type: 'number',
-          requiresArg: true,
-          defaultDescription: 'monitoring.port, or 8008',
-          describe: 'Port of cfha serve',
-        })
-        .option('appliance', {
-          type: 'array',
-          string: true,
-          requiresArg: true,
-          default: [],
-          describe: 'Addresses of the ManageIQ appliances with the user interface (haproxy)',
-        })
-        .option('address', {
-          type: 'string',
-          requiresArg: true,
-          describe: 'Address that two hosts with HAProxy share, with its prefix, such as 10.0.0.50/24 (keepalived)',
-        })
-        .option('device', {
-          type: 'string',
-          requiresArg: true,
-          default: 'eth0',
-          describe: 'Network device for --address (keepalived)',
-        })
-        .example('$0 lb haproxy region.yaml >/etc/haproxy/haproxy.cfg', 'writers at port 5432, readers at 5433')
-        .example('$0 lb haproxy region.yaml --appliance 10.0.0.21 10.0.0.22', 'also the user interface at port 443')
-        .example('$0 lb keepalived region.yaml --address 10.0.0.50/24', 'for two hosts with HAProxy')
-        .epilogue(
-          `${formatExitCodes({ 0: 'printed', 2: 'invalid call or region file' })}\n\nSettings of clients: docs/clients.md`,
-        ),
-    async (options) => exitWith(await printConfiguration(options, output)),
-  );
-}
+export const lbDeclaration = declareCommand({
+  word: 'lb',
+  summary: 'Print the configuration of HAProxy, keepalived or PgBouncer for the clients of a region',
+  group: 'build',
+  target: 'none',
+  effect: 'reads',
+  positionals: {
+    program: { choices: programs, demandOption: true, describe: 'The balancer or pooler' },
+    file: { type: 'string', demandOption: true, describe: 'Region file' },
+  },
+  options: {
+    'health-port': {
+      type: 'number',
+      requiresArg: true,
+      defaultDescription: 'monitoring.port, or 8008',
+      describe: 'Port of cfha serve',
+    },
+    appliance: {
+      type: 'array',
+      string: true,
+      requiresArg: true,
+      default: [],
+      describe: 'Addresses of the ManageIQ appliances with the user interface (haproxy)',
+    },
+    address: declareText(
+      'Address that two hosts with HAProxy share, with its prefix, such as 10.0.0.50/24 (keepalived)',
+    ),
+    device: { ...declareText('Network device for --address (keepalived)'), default: 'eth0' },
+  },
+  examples: [
+    ['cfha lb haproxy region.yaml >/etc/haproxy/haproxy.cfg', 'writers at port 5432, readers at 5433'],
+    ['cfha lb haproxy region.yaml --appliance 10.0.0.21 10.0.0.22', 'also the user interface at port 443'],
+    ['cfha lb keepalived region.yaml --address 10.0.0.50/24', 'for two hosts with HAProxy'],
+  ],
+  exitCodes: { 0: 'printed', 2: 'invalid call or region file' },
+  note: 'Settings of clients: docs/clients.md',
+  run: (options, { output }) => printConfiguration(options, output),
+});
 
 type BalancerArguments = {
   readonly program: (typeof programs)[number];

@@ -1,40 +1,34 @@
 // cfha migrate
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
-import { formatExitCodes } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { planOptions } from '../options/shared.ts';
+import { declareSwitch, declareText } from '../options/values.ts';
 
-export function addMigrateCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'migrate <resource>',
-    'Replace the resource agent ocf:heartbeat:pgsql by ocf:custom:cfpgsql, or back, while PostgreSQL runs',
-    (command) =>
-      command
-        .positional('resource', {
-          type: 'string',
-          demandOption: true,
-          describe: 'ID of the PostgreSQL resource (not of its clone)',
-        })
-        .option('back', { type: 'boolean', default: false, describe: 'Replace cfpgsql by pgsql' })
-        .option('plan', { type: 'boolean', default: false, describe: 'Print the steps and change nothing' })
-        .option('yes', { type: 'boolean', default: false, describe: 'Perform the steps' })
-        .option('configuration', {
-          type: 'string',
-          requiresArg: true,
-          hidden: true,
-          describe: 'Directory with the CIB files of cfha adopt',
-        })
-        .example('$0 migrate postgresql --plan', 'see the steps')
-        .example('$0 migrate postgresql --yes', 'on one node of the region, as root')
-        .epilogue(
-          formatExitCodes({
-            0: 'done, or nothing to do',
-            1: 'failed; the old agent is in place again, or the message asks you to run the command again',
-            2: 'refused; nothing was changed',
-          }),
-        ),
-    async ({ resource, back, plan, yes, configuration }) => {
-      const { migrateCommand } = await import('../../operate/migration/command.ts');
-      exitWith(await migrateCommand({ resource, back, plan, yes, configuration }, terminal()));
-    },
-  );
-}
+export const migrateDeclaration = declareCommand({
+  word: 'migrate',
+  summary: 'Replace the resource agent ocf:heartbeat:pgsql by ocf:custom:cfpgsql, or back, while PostgreSQL runs',
+  group: 'build',
+  target: 'node',
+  effect: 'changes data',
+  positionals: {
+    resource: { type: 'string', demandOption: true, describe: 'ID of the PostgreSQL resource (not of its clone)' },
+  },
+  options: {
+    back: declareSwitch('Replace cfpgsql by pgsql'),
+    plan: planOptions.plan,
+    yes: declareSwitch('Perform the steps'),
+    configuration: { ...declareText('Directory with the CIB files of cfha adopt'), hidden: true },
+  },
+  examples: [
+    ['cfha migrate postgresql --plan', 'see the steps'],
+    ['cfha migrate postgresql --yes', 'on one node of the region, as root'],
+  ],
+  exitCodes: {
+    0: 'done, or nothing to do',
+    1: 'failed; the old agent is in place again, or the message asks you to run the command again',
+    2: 'refused; nothing was changed',
+  },
+  run: async ({ resource, back, plan, yes, configuration }, { terminal }) => {
+    const { migrateCommand } = await import('../../operate/migration/command.ts');
+    return migrateCommand({ resource, back, plan, yes, configuration }, terminal());
+  },
+});

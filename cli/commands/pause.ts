@@ -1,48 +1,58 @@
-// cfha pause
+// cfha pause and cfha resume
 import { hostname, userInfo } from 'node:os';
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
-import { addRegionCommandOptions } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { regionChange } from '../options/shared.ts';
+import { declareText } from '../options/values.ts';
 
-export function addPauseCommand(program: Argv, { terminal, environment, exitWith }: CommandContext): Argv {
-  return program.command(
-    'pause',
-    'Stop monitoring and failover for a limited time, while PostgreSQL keeps running',
-    (command) =>
-      addRegionCommandOptions(command)
-        .option('for', {
-          type: 'string',
-          requiresArg: true,
-          demandOption: true,
-          describe: 'Length of the pause: 90s, 30m, 2h, 1d; counted from now, even if the region is paused already',
-        })
-        .option('why', {
-          type: 'string',
-          requiresArg: true,
-          demandOption: true,
-          describe: 'Reason, which cfha status shows',
-        })
-        .example('$0 pause --for 30m --why "new switch"', 'show the plan, and ask for confirmation')
-        .example('$0 resume', 'end the pause before the scheduled time'),
-    async ({ for: length, why, ...options }) => {
-      const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
-      const { formatCaller } = await import('../../lib/host/identity.ts');
-      const ms = parsePauseDuration(length);
-      const reasonProblem = findReasonProblem(why);
-      const problems = [
-        ...(ms === undefined ? [`--for: given "${length}"; expected ${expectedPauseText}`] : []),
-        ...(reasonProblem === undefined ? [] : [`--why ${reasonProblem}`]),
-      ];
-      if (ms === undefined || problems.length > 0) {
-        terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);
-        return exitWith(2);
-      }
-      const { performRegionCommand } = await import('../../operate/command-run.ts');
-      const { pauseRegion } = await import('../../operate/pause.ts');
-      const { timeOfDayMs } = await import('../../lib/host/clock.ts');
-      const since = timeOfDayMs();
-      const by = formatCaller(environment['SUDO_USER'], userInfo().username, hostname());
-      exitWith(await performRegionCommand(pauseRegion({ since, until: since + ms, by, why }), options, terminal()));
+export const pauseDeclaration = declareCommand({
+  ...regionChange,
+  word: 'pause',
+  summary: 'Stop monitoring and failover for a limited time, while PostgreSQL keeps running',
+  group: 'upkeep',
+  options: {
+    ...regionChange.options,
+    for: {
+      ...declareText('Length of the pause: 90s, 30m, 2h, 1d; counted from now, even if the region is paused already'),
+      demandOption: true,
     },
-  );
-}
+    why: { ...declareText('Reason, which cfha status shows'), demandOption: true },
+  },
+  examples: [
+    ['cfha pause --for 30m --why "new switch"', 'show the plan, and ask for confirmation'],
+    ['cfha resume', 'end the pause before the scheduled time'],
+  ],
+  run: async ({ for: length, why, ...options }, { terminal, environment }) => {
+    const { expectedPauseText, findReasonProblem, parsePauseDuration } = await import('../../operate/time-input.ts');
+    const { formatCaller } = await import('../../lib/host/identity.ts');
+    const ms = parsePauseDuration(length);
+    const reasonProblem = findReasonProblem(why);
+    const problems = [
+      ...(ms === undefined ? [`--for: given "${length}"; expected ${expectedPauseText}`] : []),
+      ...(reasonProblem === undefined ? [] : [`--why ${reasonProblem}`]),
+    ];
+    if (ms === undefined || problems.length > 0) {
+      terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);
+      return 2;
+    }
+    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { pauseRegion } = await import('../../operate/pause.ts');
+    const { timeOfDayMs } = await import('../../lib/host/clock.ts');
+    const since = timeOfDayMs();
+    const by = formatCaller(environment['SUDO_USER'], userInfo().username, hostname());
+    return performRegionCommand(pauseRegion({ since, until: since + ms, by, why }), options, terminal());
+  },
+});
+
+export const resumeDeclaration = declareCommand({
+  ...regionChange,
+  word: 'resume',
+  summary: 'End a pause early, after showing what Pacemaker will find and do',
+  group: 'upkeep',
+  examples: [['cfha resume', 'compare the servers with Pacemaker’s view, show the plan, and ask for confirmation']],
+  run: async (options, { terminal }) => {
+    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { resumeRegion } = await import('../../operate/pause.ts');
+    const { findServerStates } = await import('../../operate/server-states.ts');
+    return performRegionCommand(resumeRegion(await findServerStates(options.resource)), options, terminal());
+  },
+});

@@ -1,15 +1,15 @@
 // cfha schema
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
+import { declareCommand } from '../declaration.ts';
 
-export function addSchemaCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'schema',
-    'Print the JSON Schema of region files',
-    (command) => command.example('$0 schema >region.schema.json', 'for completion and validation in an editor'),
-    async () => {
-      const { schemaCommand } = await import('../../bootstrap/region-file/init/command.ts');
-      exitWith(schemaCommand(terminal()));
-    },
-  );
-}
+export const schemaDeclaration = declareCommand({
+  word: 'schema',
+  summary: 'Print the JSON Schema of region files',
+  group: 'build',
+  target: 'none',
+  effect: 'reads',
+  examples: [['cfha schema >region.schema.json', 'for completion and validation in an editor']],
+  run: async (_, { terminal }) => {
+    const { schemaCommand } = await import('../../bootstrap/region-file/init/command.ts');
+    return schemaCommand(terminal());
+  },
+});

@@ -1,21 +1,34 @@
-// cfha standby
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../context.ts';
-import { addRegionCommandOptions } from '../help.ts';
+// cfha standby and cfha unstandby
+import { declareCommand } from '../declaration.ts';
+import { regionChange } from '../options/shared.ts';
 
-export function addStandbyCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'standby <node>',
-    'Stop PostgreSQL on a node for maintenance; if the node is the primary, a standby is promoted',
-    (command) =>
-      addRegionCommandOptions(command)
-        .positional('node', { type: 'string', demandOption: true, describe: 'Node to maintain' })
-        .example('$0 standby db1', 'show the plan, and ask for confirmation')
-        .example('$0 unstandby db1', 'after the maintenance'),
-    async ({ node, ...options }) => {
-      const { performRegionCommand } = await import('../../operate/command-run.ts');
-      const { putIntoStandby } = await import('../../operate/standby.ts');
-      exitWith(await performRegionCommand(putIntoStandby(node), options, terminal()));
-    },
-  );
-}
+export const standbyDeclaration = declareCommand({
+  ...regionChange,
+  word: 'standby',
+  summary: 'Stop PostgreSQL on a node for maintenance; if the node is the primary, a standby is promoted',
+  group: 'upkeep',
+  positionals: { node: { type: 'string', demandOption: true, describe: 'Node to maintain' } },
+  examples: [
+    ['cfha standby db1', 'show the plan, and ask for confirmation'],
+    ['cfha unstandby db1', 'after the maintenance'],
+  ],
+  run: async ({ node, ...options }, { terminal }) => {
+    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { putIntoStandby } = await import('../../operate/standby.ts');
+    return performRegionCommand(putIntoStandby(node), options, terminal());
+  },
+});
+
+export const unstandbyDeclaration = declareCommand({
+  ...regionChange,
+  word: 'unstandby',
+  summary: 'Start PostgreSQL on a node again after maintenance',
+  group: 'upkeep',
+  positionals: { node: { type: 'string', demandOption: true, describe: 'Node whose maintenance is over' } },
+  examples: [['cfha unstandby db1 --yes', 'start db1 and wait until it streams']],
+  run: async ({ node, ...options }, { terminal }) => {
+    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { endStandby } = await import('../../operate/standby.ts');
+    return performRegionCommand(endStandby(node), options, terminal());
+  },
+});

@@ -1,72 +1,58 @@
 // cfha status
-import type { Argv } from 'yargs';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { StatusSource } from '../../operate/watch/command.ts';
-import type { CommandContext } from '../context.ts';
-import { formatExitCodes, resourceOption } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { resourceOption } from '../options/shared.ts';
 import { openRegionNodes, type RegionNodes } from '../region-nodes.ts';
 import { printFromReportArchive } from '../report-file.ts';
 import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
+import { declareSwitch, declareText } from '../options/values.ts';
 
-export function addStatusCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
-  return program.command(
-    'status [name..]',
-    'Show whether clients can write, whether a failover would succeed, and what to repair',
-    (command) =>
-      command
-        .positional('name', {
-          type: 'string',
-          array: true,
-          describe: `Region files (.yaml), whose nodes are queried over ssh; an archive of cfha report; or the ${resourceOption.describe}`,
-        })
-        .option('host', {
-          type: 'string',
-          array: true,
-          requiresArg: true,
-          describe: 'All hosts of a region or a pair of sites, queried over HTTP (cfha serve); needs no ssh or root',
-        })
-        .option('fleet', {
-          type: 'string',
-          requiresArg: true,
-          conflicts: 'host',
-          describe: 'File with the hosts of several regions: docs/monitoring.md',
-        })
-        .option('json', { type: 'boolean', default: false, describe: 'Print one JSON object for each region' })
-        .option('watch', {
-          type: 'boolean',
-          default: false,
-          describe: 'Redraw the status every second, with the latest changes; press s to sort, q to quit',
-        })
-        .option('record', {
-          type: 'boolean',
-          default: false,
-          describe: 'Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)',
-        })
-        .example('$0 status', 'on any node of the region, as root')
-        .example('$0 status --host db1 db2', 'from any host, as any user')
-        .example('$0 status dc1.yaml dc2.yaml', 'from an administrator’s host: one line for each region')
-        .example('$0 status region.yaml --watch', 'during a switchover or a repair')
-        .epilogue(
-          formatExitCodes({
-            0: 'healthy',
-            1: 'the cluster does not answer, or the user is not root',
-            2: 'invalid call or region file',
-            3: 'writable, but a failover would fail or lose data, or there is a warning',
-            4: 'not writable',
-          }),
-        ),
-    async ({ name = [], record, ...options }) => {
-      if (record)
-        return exitWith(await (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output));
-      if ((options.host ?? options.fleet) !== undefined)
-        return exitWith(await showEndpointStatus(name, options, terminal()));
-      exitWith(
-        (await printFromReportArchive('status', { file: name[0], json: options.json }, output)) ??
-          (await showStatus(name, options, terminal())),
-      );
+export const statusDeclaration = declareCommand({
+  word: 'status',
+  summary: 'Show whether clients can write, whether a failover would succeed, and what to repair',
+  group: 'inspect',
+  target: 'node or region',
+  effect: 'reads',
+  positionals: {
+    name: {
+      type: 'string',
+      array: true,
+      describe: `Region files (.yaml), whose nodes are queried over ssh; an archive of cfha report; or the ${resourceOption.describe}`,
     },
-  );
-}
+  },
+  options: {
+    host: {
+      ...declareText('All hosts of a region or a pair of sites, queried over HTTP (cfha serve); needs no ssh or root'),
+      array: true,
+    },
+    fleet: { ...declareText('File with the hosts of several regions: docs/monitoring.md'), conflicts: 'host' },
+    json: declareSwitch('Print one JSON object for each region'),
+    watch: declareSwitch('Redraw the status every second, with the latest changes; press s to sort, q to quit'),
+    record: declareSwitch('Write the status to a file every few seconds, for cfha serve (used by cfha-status.service)'),
+  },
+  examples: [
+    ['cfha status', 'on any node of the region, as root'],
+    ['cfha status --host db1 db2', 'from any host, as any user'],
+    ['cfha status dc1.yaml dc2.yaml', 'from an administrator’s host: one line for each region'],
+    ['cfha status region.yaml --watch', 'during a switchover or a repair'],
+  ],
+  exitCodes: {
+    0: 'healthy',
+    1: 'the cluster does not answer, or the user is not root',
+    2: 'invalid call or region file',
+    3: 'writable, but a failover would fail or lose data, or there is a warning',
+    4: 'not writable',
+  },
+  run: async ({ name = [], record, ...options }, { terminal, output }) => {
+    if (record) return (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output);
+    if ((options.host ?? options.fleet) !== undefined) return showEndpointStatus(name, options, terminal());
+    return (
+      (await printFromReportArchive('status', { file: name[0], json: options.json }, output)) ??
+      (await showStatus(name, options, terminal()))
+    );
+  },
+});
 
 type StatusOptions = { readonly json: boolean; readonly watch: boolean };
 

@@ -1,43 +1,45 @@
 // cfha update
-import type { Argv } from 'yargs';
 import { parseAddedSettings } from '../../backup/rules/added-settings.ts';
-import type { CommandContext } from '../context.ts';
-import { addUpdateAndRestoreOptions } from '../help.ts';
+import { declareCommand } from '../declaration.ts';
+import { procedureExitCodes, procedureOptions, regionFilePositional } from '../options/shared.ts';
+import { declareText } from '../options/values.ts';
 
-export function addUpdateCommand(program: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return program.command(
-    'update <file>',
-    'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',
-    (command) =>
-      addUpdateAndRestoreOptions(command)
-        .option('command', {
-          type: 'string',
-          requiresArg: true,
-          defaultDescription: 'none',
-          describe: 'Shell command that root runs on each node while that node is out of the cluster',
-        })
-        .option('reboot', { type: 'boolean', describe: 'Reboot each node after the command' })
-        .option('switch-back', { type: 'boolean', describe: 'Switch back to the original primary at the end' })
-        .option('dry-run', {
-          type: 'boolean',
-          conflicts: ['back', 'accept'],
-          describe: 'Try the major upgrade on a copy of a standby, while clients keep working',
-        })
-        .option('set', {
-          type: 'string',
-          array: true,
-          nargs: 1,
-          requiresArg: true,
-          coerce: parseAddedSettings,
-          conflicts: ['back', 'accept'],
-          describe: 'NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated',
-        })
-        .example(
-          '$0 update region.yaml --command "dnf -y upgrade" --reboot',
-          'the operating system, and the minor version of PostgreSQL',
-        )
-        .example('$0 update region.yaml --dry-run', 'after raising postgres.version'),
-    async ({ set: settings, ...options }) =>
-      exitWith(await (await import('../../update/command.ts')).procedureCommand({ ...options, settings }, terminal())),
-  );
-}
+export const updateDeclaration = declareCommand({
+  word: 'update',
+  summary: 'Update the nodes one after the other; with a higher postgres.version, upgrade to that major version',
+  group: 'upkeep',
+  target: 'region',
+  effect: 'changes data',
+  positionals: { file: regionFilePositional },
+  options: {
+    ...procedureOptions,
+    command: {
+      ...declareText('Shell command that root runs on each node while that node is out of the cluster'),
+      defaultDescription: 'none',
+    },
+    reboot: { type: 'boolean', describe: 'Reboot each node after the command' },
+    'switch-back': { type: 'boolean', describe: 'Switch back to the original primary at the end' },
+    'dry-run': {
+      type: 'boolean',
+      conflicts: ['back', 'accept'],
+      describe: 'Try the major upgrade on a copy of a standby, while clients keep working',
+    },
+    set: {
+      ...declareText('NAME=VALUE: a setting of PostgreSQL for the servers that pg_upgrade starts; may be repeated'),
+      array: true,
+      nargs: 1,
+      coerce: parseAddedSettings,
+      conflicts: ['back', 'accept'],
+    },
+  },
+  examples: [
+    [
+      'cfha update region.yaml --command "dnf -y upgrade" --reboot',
+      'the operating system, and the minor version of PostgreSQL',
+    ],
+    ['cfha update region.yaml --dry-run', 'after raising postgres.version'],
+  ],
+  exitCodes: procedureExitCodes,
+  run: async ({ set: settings, ...options }, { terminal }) =>
+    (await import('../../update/command.ts')).procedureCommand({ ...options, settings }, terminal()),
+});

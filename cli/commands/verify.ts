@@ -1,39 +1,46 @@
 // cfha verify
-import type { Argv } from 'yargs';
 import type { DrillTerminal } from '../../verify/drills/terminal.ts';
-import type { CommandContext } from '../context.ts';
-import { formatExitCodes, resourceOption } from '../help.ts';
-import { addDrillOptions, addStaticAndReportOptions } from '../verify-options.ts';
+import { declareCommand } from '../declaration.ts';
+import { resourceOption } from '../options/shared.ts';
+import { drillOptions, staticAndReportOptions } from '../options/verify.ts';
 import { printFromReportArchive } from '../report-file.ts';
+import { declareText } from '../options/values.ts';
 
-export function addVerifyCommand(program: Argv, { terminal, output, exitWith }: CommandContext): Argv {
-  return program.command(
-    'verify [file]',
+export const verifyDeclaration = declareCommand({
+  word: 'verify',
+  summary:
     'Test the failover of a region: by read-only (static) checks, and by drills that cause failures and undo them',
-    (command) =>
-      addDrillOptions(addStaticAndReportOptions(command))
-        .positional('file', {
-          type: 'string',
-          describe: 'Region file, or an archive of cfha report; without a file, --static checks this node alone',
-        })
-        .option('cib', { type: 'string', requiresArg: true, describe: 'Check this saved CIB, without a cluster' })
-        .option('resource', resourceOption)
-        .example('$0 verify region.yaml --static', 'check all nodes, and compare them with the file')
-        .example('$0 verify --cib cib.xml', 'check a CIB from another cluster')
-        .example('$0 verify region.yaml --only switchover,crash', 'two drills, after you type the region’s name')
-        .example('$0 verify --undo region.yaml', 'undo the changes of a run that was killed')
-        .epilogue(
-          `${formatExitCodes({
-            0: 'all checks and drills passed',
-            1: 'a check or drill failed',
-            2: 'could not run',
-            130: 'interrupted; the drill was undone',
-          })}\n\nAll checks and drills: docs/verify.md`,
-        ),
-    async (options) =>
-      exitWith((await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal()))),
-  );
-}
+  group: 'inspect',
+  target: 'node or region',
+  effect: 'changes data',
+  positionals: {
+    file: {
+      type: 'string',
+      describe: 'Region file, or an archive of cfha report; without a file, --static checks this node alone',
+    },
+  },
+  options: {
+    ...staticAndReportOptions,
+    ...drillOptions,
+    cib: declareText('Check this saved CIB, without a cluster'),
+    resource: resourceOption,
+  },
+  examples: [
+    ['cfha verify region.yaml --static', 'check all nodes, and compare them with the file'],
+    ['cfha verify --cib cib.xml', 'check a CIB from another cluster'],
+    ['cfha verify region.yaml --only switchover,crash', 'two drills, after you type the region’s name'],
+    ['cfha verify --undo region.yaml', 'undo the changes of a run that was killed'],
+  ],
+  exitCodes: {
+    0: 'all checks and drills passed',
+    1: 'a check or drill failed',
+    2: 'could not run',
+    130: 'interrupted; the drill was undone',
+  },
+  note: 'All checks and drills: docs/verify.md',
+  run: async (options, { terminal, output }) =>
+    (await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal())),
+});
 
 type VerifyOptions = {
   readonly file: string | undefined;

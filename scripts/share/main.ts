@@ -4,25 +4,26 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { program } from '../../cli/command-list.ts';
+import { omitHidden } from '../../cli/command-tree.ts';
 import { buildAgentPage } from './agent-page.ts';
 import { buildCommandPages } from './command-pages.ts';
-import { recordCommandTree } from './commands.ts';
 import { formatBashCompletion, formatZshCompletion } from './completion.ts';
 import { buildFileFormatPage, fileFormats, formatFileJsonSchema } from './file-formats.ts';
 import { formatManualPage, type PageFooter } from './roff.ts';
 
 function generateFiles(edition: PageFooter): readonly (readonly [path: string, content: string | Buffer])[] {
-  const program = recordCommandTree();
+  const commands = omitHidden(program);
   const others = [buildAgentPage(), ...fileFormats.map(buildFileFormatPage)];
-  const pages = [...buildCommandPages(program, others), ...others].map((page) => {
+  const pages = [...buildCommandPages(commands, others), ...others].map((page) => {
     const content = gzipSync(formatManualPage(page, edition), { level: 9 });
     return [`man/man${page.section}/${page.name}.${page.section}.gz`, content] as const;
   });
   return [
     ...pages,
     ...fileFormats.map((format) => [`cfha/schemas/${format.name}.schema.json`, formatFileJsonSchema(format)] as const),
-    ['bash-completion/completions/cfha', formatBashCompletion(program)],
-    ['zsh/site-functions/_cfha', formatZshCompletion(program)],
+    ['bash-completion/completions/cfha', formatBashCompletion(commands)],
+    ['zsh/site-functions/_cfha', formatZshCompletion(commands)],
   ];
 }
 

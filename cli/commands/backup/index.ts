@@ -1,89 +1,101 @@
 // cfha backup
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { formatExitCodes } from '../../help.ts';
-import { jobExitCodes, jobOptions } from '../../job-options.ts';
+import { declareCommand, type Family } from '../../declaration.ts';
+import { jobExitCodes, jobOptions } from '../../options/job.ts';
+import { declareSwitch } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
-import { addRestoreCommand, addRestoreRegionCommand } from './restore.ts';
+import { restoreDeclaration, restoreRegionDeclaration } from './restore.ts';
 
 const importBackupCommands = () => import('../../../backup/commands.ts');
 
-/** The `cfha backup` subcommands that have only the shared `jobOptions`. */
-const commandsWithoutOwnOptions = [
-  {
-    name: 'list',
-    run: 'listBackups',
-    lock: undefined,
-    codes: {},
-    description: 'Show the backups, and the times that a restore can reach',
+const takeDeclaration = declareCommand({
+  word: 'take',
+  summary: 'Take a base backup of this node now, and remove expired ones',
+  group: 'data',
+  target: 'node',
+  effect: 'changes data',
+  options: { full: declareSwitch('Take a full backup, even if an incremental backup is possible'), ...jobOptions },
+  examples: [['cfha backup take --full', 'before an upgrade of the application']],
+  exitCodes: jobExitCodes,
+  run: async ({ full, ...options }, context) => {
+    const { takeBackup } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) =>
+      takeBackup(job, { isFull: full, isScheduled: false }),
+    );
   },
-  {
-    name: 'check',
-    run: 'checkBackups',
-    lock: 'backup',
-    codes: { 3: 'a file is damaged or missing, or the newest backup is too old' },
-    description: 'Compare all backups and their WAL with their checksums',
-  },
-  {
-    name: 'prove',
-    run: 'proveBackup',
-    lock: 'backup',
-    codes: {},
-    description: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
-  },
-  {
-    name: 'run',
-    run: 'runDueWork',
-    lock: 'backup',
-    codes: {},
-    description: 'Take, check or test-restore a backup if that is due on this node (used by cfha-backup.service)',
-  },
-] as const;
+});
 
-export function addBackupCommands(program: Argv, context: CommandContext): Argv {
-  return program.command('backup', 'Take, check, test and restore base backups', (backup) => {
-    addTakeCommand(backup, context);
-    addRestoreCommand(backup, context);
-    addRestoreRegionCommand(backup, context);
-    for (const { name, run, lock, codes, description } of commandsWithoutOwnOptions)
-      backup.command(
-        name,
-        description,
-        (command) =>
-          command
-            .options(jobOptions)
-            .example(`$0 backup ${name}`, 'on any node, as root')
-            .epilogue(formatExitCodes({ ...jobExitCodes, ...codes })),
-        async (options) =>
-          runBackupCommand(
-            context,
-            { ...options, name: `backup ${name}`, lock, confines: name === 'prove' || name === 'run' },
-            (await importBackupCommands())[run],
-          ),
-      );
-    return backup.example('$0 backup list', 'on any node, as root').demandCommand(1, 'a command is missing');
-  });
-}
+const listDeclaration = declareCommand({
+  word: 'list',
+  summary: 'Show the backups, and the times that a restore can reach',
+  group: 'inspect',
+  target: 'node',
+  effect: 'reads',
+  options: jobOptions,
+  examples: [['cfha backup list', 'on any node, as root']],
+  exitCodes: jobExitCodes,
+  run: async (options, context) => {
+    const { listBackups } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup list' }, listBackups);
+  },
+});
 
-function addTakeCommand(backup: Argv, context: CommandContext): Argv {
-  return backup.command(
-    'take',
-    'Take a base backup of this node now, and remove expired ones',
-    (command) =>
-      command
-        .option('full', {
-          type: 'boolean',
-          default: false,
-          describe: 'Take a full backup, even if an incremental backup is possible',
-        })
-        .options(jobOptions)
-        .example('$0 backup take --full', 'before an upgrade of the application')
-        .epilogue(formatExitCodes(jobExitCodes)),
-    async ({ full, ...options }) => {
-      const { takeBackup } = await importBackupCommands();
-      await runBackupCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) =>
-        takeBackup(job, { isFull: full, isScheduled: false }),
-      );
-    },
-  );
-}
+const checkDeclaration = declareCommand({
+  word: 'check',
+  summary: 'Compare all backups and their WAL with their checksums',
+  group: 'inspect',
+  target: 'node',
+  effect: 'reads',
+  options: jobOptions,
+  examples: [['cfha backup check', 'on any node, as root']],
+  exitCodes: { ...jobExitCodes, 3: 'a file is damaged or missing, or the newest backup is too old' },
+  run: async (options, context) => {
+    const { checkBackups } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup check', lock: 'backup' }, checkBackups);
+  },
+});
+
+const proveDeclaration = declareCommand({
+  word: 'prove',
+  summary: 'Restore the newest backup into a temporary server at idle priority, and read all its tables',
+  group: 'data',
+  target: 'node',
+  effect: 'changes data',
+  options: jobOptions,
+  examples: [['cfha backup prove', 'on any node, as root']],
+  exitCodes: jobExitCodes,
+  run: async (options, context) => {
+    const { proveBackup } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup prove', lock: 'backup', confines: true }, proveBackup);
+  },
+});
+
+const runDeclaration = declareCommand({
+  word: 'run',
+  summary: 'Take, check or test-restore a backup if that is due on this node (used by cfha-backup.service)',
+  group: 'service',
+  target: 'node',
+  effect: 'changes data',
+  options: jobOptions,
+  examples: [['cfha backup run', 'on any node, as root']],
+  exitCodes: jobExitCodes,
+  run: async (options, context) => {
+    const { runDueWork } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup run', lock: 'backup', confines: true }, runDueWork);
+  },
+});
+
+export const backupFamily: Family = {
+  word: 'backup',
+  summary: 'Take, check, test and restore base backups',
+  group: 'data',
+  examples: [['cfha backup list', 'on any node, as root']],
+  commands: [
+    listDeclaration,
+    checkDeclaration,
+    takeDeclaration,
+    proveDeclaration,
+    restoreDeclaration,
+    restoreRegionDeclaration,
+    runDeclaration,
+  ],
+};

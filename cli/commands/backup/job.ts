@@ -1,8 +1,8 @@
 // Starts a command of `cfha backup`, on a node of a region or on a site of a pair.
-import { runJobCommand } from '../../job-options.ts';
+import { runJobCommand } from '../../options/job.ts';
 
 /** Like `runJobCommand`, but on a site of a pair the default settings come from the pair's configuration. */
 export const runBackupCommand: typeof runJobCommand = async (context, call, work) => {
   const { readBackupJobSettings } = await import('../../../sites/archive/backup-settings.ts');
-  await runJobCommand(context, { ...call, readDefaultSettings: readBackupJobSettings }, work);
+  return runJobCommand(context, { ...call, readDefaultSettings: readBackupJobSettings }, work);
 };

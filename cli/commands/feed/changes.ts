@@ -1,86 +1,61 @@
 // cfha feed pause, resume, skip and remove
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { formatExitCodes } from '../../help.ts';
-import { addFeedOptions, yesOption } from './options.ts';
+import { declareCommand } from '../../declaration.ts';
+import { declareSwitch } from '../../options/values.ts';
+import { feedChange } from './options.ts';
 
-/** The table of exit codes in the help of the commands that change a feed. */
-export const feedChangeExitCodesHelp = formatExitCodes({
-  0: 'done, or nothing to do',
-  1: 'failed; run the same command again to continue',
-  2: 'refused; nothing was changed',
-  130: 'interrupted',
+export const pauseDeclaration = declareCommand({
+  ...feedChange,
+  word: 'pause',
+  summary: 'Pause the replication into the global database, and show how long the regions can retain WAL for it',
+  group: 'upkeep',
+  examples: [['cfha feed pause --region 10', 'before an upgrade of the application in region 10']],
+  run: async ({ file, region, yes, json }, { terminal }) => {
+    const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
+    return feedPauseCommand({ file, regions: region, yes, json }, terminal());
+  },
 });
 
-export function addPauseCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'pause [file]',
-    'Pause the replication into the global database, and show how long the regions can retain WAL for it',
-    (command) =>
-      addFeedOptions(command)
-        .option('yes', yesOption)
-        .example('$0 feed pause --region 10', 'before an upgrade of the application in region 10')
-        .epilogue(feedChangeExitCodesHelp),
-    async ({ file, region, yes, json }) => {
-      const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
-      exitWith(await feedPauseCommand({ file, regions: region, yes, json }, terminal()));
-    },
-  );
-}
+export const resumeDeclaration = declareCommand({
+  ...feedChange,
+  word: 'resume',
+  summary: 'Resume the replication into the global database, unless a table differs in a way that would stop it',
+  group: 'upkeep',
+  examples: [['cfha feed resume', 'after the upgrade of all databases']],
+  run: async ({ file, region, yes, json }, { terminal }) => {
+    const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
+    return feedResumeCommand({ file, regions: region, yes, json }, terminal());
+  },
+});
 
-export function addResumeCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'resume [file]',
-    'Resume the replication into the global database, unless a table differs in a way that would stop it',
-    (command) =>
-      addFeedOptions(command)
-        .option('yes', yesOption)
-        .example('$0 feed resume', 'after the upgrade of all databases')
-        .epilogue(feedChangeExitCodesHelp),
-    async ({ file, region, yes, json }) => {
-      const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
-      exitWith(await feedResumeCommand({ file, regions: region, yes, json }, terminal()));
-    },
-  );
-}
+export const skipDeclaration = declareCommand({
+  ...feedChange,
+  word: 'skip',
+  summary: 'Show the transaction at which the replication from a region has stopped, and skip that transaction',
+  group: 'data',
+  examples: [
+    ['cfha feed skip --region 10', 'if a row in the global database causes a conflict, and its value does not matter'],
+    ['cfha feed repair --region 10', 'afterwards: copies the rows of the skipped transaction'],
+  ],
+  run: async ({ file, region, yes, json }, { terminal }) => {
+    const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
+    return feedSkipCommand({ file, regions: region, yes, json }, terminal());
+  },
+});
 
-export function addSkipCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'skip [file]',
-    'Show the transaction at which the replication from a region has stopped, and skip that transaction',
-    (command) =>
-      addFeedOptions(command)
-        .option('yes', yesOption)
-        .example(
-          '$0 feed skip --region 10',
-          'if a row in the global database causes a conflict, and its value does not matter',
-        )
-        .example('$0 feed repair --region 10', 'afterwards: copies the rows of the skipped transaction')
-        .epilogue(feedChangeExitCodesHelp),
-    async ({ file, region, yes, json }) => {
-      const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
-      exitWith(await feedSkipCommand({ file, regions: region, yes, json }, terminal()));
-    },
-  );
-}
-
-export function addRemoveCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'remove [file]',
-    'Remove the feed: subscription, slot, and the publication and role that cfha has created; copied rows stay',
-    (command) =>
-      addFeedOptions(command)
-        .option('abandon-slots', {
-          type: 'boolean',
-          default: false,
-          describe: 'Also remove the feeds of regions that do not answer; their slots stay in those regions',
-        })
-        .option('yes', yesOption)
-        .example('$0 feed remove --region 10', 'region 10 leaves the global database')
-        .epilogue(feedChangeExitCodesHelp),
-    async ({ file, region, abandonSlots, yes, json }) => {
-      const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
-      exitWith(await feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal()));
-    },
-  );
-}
+export const removeDeclaration = declareCommand({
+  ...feedChange,
+  word: 'remove',
+  summary: 'Remove the feed: subscription, slot, and the publication and role that cfha has created; copied rows stay',
+  group: 'build',
+  options: {
+    ...feedChange.options,
+    'abandon-slots': declareSwitch(
+      'Also remove the feeds of regions that do not answer; their slots stay in those regions',
+    ),
+  },
+  examples: [['cfha feed remove --region 10', 'region 10 leaves the global database']],
+  run: async ({ file, region, abandonSlots, yes, json }, { terminal }) => {
+    const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
+    return feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal());
+  },
+});

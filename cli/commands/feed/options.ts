@@ -1,30 +1,11 @@
 // Options that the `cfha feed` commands share.
-import type { Argv } from 'yargs';
+import { jsonLinesOption, yesOption } from '../../options/shared.ts';
 
-/** Adds the argument for the feed file and the option --json to a command. */
-export function addFeedFileAndJsonOptions<T>(command: Argv<T>) {
-  return command
-    .positional('file', {
-      type: 'string',
-      default: '/etc/cfha/feed.yaml',
-      describe: 'File that describes the feed: docs/feed.md',
-    })
-    .option('json', { type: 'boolean', default: false, describe: 'Print JSON lines' });
-}
-
-/** Adds the argument for the feed file and the options --region and --json to a command. */
-export function addFeedOptions<T>(command: Argv<T>) {
-  return addFeedFileAndJsonOptions(command).option('region', {
-    type: 'number',
-    array: true,
-    requiresArg: true,
-    default: [],
-    defaultDescription: 'all',
-    describe: 'Number of the region; may be given more than once',
-  });
-}
-
-export const yesOption = { type: 'boolean', default: false, describe: 'Do not ask for confirmation' } as const;
+export const feedFilePositional = {
+  type: 'string',
+  default: '/etc/cfha/feed.yaml',
+  describe: 'File that describes the feed: docs/feed.md',
+} as const;
 
 /** An option that takes region numbers. */
 export const regionNumbersOption = {
@@ -33,6 +14,29 @@ export const regionNumbersOption = {
   requiresArg: true,
   default: [] as number[],
   defaultDescription: 'none',
+} as const;
+
+export const feedOptions = {
+  json: jsonLinesOption,
+  region: {
+    ...regionNumbersOption,
+    defaultDescription: 'all',
+    describe: 'Number of the region; may be given more than once',
+  },
+} as const;
+
+/** What the commands that change a feed declare, unless they differ. */
+export const feedChange = {
+  target: 'feed',
+  effect: 'changes data',
+  positionals: { file: feedFilePositional },
+  options: { ...feedOptions, yes: yesOption },
+  exitCodes: {
+    0: 'done, or nothing to do',
+    1: 'failed; run the same command again to continue',
+    2: 'refused; nothing was changed',
+    130: 'interrupted',
+  },
 } as const;
 
 /** Returns what is wrong with the value of --watch; undefined if the value is valid or the option is not given. */

@@ -1,11 +1,9 @@
 // cfha feed verify, repair, resync and check-schema
-import type { Argv } from 'yargs';
 import type { VerifyOptions } from '../../../feed/commands/verify.ts';
 import type { Terminal } from '../../../lib/host/terminal.ts';
-import type { CommandContext } from '../../context.ts';
-import { formatExitCodes } from '../../help.ts';
-import { declareDuration } from '../../option-values.ts';
-import { addFeedOptions, findWatchIntervalProblem, yesOption } from './options.ts';
+import { declareCommand } from '../../declaration.ts';
+import { feedChange, feedFilePositional, feedOptions, findWatchIntervalProblem } from './options.ts';
+import { declareDuration, declareSwitch } from '../../options/values.ts';
 
 const tableOption = {
   type: 'string',
@@ -35,12 +33,12 @@ const maxDeletionsOption = {
   describe: 'Stop before more rows than this are deleted in the global database',
 } as const;
 
-const repairExitCodesHelp = formatExitCodes({
+const repairExitCodes = {
   0: 'the rows are the same now',
   1: 'failed; run the same command again to continue',
   2: 'refused; nothing was changed',
   130: 'interrupted; run the same command again to continue',
-});
+};
 
 async function runVerifyOrRepair(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
   const problem = findOptionProblem(options, watch);
@@ -64,91 +62,84 @@ function findOptionProblem(
   return findWatchIntervalProblem(watch);
 }
 
-export function addVerifyCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'verify [file]',
-    'Compare all rows of the regions with the global database, while clients write; change nothing',
-    (command) =>
-      addFeedOptions(command)
-        .option('table', tableOption)
-        .option('load', loadPercentOption)
-        .example('$0 feed verify --region 10', 'after a failover that lost the slot, or before an important report')
-        .epilogue(
-          formatExitCodes({
-            0: 'the rows are the same',
-            1: 'failed, or some rows changed too often to be compared',
-            2: 'the file is invalid',
-            3: 'rows differ',
-            130: 'interrupted',
-          }),
-        ),
-    async ({ region: regions, table: tables, ...options }) =>
-      exitWith(
-        await runVerifyOrRepair({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
-      ),
-  );
-}
+export const verifyDeclaration = declareCommand({
+  word: 'verify',
+  summary: 'Compare all rows of the regions with the global database, while clients write; change nothing',
+  group: 'inspect',
+  target: 'feed',
+  effect: 'reads',
+  positionals: { file: feedFilePositional },
+  options: { ...feedOptions, table: tableOption, load: loadPercentOption },
+  examples: [['cfha feed verify --region 10', 'after a failover that lost the slot, or before an important report']],
+  exitCodes: {
+    0: 'the rows are the same',
+    1: 'failed, or some rows changed too often to be compared',
+    2: 'the file is invalid',
+    3: 'rows differ',
+    130: 'interrupted',
+  },
+  run: ({ region: regions, table: tables, ...options }, { terminal }) =>
+    runVerifyOrRepair({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
+});
 
-export function addRepairCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'repair [file]',
-    'Compare all rows, and copy the differing rows again; first create a new slot if the feed has lost its slot',
-    (command) =>
-      addFeedOptions(command)
-        .option('table', tableOption)
-        .option('load', loadPercentOption)
-        .option('watch', {
-          ...declareDuration('watch', 'seconds'),
-          describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
-        })
-        .option('plan', {
-          type: 'boolean',
-          default: false,
-          describe: 'Print the rows that would be changed, and change nothing',
-        })
-        .option('max-deletions', maxDeletionsOption)
-        .option('yes', yesOption)
-        .example('$0 feed repair --region 10', 'after a failover that lost the slot')
-        .example('$0 feed repair --watch 5 --yes', 'as a service; before PostgreSQL 17, a failover loses the slot')
-        .epilogue(repairExitCodesHelp),
-    async ({ region: regions, table: tables, watch, ...options }) =>
-      exitWith(await runVerifyOrRepair({ ...options, regions, tables, repair: !options.plan }, terminal(), watch)),
-  );
-}
-
-export function addResyncCommand(feed: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'resync <table> [file]',
-    'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
-    (command) =>
-      addFeedOptions(command.positional('table', { type: 'string', demandOption: true, describe: 'Name of the table' }))
-        .option('max-deletions', maxDeletionsOption)
-        .option('yes', yesOption)
-        .example('$0 feed resync vms', 'after rows of this table were changed in the global database')
-        .epilogue(repairExitCodesHelp),
-    async ({ region: regions, table, ...options }) =>
-      exitWith(await runVerifyOrRepair({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal())),
-  );
-}
-
-export function addCheckSchemaCommand(feed: Argv, { output, exitWith }: CommandContext): Argv {
-  return feed.command(
-    'check-schema [file]',
-    'Compare the tables of the regions with those of the global database',
-    (command) =>
-      addFeedOptions(command)
-        .example('$0 feed check-schema', 'after an upgrade, before cfha feed resume')
-        .epilogue(
-          formatExitCodes({
-            0: 'no difference stops the feed',
-            1: 'a server cannot be read',
-            2: 'the file is invalid',
-            3: 'a difference stops the feed',
-          }),
-        ),
-    async ({ file, region, json }) => {
-      const { feedCheckSchemaCommand } = await import('../../../feed/commands/check-schema.ts');
-      exitWith(await feedCheckSchemaCommand({ file, regions: region, json }, output));
+export const repairDeclaration = declareCommand({
+  ...feedChange,
+  word: 'repair',
+  summary: 'Compare all rows, and copy the differing rows again; first create a new slot if the feed has lost its slot',
+  group: 'data',
+  options: {
+    ...feedChange.options,
+    table: tableOption,
+    load: loadPercentOption,
+    watch: {
+      ...declareDuration('watch', 'seconds'),
+      describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
     },
-  );
-}
+    plan: declareSwitch('Print the rows that would be changed, and change nothing'),
+    'max-deletions': maxDeletionsOption,
+  },
+  examples: [
+    ['cfha feed repair --region 10', 'after a failover that lost the slot'],
+    ['cfha feed repair --watch 5 --yes', 'as a service; before PostgreSQL 17, a failover loses the slot'],
+  ],
+  exitCodes: repairExitCodes,
+  run: ({ region: regions, table: tables, watch, ...options }, { terminal }) =>
+    runVerifyOrRepair({ ...options, regions, tables, repair: !options.plan }, terminal(), watch),
+});
+
+export const resyncDeclaration = declareCommand({
+  ...feedChange,
+  word: 'resync',
+  summary: 'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
+  group: 'data',
+  positionals: {
+    table: { type: 'string', demandOption: true, describe: 'Name of the table' },
+    file: feedFilePositional,
+  },
+  options: { ...feedChange.options, 'max-deletions': maxDeletionsOption },
+  examples: [['cfha feed resync vms', 'after rows of this table were changed in the global database']],
+  exitCodes: repairExitCodes,
+  run: ({ region: regions, table, ...options }, { terminal }) =>
+    runVerifyOrRepair({ ...options, regions, tables: [table], repair: true, load: 100 }, terminal()),
+});
+
+export const checkSchemaDeclaration = declareCommand({
+  word: 'check-schema',
+  summary: 'Compare the tables of the regions with those of the global database',
+  group: 'inspect',
+  target: 'feed',
+  effect: 'reads',
+  positionals: { file: feedFilePositional },
+  options: feedOptions,
+  examples: [['cfha feed check-schema', 'after an upgrade, before cfha feed resume']],
+  exitCodes: {
+    0: 'no difference stops the feed',
+    1: 'a server cannot be read',
+    2: 'the file is invalid',
+    3: 'a difference stops the feed',
+  },
+  run: async ({ file, region, json }, { output }) => {
+    const { feedCheckSchemaCommand } = await import('../../../feed/commands/check-schema.ts');
+    return feedCheckSchemaCommand({ file, regions: region, json }, output);
+  },
+});

@@ -1,4 +1,7 @@
-/** Returns the value of `--config`, which `cfha sites` declares for all its commands. */
-export function getConfigOption({ config }: Readonly<Record<string, unknown>>): string | undefined {
-  return typeof config === 'string' ? config : undefined;
-}
+import { declareText } from '../../options/values.ts';
+
+/** `cfha sites` accepts this option for all its commands. A command that reads the value declares the option too. */
+export const configOption = {
+  ...declareText('File that describes the pair'),
+  default: '/etc/cfha/global.yaml',
+} as const;

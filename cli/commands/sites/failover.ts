@@ -1,52 +1,44 @@
 // cfha sites failover, and cfha sites confirm-off
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { formatExitCodes } from '../../help.ts';
-import { getConfigOption } from './config-option.ts';
+import { declareCommand } from '../../declaration.ts';
+import { yesOption } from '../../options/shared.ts';
+import { declareSwitch } from '../../options/values.ts';
+import { configOption } from './config-option.ts';
 
-const addFailoverOptions = (command: Argv) =>
-  command
-    .option('accept-loss', {
-      type: 'boolean',
-      default: false,
-      describe: 'Promote this site even if the other site may have WAL that this site lacks',
-    })
-    .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
-    .epilogue(formatExitCodes({ 0: 'this site is the primary', 1: 'failed', 2: 'refused; nothing was changed' }));
+const failoverOptions = {
+  'accept-loss': declareSwitch('Promote this site even if the other site may have WAL that this site lacks'),
+  yes: yesOption,
+} as const;
 
-export function addFailoverCommand(sites: Argv, context: CommandContext): Argv {
-  const { terminal, exitWith } = context;
-  const all = sites.command(
-    'failover',
-    'Make this standby the primary if the other site is lost and no automatic failover happens',
-    (command) =>
-      addFailoverOptions(command).example(
-        '$0 sites failover',
-        'on the first site, if the second site has taken over and is then lost',
-      ),
-    async ({ yes, acceptLoss, ...options }) => {
-      const { failoverCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await failoverCommand({ yes, acceptLoss, config: getConfigOption(options) }, terminal()));
-    },
-  );
-  return addConfirmOffCommand(all, context);
-}
+const failoverExitCodes = { 0: 'this site is the primary', 1: 'failed', 2: 'refused; nothing was changed' };
 
-function addConfirmOffCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return sites.command(
-    'confirm-off <host>',
+export const failoverDeclaration = declareCommand({
+  word: 'failover',
+  summary: 'Make this standby the primary if the other site is lost and no automatic failover happens',
+  group: 'roles',
+  target: 'site',
+  effect: 'changes data',
+  options: { ...failoverOptions, config: configOption },
+  examples: [['cfha sites failover', 'on the first site, if the second site has taken over and is then lost']],
+  exitCodes: failoverExitCodes,
+  run: async ({ yes, acceptLoss, config }, { terminal }) => {
+    const { failoverCommand } = await import('../../../sites/role-commands.ts');
+    return failoverCommand({ yes, acceptLoss, config }, terminal());
+  },
+});
+
+export const confirmOffDeclaration = declareCommand({
+  word: 'confirm-off',
+  summary:
     'Confirm that the other site is switched off, and make this site the primary; refuses if the other site still seems to run',
-    (command) =>
-      addFailoverOptions(command)
-        .positional('host', {
-          type: 'string',
-          demandOption: true,
-          describe: 'Name of the other site, as in global.yaml',
-        })
-        .example('$0 sites confirm-off db1', 'on db2, after you have switched db1 off'),
-    async ({ host, yes, acceptLoss, ...options }) => {
-      const { confirmOffCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await confirmOffCommand({ host, yes, acceptLoss, config: getConfigOption(options) }, terminal()));
-    },
-  );
-}
+  group: 'roles',
+  target: 'site',
+  effect: 'changes data',
+  positionals: { host: { type: 'string', demandOption: true, describe: 'Name of the other site, as in global.yaml' } },
+  options: { ...failoverOptions, config: configOption },
+  examples: [['cfha sites confirm-off db1', 'on db2, after you have switched db1 off']],
+  exitCodes: failoverExitCodes,
+  run: async ({ host, yes, acceptLoss, config }, { terminal }) => {
+    const { confirmOffCommand } = await import('../../../sites/role-commands.ts');
+    return confirmOffCommand({ host, yes, acceptLoss, config }, terminal());
+  },
+});

@@ -1,48 +1,54 @@
 // cfha sites. The former name `cfha global` stays valid: systemd units, crontabs and archive_command on installed hosts still use that
 // name.
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { addSitesBootstrapCommand } from '../bootstrap.ts';
-import { addSiteArchiveCommand } from './archive/command.ts';
-import { addFailoverCommand } from './failover.ts';
-import { addImportCommand, addMigrateCommand } from './import.ts';
-import { addInstallCommand } from './install.ts';
-import { addJobCommands } from './jobs.ts';
-import { addOtherSiteCommands } from './partner-calls.ts';
-import { addRejoinCommand } from './rejoin.ts';
-import { addRemoveCommand } from './remove.ts';
-import { addServiceCommands } from './services.ts';
-import { addStatusCommand } from './status.ts';
-import { addSwitchoverCommand } from './switchover.ts';
-import { addVerifyCommand } from './verify.ts';
-import { addWitnessCommands } from './witness-secret.ts';
+import type { Family } from '../../declaration.ts';
+import { sitesBootstrapDeclaration } from '../bootstrap.ts';
+import { archiveDeclaration } from './archive.ts';
+import { configOption } from './config-option.ts';
+import { confirmOffDeclaration, failoverDeclaration } from './failover.ts';
+import { importDeclaration, migrateDeclaration, migrateStepDeclaration } from './import.ts';
+import { installDeclaration } from './install.ts';
+import { jobDeclarations } from './jobs.ts';
+import { partnerCallDeclarations } from './partner-calls.ts';
+import { rejoinDeclaration } from './rejoin.ts';
+import { removeDeclaration } from './remove.ts';
+import { serviceDeclarations } from './services.ts';
+import { statusDeclaration } from './status.ts';
+import { switchoverDeclaration } from './switchover.ts';
+import { verifyDeclaration } from './verify.ts';
+import { witnessFamily, witnessSecretDeclaration } from './witness.ts';
 
-const sitesCommands = [
-  addSitesBootstrapCommand,
-  ...[addStatusCommand, addSwitchoverCommand, addFailoverCommand, addRejoinCommand, addVerifyCommand],
-  ...[addImportCommand, addMigrateCommand, addInstallCommand, addWitnessCommands, addRemoveCommand],
-  ...[addSiteArchiveCommand, addJobCommands, addServiceCommands, addOtherSiteCommands],
-];
-
-export function addSitesCommands(program: Argv, context: CommandContext): Argv {
-  return program.command(['sites', 'global'], 'Manage a pair of sites without a cluster manager', (sites) =>
-    sitesCommands
-      .reduce((all, add) => add(all, context), sites)
-      .option('config', {
-        type: 'string',
-        requiresArg: true,
-        default: '/etc/cfha/global.yaml',
-        describe: 'File that describes the pair',
-      })
-      .example('$0 sites bootstrap sites.yaml', 'on an administrator’s host: build a pair from bare servers')
-      .example('$0 sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication')
-      .example('$0 sites install', 'on the witnesses, then on the second site, then on the first')
-      .example('$0 sites status', 'on any host with the file: the state and the next step')
-      .example(
-        '$0 sites rejoin',
-        'on a site that is up again; to make that site the primary, run cfha sites switchover',
-      )
-      .epilogue('For the configuration file, the jobs and the automatic failover, see docs/sites.md')
-      .demandCommand(1, 'a command is missing'),
-  );
-}
+export const sitesFamily: Family = {
+  word: 'sites',
+  summary: 'Manage a pair of sites without a cluster manager',
+  group: 'beyond',
+  aliases: ['global'],
+  options: { config: configOption },
+  note: 'For the configuration file, the jobs and the automatic failover, see docs/sites.md',
+  examples: [
+    ['cfha sites bootstrap sites.yaml', 'on an administrator’s host: build a pair from bare servers'],
+    ['cfha sites import > /etc/cfha/global.yaml', 'convert /etc/sysconfig/pgsql-replication'],
+    ['cfha sites install', 'on the witnesses, then on the second site, then on the first'],
+    ['cfha sites status', 'on any host with the file: the state and the next step'],
+    ['cfha sites rejoin', 'on a site that is up again; to make that site the primary, run cfha sites switchover'],
+  ],
+  commands: [
+    sitesBootstrapDeclaration,
+    importDeclaration,
+    migrateDeclaration,
+    migrateStepDeclaration,
+    installDeclaration,
+    witnessFamily,
+    witnessSecretDeclaration,
+    removeDeclaration,
+    statusDeclaration,
+    verifyDeclaration,
+    archiveDeclaration,
+    switchoverDeclaration,
+    failoverDeclaration,
+    confirmOffDeclaration,
+    rejoinDeclaration,
+    ...jobDeclarations,
+    ...serviceDeclarations,
+    ...partnerCallDeclarations,
+  ],
+};

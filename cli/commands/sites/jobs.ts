@@ -1,12 +1,10 @@
 // cfha sites archive-wal, check-start, …: the jobs that systemd units, cron and archive_command run. Each job replaces one of Red Hat's
 // `pgsql-*` scripts. The first site is normally the primary, and the second site its standby. A failback makes the first site the primary
 // again after a failover.
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { getConfigOption } from './config-option.ts';
+import { declareCommand, type Command } from '../../declaration.ts';
+import { configOption } from './config-option.ts';
 
 const jobs = {
-  'archive-wal [path] [name]': 'Copy a WAL file into this site’s archive (archive_command of both sites)',
   'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
   'check-access': 'Open PostgreSQL’s port to clients at boot of the second site, if it is the primary',
   'check-promote': 'Check the first site from the second; after too many failed checks, promote the second site',
@@ -16,27 +14,38 @@ const jobs = {
   'primary-initialize': 'Failback, step 2, on the first site: restore the received data and start PostgreSQL',
 } as const;
 
-export function addJobCommands(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return Object.entries(jobs).reduce(
-    (all, [name, description]) =>
-      all.command(
-        name,
-        description,
-        (command) =>
-          declareTextArguments(command).example(
-            `$0 sites ${name}`,
-            'the call in the unit, in cron or in archive_command',
-          ),
-        async ({ path, name: file, ...options }) => {
-          const { jobCommand } = await import('../../../sites/host-commands.ts');
-          const rest = [path, file].flatMap((argument) => argument ?? []);
-          exitWith(await jobCommand(name.split(' ')[0] ?? '', { config: getConfigOption(options), rest }, terminal()));
-        },
-      ),
-    sites,
-  );
+/** Every job accepts the arguments of archive-wal. */
+const jobOptions = {
+  path: { type: 'string', hidden: true },
+  name: { type: 'string', hidden: true },
+  config: configOption,
+} as const;
+
+function declareJob(word: string, summary: string): Command {
+  return declareCommand({
+    word,
+    summary,
+    group: 'service',
+    target: 'site',
+    effect: 'changes data',
+    options: jobOptions,
+    examples: [[`cfha sites ${word}`, 'the call in the unit or in cron']],
+    run: async ({ path, name, config }, { terminal }) => {
+      const { jobCommand } = await import('../../../sites/host-commands.ts');
+      return jobCommand(word, { config, rest: [path, name].flatMap((argument) => argument ?? []) }, terminal());
+    },
+  });
 }
 
-/** Declares the arguments `path` and `name` as strings, because yargs would parse the name of a WAL file as a number. */
-const declareTextArguments = (command: Argv) =>
-  command.positional('path', { type: 'string' }).positional('name', { type: 'string' });
+export const jobDeclarations: readonly Command[] = [
+  {
+    ...declareJob('archive-wal', 'Copy a WAL file into this site’s archive (archive_command of both sites)'),
+    positionals: {
+      path: { type: 'string', describe: 'Path of the file: %p' },
+      name: { type: 'string', describe: 'Name of the file: %f' },
+    },
+    options: { config: configOption },
+    examples: [['cfha sites archive-wal %p %f', 'the call in archive_command']],
+  },
+  ...Object.entries(jobs).map(([word, summary]) => declareJob(word, summary)),
+];

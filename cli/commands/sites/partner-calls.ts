@@ -1,24 +1,44 @@
 // Commands that one site runs on the other over ssh. The help does not list these commands.
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { getConfigOption } from './config-option.ts';
+import { declareCommand, type Command } from '../../declaration.ts';
+import { configOption } from './config-option.ts';
 
-const answerOptions = { call: { type: 'string', default: '' } } as const;
-const receiveBackupOptions = { bytes: { type: 'number' }, about: { type: 'string' } } as const;
+const partnerCall = { group: 'internal', target: 'site', effect: 'changes data' } as const;
 
-export function addOtherSiteCommands(sites: Argv, { terminal, output, exitWith }: CommandContext): Argv {
-  return sites
-    .command('answer', false, answerOptions, async ({ call }) => {
+function declareSwitchoverStep(word: string, summary: string): Command {
+  return declareCommand({
+    ...partnerCall,
+    word,
+    summary,
+    options: { config: configOption },
+    run: async ({ config }, { terminal }) => {
+      const { switchoverStepCommand } = await import('../../../sites/role-commands.ts');
+      return switchoverStepCommand(word, { config }, terminal());
+    },
+  });
+}
+
+export const partnerCallDeclarations: readonly Command[] = [
+  declareCommand({
+    ...partnerCall,
+    word: 'answer',
+    summary: 'Run a call of the other site, if it is an allowed one',
+    options: { call: { type: 'string', default: '' } },
+    run: async ({ call }, { output }) => {
       const { answerCommand } = await import('../../../sites/login/answer.ts');
       const { listFactScripts } = await import('../../../verify/sites/pair-facts.ts');
-      exitWith(await answerCommand(call, listFactScripts, output));
-    })
-    .command('receive-backup', false, receiveBackupOptions, async ({ bytes, about, ...options }) => {
-      const { receiveBackupCommand: receiveCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await receiveCommand({ bytes, about, config: getConfigOption(options) }, terminal()));
-    })
-    .command(['hand-over', 'take-back'], false, {}, async ({ _, ...options }) => {
-      const { switchoverStepCommand: partnerCommand } = await import('../../../sites/role-commands.ts');
-      exitWith(await partnerCommand(String(_.at(-1)), { config: getConfigOption(options) }, terminal()));
-    });
-}
+      return answerCommand(call, listFactScripts, output);
+    },
+  }),
+  declareCommand({
+    ...partnerCall,
+    word: 'receive-backup',
+    summary: 'Store the data that the other site sends for a failback',
+    options: { bytes: { type: 'number' }, about: { type: 'string' }, config: configOption },
+    run: async ({ bytes, about, config }, { terminal }) => {
+      const { receiveBackupCommand } = await import('../../../sites/role-commands.ts');
+      return receiveBackupCommand({ bytes, about, config }, terminal());
+    },
+  }),
+  declareSwitchoverStep('hand-over', 'Give up the role of the primary for a switchover'),
+  declareSwitchoverStep('take-back', 'Become the primary again after a failed switchover'),
+];

@@ -1,23 +1,19 @@
 // cfha sites remove
-import type { Argv } from 'yargs';
-import type { CommandContext } from '../../context.ts';
-import { formatExitCodes } from '../../help.ts';
-import { getConfigOption } from './config-option.ts';
+import { declareCommand } from '../../declaration.ts';
+import { yesOption } from '../../options/shared.ts';
+import { configOption } from './config-option.ts';
 
-export function addRemoveCommand(sites: Argv, { terminal, exitWith }: CommandContext): Argv {
-  return sites.command(
-    'remove',
-    'Remove the units and files of cfha sites install from this host; PostgreSQL and its data stay',
-    (command) =>
-      command
-        .option('yes', { type: 'boolean', default: false, describe: 'Do not ask for confirmation' })
-        .example('$0 sites remove', 'show the consequences, and ask for confirmation')
-        .epilogue(
-          formatExitCodes({ 0: 'done', 1: 'failed, or not everything was removed', 2: 'refused; nothing was changed' }),
-        ),
-    async ({ yes, ...options }) => {
-      const { removeCommand } = await import('../../../sites/host-commands.ts');
-      exitWith(await removeCommand({ yes, config: getConfigOption(options) }, terminal()));
-    },
-  );
-}
+export const removeDeclaration = declareCommand({
+  word: 'remove',
+  summary: 'Remove the units and files of cfha sites install from this host; PostgreSQL and its data stay',
+  group: 'build',
+  target: 'site',
+  effect: 'changes data',
+  options: { yes: yesOption, config: configOption },
+  examples: [['cfha sites remove', 'show the consequences, and ask for confirmation']],
+  exitCodes: { 0: 'done', 1: 'failed, or not everything was removed', 2: 'refused; nothing was changed' },
+  run: async ({ yes, config }, { terminal }) => {
+    const { removeCommand } = await import('../../../sites/host-commands.ts');
+    return removeCommand({ yes, config }, terminal());
+  },
+});

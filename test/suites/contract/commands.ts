@@ -1,7 +1,9 @@
-// The facts of the command line, as yargs holds them. Hidden commands count too, because another version of cfha calls them.
+// The facts of the command line. Hidden commands count too, because another version of cfha calls them.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import yargs, { type Argv, type Options } from 'yargs';
 import { getOwn } from '../../../lib/own-property.ts';
+import { formatFlag, listDeclaredFacts } from './declarations.ts';
 import { formatLimit } from './facts.ts';
 import { importEdited } from './modules.ts';
 
@@ -24,7 +26,12 @@ type Parser = Argv & {
   getInternalMethods: () => { getCommandInstance: () => { handlers: ByName<Handler>; aliasMap: ByName<string> } };
 };
 
-export async function listCommandFacts(tree: string): Promise<readonly string[]> {
+export function listCommandFacts(tree: string): Promise<readonly string[]> {
+  return existsSync(join(tree, 'cli/declaration.ts')) ? listDeclaredFacts(tree) : listParserFacts(tree);
+}
+
+/** In the releases without declarations, only yargs knows the commands. */
+async function listParserFacts(tree: string): Promise<readonly string[]> {
   const parser = yargs([]) as Parser;
   Object.assign(parser, { parseAsync: () => Promise.resolve() });
   const program = (await importEdited(join(tree, 'cli/main.ts'), 'parser', (text) =>
@@ -82,8 +89,6 @@ function describeCommand(command: string, handler: Handler, parents: readonly Ha
     ...describeSubcommands(command, parser, [...parents, handler]),
   ];
 }
-
-const formatFlag = (name: string): string => (name.length === 1 ? `-${name}` : `--${name}`);
 
 function describeOption(command: string, name: string, declared: Declared): readonly string[] {
   const flags = [name, ...(getOwn(declared.alias, name) ?? [])].map(formatFlag);

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import yargs from 'yargs';
-import { addLbCommand } from '../../../cli/commands/lb.ts';
+import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
 import { testFilesArgv } from '../../../lib/host/system-files/readers.ts';
 import { formatKeepalivedConfiguration } from '../../../health/balancers/keepalived.ts';
 import { openTerminal } from '../../../lib/host/terminal.ts';
@@ -18,11 +17,12 @@ async function runLb({ root }: Server, postgres: object, words: string): Promise
   writeFileSync(file, JSON.stringify({ ...recordedRegion, postgres: { ...recordedRegion.postgres, ...postgres } }));
   for (const name of ['fencing', 'replication', 'owner'])
     writeFileSync(join(root, `${name}.password`), `${name}-secret\n`, { mode: 0o600 });
-  const printed: (string | number)[] = [];
-  const print = (part: string | number): void => void printed.push(part);
-  const context = { terminal: openTerminal, environment: {}, output: { out: print, err: print }, exitWith: print };
-  await addLbCommand(yargs(['lb', ...words.split(' ').toSpliced(1, 0, file)]), context).parseAsync();
-  return printed.join('');
+  const printed: string[] = [];
+  const print = (part: string): void => void printed.push(part);
+  const context = { terminal: openTerminal, environment: {}, output: { out: print, err: print } };
+  const { run } = parseCommandLine(createParser('1'), ['lb', ...words.split(' ').toSpliced(1, 0, file)]);
+  const code = await run?.(context);
+  return [...printed, code].join('');
 }
 
 const refusals = [

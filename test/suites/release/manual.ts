@@ -26,13 +26,12 @@ function comparePages(workshop: Workshop, words: readonly string[]): readonly st
   const name = ['cfha', ...words].join('-');
   const help = runProgram([join(root, 'dist/cfha'), ...words, '--help']).text;
   const page = runProgram(['man', '--warnings', '-M', join(workshop.share(), 'man'), name], { env });
-  const options = [...help.matchAll(/^ +(?:-\w, )?--([\w-]+) {2}/gm)].map(([, option = '']) => option);
+  const options = [...help.matchAll(/^ {2}(?:-\w, )?--([\w-]+) /gm)].map(([, option = '']) => option);
   const missing = options.filter(
     (option) =>
-      !['help', 'version'].includes(option) && !new RegExp(`^ {7}(-\\w, )?--(no-)?${option}\\b`, 'm').test(page.text),
+      !['help', 'version'].includes(option) && !new RegExp(`^ {7}(-\\w, )?--${option}\\b`, 'm').test(page.text),
   );
-  const commands = /^Commands:\n([^]*?)\n\n/m.exec(help)?.[1] ?? '';
-  const verbs = [...commands.matchAll(new RegExp(`^ {2}${['cfha', ...words].join(' ')} ([\\w-]+)`, 'gm'))];
+  const verbs = [...help.matchAll(/^ {2}([a-z][\w-]*) {2}/gm)];
   return [
     ...unless(page.code === 0 && !page.text.includes('troff:'), `${name}: ${page.text}`),
     ...unless(

@@ -1,42 +1,33 @@
 import { describe, expect, it } from '@jest/globals';
+import { program } from '../../../cli/command-list.ts';
+import { listCommands } from '../../../cli/command-tree.ts';
+import { isList, takesValue } from '../../../cli/parameter.ts';
 import { parseWithoutHandlers as parse } from './dry-parser.ts';
 
-/** Returns the words of a call of each command below `parent`, with the positional arguments that it needs. */
-function listCalls(parent: readonly string[], knownCommands: number): readonly (readonly string[])[] {
-  const { commands } = parse(parent);
-  if (commands.length === knownCommands) return [parent];
-  return commands.slice(knownCommands).flatMap((usage) => {
-    const words = usage.split(' ').filter((word) => !word.startsWith('['));
-    return listCalls([...parent, ...words.map((word) => (word.startsWith('<') ? '20' : word))], commands.length);
+const commands = listCommands(program).filter(({ command }) => command !== undefined);
+
+describe.each(commands)('$name', ({ name: command, positionals, options }) => {
+  const required = positionals.filter(({ demandOption }) => demandOption === true).map(() => '20');
+  const add = (...words: readonly string[]) => parse([...command.split(' ').slice(1), ...required, ...words]);
+
+  it('reaches its handler', () => {
+    expect(add().values).toBeDefined();
   });
-}
-
-const calls = listCalls([], 0).map((words) => words.join(' '));
-
-it('the walk reaches nested and hidden commands', () => {
-  expect(calls).toEqual(expect.arrayContaining(['pause', 'unlock 20', 'backup restore', 'sites receive-backup']));
-});
-
-describe.each(calls)('cfha %s', (call) => {
-  const add = (...words: readonly string[]) => parse([...call.split(' '), ...words]);
-  const { declarations } = add();
-  if (declarations === undefined) throw new Error(`cfha ${call} does not reach its handler`);
-  const { key, boolean, array } = declarations;
 
   it('takes each switch twice', () => {
-    const switches = boolean.filter((name) => !['help', 'version'].includes(name));
+    const switches = options.filter((one) => !takesValue(one)).map(({ name }) => name);
     const { values } = add(...switches.flatMap((name) => [`--${name}`, `--${name}=yes`]));
     expect(switches.filter((name) => values?.[name] !== true)).toEqual([]);
   });
 
   it('settles each option that has a value', () => {
-    for (const name of Object.keys(key).filter((one) => !boolean.includes(one))) {
-      const flag = `--${name}`;
+    for (const parameter of [...positionals, ...options].filter(takesValue)) {
+      const flag = `--${parameter.name}`;
       const [once, twice, differing] = [add(flag, '20'), add(flag, '20', `${flag}=20`), add(flag, '20', flag, '1')];
       expect([flag, twice.values, twice.objections]).toEqual([flag, once.values, once.objections]);
       expect([flag, differing.objections.join().includes('is given more than once')]).toEqual([
         flag,
-        !array.includes(name),
+        !isList(parameter),
       ]);
     }
   });

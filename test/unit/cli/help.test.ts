@@ -1,45 +1,62 @@
 import { describe, expect, it } from '@jest/globals';
-import yargs from 'yargs';
-import { addSitesCommands } from '../../../cli/commands/sites/index.ts';
-import { listCommands, recordCommandTree, type Parameter } from '../../../scripts/share/commands.ts';
+import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
+import { program } from '../../../cli/command-list.ts';
+import { listCommands, omitHidden } from '../../../cli/command-tree.ts';
+import { formatHelp } from '../../../cli/help.ts';
 
-const recorded = listCommands(recordCommandTree()).slice(1);
+const parse = (line: string) => parseCommandLine(createParser('1'), line.split(' '));
+const readHelp = (words: string): string => formatHelp(parse(`${words} --help`).node);
 
-describe('the help', () => {
-  it('finds the commands', () => {
-    const names = recorded.map(({ name }) => name);
-    for (const name of ['explain', 'failover', 'cleanup', 'wal status', 'sites status', 'verify', 'bootstrap'])
-      expect(names).toContain(`cfha ${name}`);
-  });
-
-  it('of cfha sites is there by the former name of the command', async () => {
-    const outside = { terminal: () => undefined, output: {}, exitWith: () => undefined } as never;
-    const help = async (name: string) => {
-      const program = addSitesCommands(yargs().scriptName('cfha'), outside);
-      return new Promise<string>(
-        (resolve) =>
-          void program.parse([name, '--help'], {}, (_e, _argv, text) =>
-            resolve(text.replaceAll('cfha global', 'cfha sites').replaceAll(/\s+/g, ' ')),
-          ),
-      );
-    };
-    expect(await help('sites')).toContain('cfha sites switchover');
-    expect(await help('global')).toEqual(await help('sites'));
-  });
-
-  it.each(recorded.map((command) => [command.name, command] as const))('of %s has an example', (...[, command]) => {
-    expect(command.examples.length).toBeGreaterThan(0);
-  });
-
-  it.each(recorded.map((command) => [command.name, command] as const))(
-    'of %s has no option with a text that may be left out',
-    (...[, { options }]) => {
-      const lax = options.filter((option) => isText(option) && option.requiresArg !== true);
-      expect(lax.map(({ name }) => name)).toEqual([]);
-    },
-  );
+it.each([
+  ['--help', 'cfha'],
+  ['help', 'cfha'],
+  ['global --help', 'cfha sites'],
+  ['sites --config status witness run --help', 'cfha sites witness run'],
+  ['resume --yes --help', 'cfha resume'],
+  ['unlock --accept-loss --help', 'cfha unlock'],
+])('cfha %s asks for the help of %s, and runs nothing', (line, name) => {
+  const { node, run } = parse(line);
+  expect([node.name, run]).toEqual([name, undefined]);
 });
 
-function isText({ type, string }: Parameter): boolean {
-  return type === 'string' || string === true;
-}
+it('a misspelt command gets a suggestion, even before the name of another command', () => {
+  expect(() => parse('sits status')).toThrow('Did you mean sites?');
+});
+
+it('the help lists the services apart, after the commands for people', () => {
+  const [, services = ''] = formatHelp(program).split(/^Services.*|^Options:/m);
+  expect(services.match(/(?<=^ {2})\w+/gm)).toEqual(['serve', 'watcher']);
+});
+
+it('the help leaves out internal commands and hidden options', () => {
+  expect(readHelp('sites')).not.toContain('hand-over');
+  expect(readHelp('switchover')).not.toContain('--scheduled');
+});
+
+it.each([
+  ['status', 'Usage: cfha status [NAME...] [OPTIONS]'],
+  ['status', '4 not writable'],
+  ['check', '-w, --warning VALUE'],
+  ['serve', '--port NUMBER Port to listen on (default: 8008)'],
+  ['failover', '--to VALUE Node to promote (required)'],
+  ['lb', '(one of: haproxy, keepalived, pgbouncer)'],
+  ['sites witness run', '--config VALUE'],
+])('the help of cfha %s has "%s"', (words, text) => {
+  expect(readHelp(words).replaceAll(/\s+/g, ' ')).toContain(text);
+});
+
+describe.each(omitHidden(program).subcommands.flatMap(listCommands))(
+  '$name',
+  ({ group, examples, positionals, options }) => {
+    it('has a group, an example, and a text for each argument and option', () => {
+      expect(group).toBeDefined();
+      expect(examples).not.toEqual([]);
+      expect([...positionals, ...options].filter((one) => one.describe === undefined)).toEqual([]);
+    });
+
+    it('has no option with a text that may be left out', () => {
+      const texts = options.filter(({ type, string }) => type === 'string' || string === true);
+      expect(texts.filter(({ requiresArg }) => requiresArg !== true)).toEqual([]);
+    });
+  },
+);

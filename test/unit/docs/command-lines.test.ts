@@ -24,7 +24,7 @@ function listObjections(args: readonly string[]): readonly string[] {
 /** Returns the arguments of each call of cfha in a shell line or a synopsis. Of the alternatives `A\|B`, the first is taken. */
 function listCalls(code: string): readonly (readonly string[])[] {
   const plain = code.replaceAll(/\\\|[\w-]+|[[\]]| …/g, '').replaceAll(/ #.*/g, '');
-  const calls = [...plain.matchAll(/(?:^ *|[$|&;] |sudo |['"]\/usr\/sbin\/|@\S+ )cfha ([^|&;>]+)/g)];
+  const calls = [...plain.matchAll(/(?:^ *|[$|&;] |sudo |['"]\/usr\/sbin\/|@\S+ )cfha ([^|&;<>]+)/g)];
   return calls.map(([, call = '']) =>
     [...call.matchAll(/"([^"]*)"|'([^']*)'|([^\s']+)/g)].map(([, a, b, word = '']) => a ?? b ?? word),
   );

@@ -1,5 +1,6 @@
 // Fails if a command that changes data or roles has no case on real servers in the default run.
-import { listCommands, recordCommandTree } from '../../../../scripts/share/commands.ts';
+import { program } from '../../../../cli/command-list.ts';
+import { listCommands, omitHidden } from '../../../../cli/command-tree.ts';
 import { readCheckout } from '../../../harness/cache/sources.ts';
 import { say } from '../../../harness/suite/case.ts';
 import type { Entry } from '../../../harness/suite/entry.ts';
@@ -16,8 +17,8 @@ for (const part of parts) {
     problems.push(...own.map(({ name }) => `the default run leaves out ${part.name}, but it has "${name}"`));
   else if (!part.takesTurns) cases.push(...own);
 }
-const commands = listCommands(recordCommandTree())
-  .filter(({ subcommands }) => subcommands.length === 0)
+const commands = listCommands(omitHidden(program))
+  .filter(({ command }) => command?.effect === 'changes data')
   .map(({ name }) => name.replace(/^cfha /, ''));
 problems.push(...findCoverageProblems(commands, cases));
 

@@ -1,7 +1,13 @@
 // Kinds of options that several commands have.
-import { parseDurationIn, type DurationUnit } from '../lib/units/duration.ts';
+import { parseDurationIn, type DurationUnit } from '../../lib/units/duration.ts';
 
 type DurationOption = Readonly<{ type: 'string'; requiresArg: true; coerce: (text: string) => number }>;
+
+/** Declares an option without a value, which is off unless it is given. */
+export const declareSwitch = (describe: string) => ({ type: 'boolean', default: false, describe }) as const;
+
+/** Declares an option whose value is any text. */
+export const declareText = (describe: string) => ({ type: 'string', requiresArg: true, describe }) as const;
 
 /** Ends the `coerce` function of an option. yargs reports the message as an invalid call. */
 export function refuseValue(option: string, text: string, problem: string): never {

@@ -1,0 +1,67 @@
+// The declarations as a tree, in which each command has its full name and the options that it inherits.
+import { groupHeadings, targetTexts, type Command, type Description, type Family, type Group } from './declaration.ts';
+import { formatPositional, listParameters, type Parameter } from './parameter.ts';
+
+export type CommandNode = Required<Omit<Description, 'positionals' | 'options'>> &
+  Readonly<{
+    /** Such as `cfha wal archive`. */
+    name: string;
+    group?: Group;
+    positionals: readonly Parameter[];
+    options: readonly Parameter[];
+    subcommands: readonly CommandNode[];
+    /** A family has none. */
+    command?: Command;
+  }>;
+
+const omitted = { aliases: [], examples: [], exitCodes: {}, note: '' } as const;
+
+export function buildCommandTree(declared: Command | Family, parents: readonly Family[] = []): CommandNode {
+  const node = {
+    ...omitted,
+    ...declared,
+    name: [...parents, declared].map(({ word }) => word).join(' '),
+    positionals: listParameters(declared.positionals),
+    options: listParameters([...parents, declared].reduce((all, { options }) => ({ ...all, ...options }), {})),
+  };
+  if ('run' in declared) return { ...node, subcommands: [], command: declared };
+  return { ...node, subcommands: declared.commands.map((one) => buildCommandTree(one, [...parents, declared])) };
+}
+
+/** Returns the tree without internal commands and hidden options. */
+export function omitHidden(node: CommandNode): CommandNode {
+  return {
+    ...node,
+    options: node.options.filter(({ hidden }) => hidden !== true),
+    subcommands: node.subcommands.filter(({ group }) => group !== 'internal').map(omitHidden),
+  };
+}
+
+/** Returns a node, followed by all nodes below it. */
+export function listCommands(node: CommandNode): readonly CommandNode[] {
+  return [node, ...node.subcommands.flatMap(listCommands)];
+}
+
+export function findSubcommand({ subcommands }: CommandNode, typed = ''): CommandNode | undefined {
+  return subcommands.find(({ word, aliases }) => word === typed || aliases.includes(typed));
+}
+
+export function listGroups({
+  subcommands,
+}: CommandNode): readonly (readonly [heading: string, readonly CommandNode[]])[] {
+  return Object.entries(groupHeadings)
+    .map(([group, heading]) => [heading, subcommands.filter((one) => one.group === group)] as const)
+    .filter(([, members]) => members.length > 0);
+}
+
+/** Returns the words that follow the name in a synopsis, such as `FILE` and `[OPTIONS]`. */
+export function listPlaceholders({ command, positionals, options }: CommandNode): readonly string[] {
+  const words = command === undefined ? ['COMMAND'] : positionals.map(formatPositional);
+  return options.length === 0 ? words : [...words, '[OPTIONS]'];
+}
+
+/** Returns paragraphs: what the command does, where it runs, and its other names. */
+export function describeCommand({ summary, command, aliases }: CommandNode): readonly string[] {
+  const place = command === undefined ? [] : [targetTexts[command.target]];
+  return [`${summary}.`, ...place, ...aliases.map((alias) => `Another name: ${alias}.`)];
+}

@@ -1,0 +1,79 @@
+// What a command declares. The parser, the help, the manual pages, the completion and docs/commands.md are derived from it.
+import type { ArgumentsCamelCase, InferredOptionTypes, Options } from 'yargs';
+import type { CommandContext } from './context.ts';
+
+/** The headings of a list of commands, in their order. */
+export const groupHeadings = {
+  build: 'Set up',
+  inspect: 'Inspect and test',
+  roles: 'Change roles and recover',
+  upkeep: 'Maintain',
+  data: 'Protect and restore data',
+  beyond: 'Beyond one region',
+  service: 'Services and jobs, for systemd, cron and PostgreSQL',
+} as const;
+
+/** No list shows the group `internal`: only cfha calls its commands. */
+export type Group = keyof typeof groupHeadings | 'internal';
+
+/** What a command works on, and so where it runs. */
+export const targetTexts = {
+  none: 'Runs on any host.',
+  node: 'Runs on a database server.',
+  region: 'Runs on a host that reaches the nodes by ssh.',
+  'node or region': 'Runs on a node, or with the region file on a host that reaches the nodes by ssh.',
+  site: 'Runs on a host of the pair.',
+  witness: 'Runs on a witness.',
+  pair: 'Runs on a host that reaches both sites by ssh.',
+  feed: 'Runs on a host that reaches all databases of the feed.',
+} as const;
+
+/**
+ * The most that a command does, with any of its options. `changes hosts`: only units, certificates, packet filters or cfha itself.
+ * `changes data`: also the data, their copies, the roles, or what decides the roles.
+ */
+type Effect = 'reads' | 'changes hosts' | 'changes data';
+
+export type ParametersByName = Readonly<Record<string, Options>>;
+
+export type Description = Readonly<{
+  /** The last word of the name: `archive` for `cfha wal archive`. */
+  word: string;
+  aliases?: readonly string[];
+  summary: string;
+  /** In the order of the command line. `demandOption` makes one required, and `array` lets the last one repeat. */
+  positionals?: ParametersByName;
+  options?: ParametersByName;
+  examples?: readonly (readonly [line: string, comment: string])[];
+  exitCodes?: Readonly<Record<number, string>>;
+  /** The last line of the help. */
+  note?: string;
+}>;
+
+type Behaviour<Values> = Readonly<{
+  group: Group;
+  target: keyof typeof targetTexts;
+  effect: Effect;
+  /** Returns true, or why the values make an invalid call. */
+  check?: (values: Values) => true | string;
+  /** Loads the implementation with `import()`, runs it, and returns the exit code. */
+  run: (values: Values, context: CommandContext) => Promise<number>;
+}>;
+
+export type Command = Description & Behaviour<never>;
+
+/** A first word that several commands share, such as `cfha wal`. The commands inherit the options of their family. */
+export type Family = Description & Readonly<{ group?: Group; commands: readonly (Command | Family)[] }>;
+
+/** Without the index signature of yargs, the compiler finds a name that is not declared. */
+type KnownKeys<All> = { [Key in keyof All as string extends Key ? never : Key]: All[Key] };
+type ValuesOf<Declared extends ParametersByName> = KnownKeys<ArgumentsCamelCase<InferredOptionTypes<Declared>>>;
+
+/** Derives the types of the values that `check` and `run` get from the positional arguments and the options. */
+export function declareCommand<const Positionals extends ParametersByName, const Own extends ParametersByName>(
+  command: Omit<Description, 'positionals' | 'options'> &
+    Readonly<{ positionals?: Positionals; options?: Own }> &
+    Behaviour<NoInfer<ValuesOf<Positionals> & ValuesOf<Own>>>,
+): Command {
+  return command;
+}

@@ -1,0 +1,58 @@
+// The arguments, options and exit codes that several commands share.
+import { declareSwitch, declareText } from './values.ts';
+
+export const regionFilePositional = { type: 'string', demandOption: true, describe: 'Region file (YAML)' } as const;
+export const yesOption = declareSwitch('Do not ask for confirmation');
+export const jsonOption = declareSwitch('Print one JSON object');
+export const jsonLinesOption = declareSwitch('Print JSON lines');
+
+/** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
+export const planOptions = {
+  plan: declareSwitch('Print the steps and change nothing'),
+  accept: {
+    type: 'array',
+    string: true,
+    requiresArg: true,
+    default: [],
+    describe: 'Codes of preflight warnings to accept, or of notes to hide',
+  },
+  json: jsonLinesOption,
+} as const;
+
+export const resourceOption = declareText('ID of the PostgreSQL resource; required if the cluster has several');
+
+/** What all commands declare that change a running region. */
+export const regionChange = {
+  target: 'node',
+  effect: 'changes data',
+  options: { resource: resourceOption, yes: yesOption, json: jsonLinesOption },
+  exitCodes: {
+    0: 'done, or nothing to do',
+    1: 'failed, or not finished in time',
+    2: 'refused; nothing was changed',
+    130: 'interrupted',
+  },
+} as const;
+
+/** The options of `cfha update` and `cfha backup restore-region`. */
+export const procedureOptions = {
+  back: {
+    type: 'boolean',
+    describe: 'Roll back to the data from before the upgrade or restore; the region loses all later commits',
+  },
+  accept: {
+    type: 'boolean',
+    conflicts: 'back',
+    describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
+  },
+  yes: yesOption,
+  plan: planOptions.plan,
+  json: jsonLinesOption,
+} as const;
+
+export const procedureExitCodes = {
+  0: 'done',
+  1: 'a step has failed; run the same command again to continue',
+  2: 'refused; nothing was changed',
+  130: 'interrupted; run the same command again to continue',
+} as const;

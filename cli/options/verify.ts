@@ -1,0 +1,32 @@
+// Options of `cfha verify`, for a region and for a pair of sites.
+import { jsonOption } from './shared.ts';
+import { commaListOption, declareDuration, declareSwitch, declareText } from './values.ts';
+
+export const staticAndReportOptions = {
+  static: declareSwitch('Run the static checks only; nothing is changed'),
+  all: declareSwitch('Print passed checks, too (--static)'),
+  json: jsonOption,
+  junit: declareText('Write the report to this file as JUnit XML'),
+  html: declareText('Write the report to this file as an HTML page'),
+} as const;
+
+export const drillOptions = {
+  list: declareSwitch('List the drills: the failure that each causes, and how long clients wait'),
+  only: {
+    ...commaListOption,
+    default: '',
+    defaultDescription: 'all',
+    describe: 'Run only these drills: names, separated by commas',
+  },
+  yes: declareSwitch('Do not ask for confirmation before the drills'),
+  undo: declareSwitch('Undo the changes of an interrupted run'),
+  'max-gap': {
+    ...declareDuration('max-gap', 'seconds'),
+    describe: 'Fail a drill if clients wait longer than this, such as 30s',
+  },
+  loss: {
+    type: 'boolean',
+    default: true,
+    describe: '--no-loss: fail a drill that loses an acknowledged write, even in asynchronous mode',
+  },
+} as const;
