@@ -5,7 +5,7 @@ import { upgradeArgv } from '../bootstrap/files/source/upgrade.ts';
 import { innerName } from '../bootstrap/files/source/upgrade/copy.ts';
 import { confineToDataArgv, listOldDataWords } from '../bootstrap/files/source/upgrade/old-data.ts';
 import { upgradePrograms } from '../bootstrap/files/source/upgrade/programs.ts';
-import { cloneLabel } from '../lib/postgres/data/base-backup.ts';
+import { baseBackupOptions, formatTablespaceMapping } from '../lib/postgres/data/base-backup.ts';
 import { volumeFunctions } from '../lib/postgres/data/volumes.ts';
 import type { Procedure } from './procedure.ts';
 import {
@@ -93,10 +93,8 @@ export async function upgradeTrialCopy(region: ConnectedRegion, procedure: Proce
   const sizes = await measureData(region, successor, from.data);
   for (const node of listNodes(region)) await expectRoom(region, node, sizes);
   const { tablespaces } = await readNodeLayout(region, successor, procedure);
-  const mappings = tablespaces
-    .map(({ location }) => location.replaceAll('=', '\\='))
-    .map((location) => `--tablespace-mapping=${location}=${location}/cfha-trial`);
-  const options = ['--checkpoint=fast', '--no-sync', '--no-manifest', `--label=${cloneLabel}`, ...mappings];
+  const mappings = tablespaces.map(({ location }) => formatTablespaceMapping(location, `${location}/cfha-trial`));
+  const options = [...baseBackupOptions.trial(), ...mappings];
   try {
     await runAsPostgres(region, successor, clientArgv(from, 'pg_basebackup', `--pgdata=${trial}`, ...options));
     await upgrade(region, procedure, { old: trial, next: `${trial}-next`, depth: 'count' });

@@ -14,6 +14,7 @@ import { listConnectionOptions, withSession } from '../../lib/jobs/server.ts';
 import { parseJson } from '../../lib/json.ts';
 import { readBoolean, readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
+import { baseBackupOptions, formatTablespaceMapping } from '../../lib/postgres/data/base-backup.ts';
 import { requireSameSystemId } from '../../wal/archive-changes.ts';
 import {
   formatBackupDescription,
@@ -98,17 +99,15 @@ function runPgBasebackup(
   { parent, bytes, record }: Source & Pick<Backup, 'parent'>,
 ): Promise<void> {
   const id = new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
-  const escape = (path: string): string => path.replaceAll('=', '\\=');
   return withWorkDirectory(buildUnfinishedPath(archive), async (work) => {
     const data = join(work, 'data');
     expectFreeSpace([{ directory: archive, bytes }]); // if all tables were rewritten, an incremental backup is as large as a full one
     await runProgram(job, [
       locateProgram(job, 'pg_basebackup'),
       ...listConnectionOptions(job.settings.data),
-      ...[`--pgdata=${data}`, `--label=cfha ${id}`, '--wal-method=stream', '--checkpoint=fast', '--progress'],
-      ...record.tablespaces.map(
-        ({ oid, location }) => `--tablespace-mapping=${escape(location)}=${escape(join(work, oid))}`,
-      ),
+      `--pgdata=${data}`,
+      ...baseBackupOptions.archive(id),
+      ...record.tablespaces.map(({ oid, location }) => formatTablespaceMapping(location, join(work, oid))),
       ...(parent === undefined ? [] : [`--incremental=${buildBackupDataPath(archive, parent)}/backup_manifest`]),
     ]);
     const backup = { id, parent, bytes, endedMs: timeOfDayMs(), ...readBackupEnd(data) };

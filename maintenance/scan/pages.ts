@@ -6,7 +6,7 @@ import { describeError, type Job } from '../../lib/jobs/job.ts';
 import { locateProgram, formatLastOutputLines, tryProgram } from '../../lib/jobs/programs.ts';
 import { listConnectionOptions, queryServer, withSession } from '../../lib/jobs/server.ts';
 import { readText, requireRow } from '../../lib/postgres/client/row.ts';
-import { discardedBackupLabel } from '../../lib/postgres/data/base-backup.ts';
+import { baseBackupOptions, formatScanCommand } from '../../lib/postgres/data/base-backup.ts';
 import { readStorage, type Tablespace } from '../../lib/postgres/data/layout.ts';
 
 /**
@@ -57,8 +57,7 @@ async function runBaseBackupProgram(job: Job, rateMb: number, hasBlackhole: bool
     ...['-c', 'PGOPTIONS=--lc-messages=C exec "$0" "$@" >/dev/null', locateProgram(job, 'pg_basebackup')],
     ...listConnectionOptions(job.settings.data),
     ...(hasBlackhole ? ['--target=blackhole'] : ['--pgdata=-', '--format=tar']),
-    ...['--wal-method=none', '--no-manifest', '--checkpoint=fast', '--progress'],
-    ...[`--max-rate=${rateMb}M`, `--label=${discardedBackupLabel}`],
+    ...baseBackupOptions.scan(rateMb),
   ]);
   const failure = result.code === 0 ? undefined : `pg_basebackup failed: ${formatLastOutputLines(result)}`;
   return { messages: result.stderr, failure };
@@ -74,7 +73,7 @@ async function runBaseBackupCommand({ settings: { data }, signal }: Job, rateMb:
   const failure = await withSession({ data, replication, timeoutMs: 0, maxBytes: Infinity }, (session) => {
     signal.throwIfAborted();
     signal.addEventListener('abort', session.destroy);
-    return session.query(`BASE_BACKUP LABEL '${discardedBackupLabel}' FAST NOWAIT MAX_RATE ${rateMb * 1024}`);
+    return session.query(formatScanCommand(rateMb));
   }).then(() => undefined, describeError);
   return { messages: [...warnings, failure].join('\n'), failure };
 }

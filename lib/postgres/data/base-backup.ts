@@ -4,10 +4,54 @@ import { dirname } from 'node:path';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
 import { extractErrors } from '../client/libpq/stderr.ts';
 
+/**
+ * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start from such a backup.
+ */
+export const discardedBackupLabel = 'cfha scan';
+
+/**
+ * The label of the base backups that become a server's data, or serve a dry run. Without the label, `cfha wal prune` could not distinguish
+ * them from the backups of an administrator.
+ */
+export const cloneLabel = 'cfha clone';
+
+function listCommonOptions(label: string, walMethod: 'stream' | 'none'): readonly string[] {
+  return [`--label=${label}`, `--wal-method=${walMethod}`, '--checkpoint=fast'];
+}
+
+/** The options of pg_basebackup for each of its uses. The caller adds the connection and the destination. */
+export const baseBackupOptions = {
+  /** A copy that becomes a server's data. */
+  clone: () => listCommonOptions(cloneLabel, 'stream'),
+  /** A copy for a dry run, which need not survive a crash. */
+  trial: () => [...listCommonOptions(cloneLabel, 'stream'), '--no-sync', '--no-manifest'],
+  /** A backup that is only started, to see whether it is refused. */
+  probe: () => [...listCommonOptions(cloneLabel, 'none'), '--no-manifest', '--no-estimate-size'],
+  /** A backup that stays in the archive. */
+  archive: (id: string) => [...listCommonOptions(`cfha ${id}`, 'stream'), '--progress'],
+  /** A backup that is discarded after the server has verified the checksums. */
+  scan: (rateMb: number) => [
+    ...listCommonOptions(discardedBackupLabel, 'none'),
+    '--no-manifest',
+    '--progress',
+    `--max-rate=${rateMb}M`,
+  ],
+} as const;
+
+/** Returns `baseBackupOptions.scan` as a command of the replication protocol before PostgreSQL 15. */
+export function formatScanCommand(rateMb: number): string {
+  return `BASE_BACKUP LABEL '${discardedBackupLabel}' FAST NOWAIT MAX_RATE ${rateMb * 1024}`;
+}
+
+/** Returns the option of pg_basebackup that copies the tablespace at `location` to another directory. */
+export function formatTablespaceMapping(location: string, into: string): string {
+  const escape = (path: string): string => path.replaceAll('=', '\\=');
+  return `--tablespace-mapping=${escape(location)}=${escape(into)}`;
+}
+
 /** Returns the command that takes a base backup. `into`: an empty directory. pg_basebackup flushes all files to disk before it exits. */
 export function cloneArgv(bindir: string, conninfo: string, into: string): Argv {
-  const options = ['-X', 'stream', '-c', 'fast', '-w', `--label=${cloneLabel}`];
-  return [`${bindir}/pg_basebackup`, '-D', into, '-d', conninfo, ...options];
+  return [`${bindir}/pg_basebackup`, '-D', into, '-d', conninfo, '-w', ...baseBackupOptions.clone()];
 }
 
 /** Returns `cloneArgv` with progress reports. `service`: an entry of a libpq service file. */
@@ -106,14 +150,3 @@ export function parseSourceSize({ code, stdout, stderr, failure }: Result): Sour
 export function formatSourceSize({ bytes, tablespaces }: SourceSize): string {
   return `${bytes}|${tablespaces.map((one) => `${one.oid}:${one.bytes}:${one.location}`).join(' ')}`;
 }
-
-/**
- * The label of the base backups that `cfha scan` takes only to check the data, and then discards. No restore can start from such a backup.
- */
-export const discardedBackupLabel = 'cfha scan';
-
-/**
- * The label of the base backups that become a server's data, or serve a dry run. Without the label, `cfha wal prune` could not distinguish
- * them from the backups of an administrator.
- */
-export const cloneLabel = 'cfha clone';

@@ -2,7 +2,7 @@
 // standard input.
 import type { Argv } from '../../../../lib/host/processes/exec.ts';
 import { quoted } from '../../../../lib/host/processes/shell.ts';
-import { cloneLabel } from '../../../../lib/postgres/data/base-backup.ts';
+import { baseBackupOptions } from '../../../../lib/postgres/data/base-backup.ts';
 import { clientFunctions, roomFunctions } from '../clients.ts';
 import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Destination } from '../tablespaces.ts';
 
@@ -12,7 +12,7 @@ import { listDestinationWords, listLocationsSql, tablespaceFunctions, type Desti
  */
 export const tablespaceTestFunction = `require_no_tablespace() (
   export LC_ALL=C
-  answer=$({ connect "$1" '' pg_basebackup -Ft -D - -X none -c fast --no-manifest --no-estimate-size --label='${cloneLabel}' | head -c 1 >/dev/null; } 2>&1)
+  answer=$({ connect "$1" '' pg_basebackup -Ft -D - ${baseBackupOptions.probe().map(quoted).join(' ')} | head -c 1 >/dev/null; } 2>&1)
   case $answer in *'single table'*)
     echo 'it has tablespaces, whose directories only a query can tell. Admit the user to the database postgres' >&2; exit 1 ;;
   esac
@@ -35,7 +35,7 @@ for entry in $(printf '%s\\n' "$locations" | tr ' ' :); do
   decode "\${entry#*:}"; stage_location "\${entry%:*}" "$decoded"
   set -- "$@" "--tablespace-mapping=$(escape "$decoded")=$(escape "$staged")"
 done
-with_room "$data" become_client "$there" '' pg_basebackup -D "$data" -X stream -c fast --label='${cloneLabel}' "$@"
+with_room "$data" become_client "$there" '' pg_basebackup -D "$data" ${baseBackupOptions.clone().map(quoted).join(' ')} "$@"
 "$bindir/pg_verifybackup" --quiet --exit-on-error --no-parse-wal "$data"
 rm -- "$data/backup_manifest"
 field=$(printf '\\037') record=$(printf '\\036')
