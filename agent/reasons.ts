@@ -1,6 +1,7 @@
 // Every message of the agent. Tests and alerts match the message code; the text is for administrators. docs/messages.md lists the messages,
 // and remedies.ts has the remedy for each.
 import { quoted } from '../lib/host/processes/shell.ts';
+import { supportedVersions } from '../lib/postgres/versions.ts';
 
 export const reasons = {
   // Messages about parameters and about this node
@@ -14,7 +15,7 @@ export const reasons = {
   DATA_NOT_WRITABLE: (r: { directory: string; user: string }) =>
     `pgdata: ${r.directory} is not a directory that ${r.user} can write to`,
   VERSION_UNSUPPORTED: (r: { found: string }) =>
-    `PostgreSQL ${r.found} is not supported in replication modes: 13 or later is needed`,
+    `PostgreSQL ${r.found} is not supported in replication modes: ${supportedVersions.from} or later is needed`,
   MASTER_IP_REQUIRED: () => 'master_ip must be set in modes async, sync and slave',
   NOT_PROMOTABLE_CLONE: (r: { mode: string }) => `rep_mode=${r.mode} needs a promotable clone`,
   PROMOTABLE_SLAVE: () => 'rep_mode=slave cannot be used in a promotable clone',

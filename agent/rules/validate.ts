@@ -1,6 +1,7 @@
 // Checks the parameters and this node before an action. The order of the checks and their exit codes are those of ClusterLabs' pgsql agent,
 // which this agent can replace. A check changes nothing. The pgsql agent creates tmpdir and edits the configuration file during its checks;
 // this agent does both in the action `start`.
+import { supportedVersions } from '../../lib/postgres/versions.ts';
 import type { ExitCodeName } from '../../meta/exit-codes.ts';
 import type { User } from '../../lib/host/identity.ts';
 import { isReplicated, type AgentCall } from '../invocation.ts';
@@ -77,14 +78,9 @@ const checkDataPath: NodeCheck = ({ parameters }) =>
 
 const isStreamingMode = (call: AgentCall): boolean => isReplicated(call) || call.parameters.rep_mode === 'slave';
 
-/**
- * The oldest supported version of PostgreSQL. The comparison of a former primary's data needs `pg_waldump --quiet`, which version 12 lacks.
- */
-const oldestServerVersion = 13;
-
 const checkServerVersion: NodeCheck = (call, { dataVersion }) => {
   const major = Number.parseInt(dataVersion ?? '', 10);
-  return isStreamingMode(call) && dataVersion !== undefined && !(major >= oldestServerVersion)
+  return isStreamingMode(call) && dataVersion !== undefined && !(major >= supportedVersions.from)
     ? buildFailure('installed', { code: 'VERSION_UNSUPPORTED', found: dataVersion.trim() })
     : undefined;
 };

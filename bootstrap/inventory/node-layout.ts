@@ -1,6 +1,7 @@
 // Finds PostgreSQL's directories and systemd unit on the nodes, and whether IPaddr2 can skip IPv6 duplicate address detection. The result
 // depends on the region file, the distribution and PostgreSQL's version.
-import { findPackaging, supportedVersions } from '../../lib/postgres/packagings.ts';
+import { findPackaging } from '../../lib/postgres/packagings.ts';
+import { supportedVersions } from '../../lib/postgres/versions.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from './survey.ts';
 

@@ -13,6 +13,7 @@
 // - The probe script (look/probe.ts) runs slow checks that only the preflight needs: virtual IP, disk space, fence devices.
 // preflight/findings/ compares the facts with the region file and returns the messages.
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { supportedVersionsText } from '../../lib/postgres/versions.ts';
 
 /** `text`: the problem, without a full stop. `remedy`: whole sentences, with the command to run. */
 export type MessageText = readonly [text: string, remedy: string];
@@ -43,7 +44,7 @@ export const preflightErrors = {
   ],
   NO_SERVER: (r: { wanted: string; found: string }): MessageText => [
     `PostgreSQL ${r.wanted} is not installed on every node: ${r.found}`,
-    'Install the same major version, 13 to 18, on all nodes, or set postgres.version to one that all nodes have.',
+    `Install the same major version, ${supportedVersionsText}, on all nodes, or set postgres.version to one that all nodes have.`,
   ],
   NAME_ELSEWHERE: (r: HostDetails & { name: string; found: string; expected: string }): MessageText => [
     `the name ${r.name} resolves to ${r.found}, not to ${r.expected}`,

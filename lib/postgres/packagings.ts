@@ -1,5 +1,6 @@
 // Lists where the PostgreSQL packages of Debian, PGDG and AppStream put the binaries, the data directory and the systemd unit. Every
 // default path comes from this table.
+import { supportedVersions } from './versions.ts';
 
 /** The paths and names that one distribution's PostgreSQL packages use. */
 export type Packaging = {
@@ -30,9 +31,6 @@ export const requiredServerPrograms = [
   ...['initdb', 'pg_ctl', 'psql', 'pg_controldata', 'pg_basebackup', 'pg_verifybackup'],
   ...['pg_rewind', 'pg_waldump', 'pg_receivewal'],
 ];
-
-/** The oldest and the newest major version of PostgreSQL that the resource agent supports. */
-export const supportedVersions = { from: 13, to: 18 } as const;
 
 /** Returns the packagings of a major version. The packagings with the version in their paths come first. */
 export function listPackagings(version: number | string): readonly Packaging[] {

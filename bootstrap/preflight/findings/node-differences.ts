@@ -1,5 +1,6 @@
 // Findings about differences between the nodes: versions, libraries, user ids, clocks. Also findings about long CPU scheduling delays.
 import { getOwn } from '../../../lib/own-property.ts';
+import { supportedVersionsText } from '../../../lib/postgres/versions.ts';
 import { defaultTokenMs, listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
 import type { Facts } from '../../look/facts.ts';
 import { calculateMinimumClockSkew, type ClockOffset } from '../../look/clocks.ts';
@@ -15,7 +16,11 @@ type SurveyWithHost = Survey & { readonly host: string };
 export function buildNoPostgresFinding(spec: RegionSpec, surveys: readonly SurveyWithHost[]): Message {
   const found = surveys.map(({ host, servers }) => `${host} has ${Object.keys(servers).join(', ') || 'none'}`);
   const wanted = spec.postgres.version;
-  return { code: 'NO_SERVER', wanted: wanted === undefined ? '13 to 18' : String(wanted), found: found.join('; ') };
+  return {
+    code: 'NO_SERVER',
+    wanted: wanted === undefined ? supportedVersionsText : String(wanted),
+    found: found.join('; '),
+  };
 }
 
 /** Returns the findings about differences between the surveyed hosts, and about the fence devices. */

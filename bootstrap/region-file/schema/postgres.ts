@@ -1,5 +1,6 @@
 // Declares the region-file key `postgres`: version, directories, replication, databases, access, archive, log and settings.
 import { duration } from '../../../lib/config-file/unit-values.ts';
+import { supportedVersions } from '../../../lib/postgres/versions.ts';
 import { accessSchema } from './access.ts';
 import { agentParametersSchema } from './agent.ts';
 import { archiveSchema } from './archive.ts';
@@ -118,7 +119,11 @@ const sourceSchema = mapping({
 });
 
 export const postgresSchema = mapping({
-  version: key(integer(13, 18).optional(), 'major version', 'the newest version that all nodes have'),
+  version: key(
+    integer(supportedVersions.from, supportedVersions.to).optional(),
+    'major version',
+    'the newest version that all nodes have',
+  ),
   data: key(
     serverPath.optional(),
     'data directory; it must not be a mount point itself',

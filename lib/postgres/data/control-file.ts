@@ -1,5 +1,6 @@
 // Reads LSNs and timelines from the bytes of pg_control, for programs that must not start pg_controldata. Source: PostgreSQL
-// src/include/catalog/pg_control.h. These fields have the same offsets from PostgreSQL 12 to 18.
+// src/include/catalog/pg_control.h. These fields have the same offsets in all versions of `controlVersions`.
+import type { NewestVersion } from '../versions.ts';
 import type { Lsn } from '../wal/lsn.ts';
 
 export type TimelinePosition = { readonly timeline: number; readonly at: Lsn };
@@ -11,8 +12,17 @@ export type ControlPositions = {
   readonly minRecovery: TimelinePosition | undefined;
 };
 
-/** The values of PG_CONTROL_VERSION in PostgreSQL 12, 13 to 16, 17 and 18. */
-const knownVersions: readonly number[] = [1201, 1300, 1700, 1800];
+/** PG_CONTROL_VERSION by major version. Compare the offsets before you add a row. */
+const controlVersions: Readonly<Record<number, number> & Record<NewestVersion, number>> = {
+  12: 1201,
+  13: 1300,
+  14: 1300,
+  15: 1300,
+  16: 1300,
+  17: 1700,
+  18: 1800,
+};
+const knownVersions: readonly number[] = Object.values(controlVersions);
 /** How many bytes from the start of pg_control `parseControlPositions` needs. */
 export const pgControlBytes = 148;
 
