@@ -275,11 +275,8 @@ export const statusWarnings = {
 /** A warning of `cfha status`. CERTIFICATE_EXPIRES is a `Problem` if a standby verifies the certificate, and otherwise a `Warning`. */
 export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof statusWarnings | 'CERTIFICATE_EXPIRES' };
 
-/**
- * The thresholds, in bytes, for the warnings and for the matching monitoring alerts. `lagBytes`: the largest acceptable lag of a standby.
- * `safeBytes`: the smallest acceptable safe_wal_size of a replication slot.
- */
-export const warningLimits = { lagBytes: 256 * 1024 ** 2, safeBytes: 512 * 1024 ** 2 } as const;
+/** The smallest acceptable safe_wal_size of a replication slot, for the warning and for its alert. */
+export const minSlotSafeBytes: number = 512 * 1024 ** 2;
 
 /** The remedy for a node without quorum. */
 export const quorumRemedy =

@@ -1,4 +1,6 @@
 // The configuration of HAProxy for the clients of a region. https://docs.haproxy.org/2.6/configuration.html
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
+import { megabyte } from '../../lib/units/size.ts';
 import type { LoadBalancerRegion } from './region.ts';
 
 /**
@@ -22,11 +24,11 @@ listen ${name}_primary
   bind :${port}
 ${formatCheckAndServerLines(region, '/primary')}
 
-# Readers: every server that lacks at most 16 MB. To keep them off the primary, write /replica instead of /read-only.
+# Readers: every server that lacks at most ${lagLimits.readers / megabyte} MB. To keep them off the primary, write /replica instead of /read-only.
 listen ${name}_readers
   bind :${port + 1}
   balance leastconn
-${formatCheckAndServerLines(region, '/read-only?lag=16MB')}
+${formatCheckAndServerLines(region, `/read-only?lag=${lagLimits.readers / megabyte}MB`)}
 ${ui.length === 0 ? '' : formatWebUiListener(name, ui)}`;
 }
 

@@ -1,6 +1,8 @@
 // Declares every Prometheus alert: when it fires, and how to trigger it in a test. The rule file of Prometheus and docs/metrics.md are
 // generated from this table. The Prometheus targets of each region need a label `region`, as docs/metrics.md shows. Pure.
-import { statusProblems, warningLimits, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
+import { formatSize } from '../../lib/units/size.ts';
+import { statusProblems, minSlotSafeBytes, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import { siteProblems, type SiteProblemCode } from '../../meta/site-problems.ts';
 import { maxJobAgeSeconds } from '../../meta/job-results.ts';
 
@@ -56,9 +58,9 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaStandbyLagging: {
     code: 'STANDBY_LAGGING',
-    ...{ severity: 'warning', seconds: 60, when: `cfha_standby_lag_bytes > ${warningLimits.lagBytes}` },
+    ...{ severity: 'warning', seconds: 60, when: `cfha_standby_lag_bytes > ${lagLimits.statusWarning}` },
     ...{
-      says: 'a standby has more than 256 MB of WAL to replay',
+      says: `a standby has more than ${formatSize(lagLimits.statusWarning)} of WAL to replay`,
       drill: 'select pg_wal_replay_pause() on the standby, then write 300 MB',
     },
   },
@@ -77,7 +79,7 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
   },
   CfhaSlotNearlyLost: {
     code: 'SLOT_NEARLY_LOST',
-    ...{ severity: 'warning', seconds: 60, when: `cfha_slot_safe_bytes < ${warningLimits.safeBytes}` },
+    ...{ severity: 'warning', seconds: 60, when: `cfha_slot_safe_bytes < ${minSlotSafeBytes}` },
     ...{
       says: 'a replication slot will be lost within the next 512 MB of WAL',
       drill: 'stop the standby, then write up to max_slot_wal_keep_size',

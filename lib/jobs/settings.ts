@@ -8,6 +8,8 @@ import { encodeLosslessly } from '../host/files/lossless-text.ts';
 import { decodeSavedText } from '../host/files/saved-text.ts';
 import { OperationalError } from '../host/processes/exec.ts';
 import { limits } from '../limits.ts';
+import { lagLimits } from '../postgres/lag-limits.ts';
+import { megabyte } from '../units/size.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
@@ -60,9 +62,9 @@ export const maintenanceSchema = mapping({
     'none; with `application: manageiq`, ManageIQ’s tables for its queue, workers and metrics',
   ),
   max_lag_mb: key(
-    megabytes([1, 1_000_000]).default(128),
+    megabytes([1, 1_000_000]).default(lagLimits.maintenance / megabyte),
     'replay lag, in megabytes of WAL, that a standby should not exceed; maintenance stops at half of it, because the lag still grows afterwards',
-    '128',
+    String(lagLimits.maintenance / megabyte),
   ),
   max_archive_files: key(
     integer(1, 100_000).default(32),

@@ -2,7 +2,7 @@
 // VACUUM or REINDEX) starts and while it runs.
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { warningLimits } from '../../meta/status-problems.ts';
+import { minSlotSafeBytes } from '../../meta/status-problems.ts';
 
 export type RegionLoad = {
   /** The time of day, such as `03:10`. */
@@ -44,7 +44,7 @@ export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): str
       archiveFiles > limits.max_archive_files,
       `${archiveFiles} WAL files are waiting to be archived (maintenance.max_archive_files)`,
     ],
-    [safeBytes < warningLimits.safeBytes, 'a replication slot is close to max_slot_wal_keep_size'],
+    [safeBytes < minSlotSafeBytes, 'a replication slot is close to max_slot_wal_keep_size'],
     [slowCommits.length === 3, `commits take more than ${limits.max_commit_ms} ms (maintenance.max_commit_ms)`],
     [load.blocksSession, blockedSessionObstacle],
   ] as const;

@@ -1,6 +1,7 @@
 // Declares the checks of `cfha check`, which Nagios calls services. Each service has a measurement, default thresholds and the privileges
 // that it needs. Pure.
-import { formatSize } from '../../lib/units/size.ts';
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
+import { formatSize, megabyte } from '../../lib/units/size.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
@@ -85,8 +86,8 @@ export const services = {
   },
   lag: {
     says: 'WAL that the standby with the greatest lag does not have',
-    warning: '16MB',
-    critical: '256MB',
+    warning: `${lagLimits.checkWarning / megabyte}MB`,
+    critical: `${lagLimits.checkCritical / megabyte}MB`,
     rights: 'root',
     measure: measureLag,
   },

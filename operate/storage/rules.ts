@@ -10,6 +10,7 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { isSynchronousStatus, preventsPromotion } from '../../meta/attributes.ts';
 
 /**
@@ -75,12 +76,9 @@ function isCurrentStandby(view: View, node: NodeView): boolean {
   return !objections.includes(true);
 }
 
-/** One WAL segment. A hang may end, so it is not traded for a greater loss unless maximum_lag_on_failover permits that. */
-const defaultMaxLossBytes = 16 * 1024 ** 2;
-
 function canTakeOver({ parameters }: View, report: StorageReport | undefined): boolean {
   if (report?.state !== 'works') return false;
-  const limit = Number(parameters['maximum_lag_on_failover']) || defaultMaxLossBytes;
+  const limit = Number(parameters['maximum_lag_on_failover']) || lagLimits.stalledStorage;
   const { missingBytes = 0 } = report;
   return parameters['rep_mode'] === 'sync' || (missingBytes !== 'unknown' && missingBytes <= limit);
 }

@@ -1,5 +1,6 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
 // The gate is the packet filter on PostgreSQL's port. An epoch is one site's numbered turn as the primary, which the witnesses grant.
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, type Facts } from './facts.ts';
 import { holdsLastEpoch, isRogue } from './step-down.ts';
@@ -102,8 +103,8 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
       `${there} does not answer as the primary, so a switchover is not possible: run cfha sites status; if the primary is lost, run cfha sites failover`,
     ],
     [
-      (lag ?? maxSwitchoverLagBytes + 1n) > maxSwitchoverLagBytes,
-      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${maxSwitchoverLagBytes} bytes`,
+      (lag ?? Infinity) > lagLimits.siteSwitchover,
+      `${here} is ${lag ?? 'an unknown number of'} bytes behind, and clients would wait until it has caught up: wait until cfha sites status shows a lag below ${lagLimits.siteSwitchover} bytes`,
     ],
     [reports !== undefined && calculateEpochWaitMs(reports, site) === undefined, tooFewVotersText],
   ]);
@@ -281,6 +282,3 @@ export function hasStreamedFromLastPrimary(facts: Facts): boolean {
   const agreed = facts.reports === undefined ? undefined : findAgreedEpoch(facts.reports);
   return facts.reports === undefined || (agreed !== undefined && isSiteEligible(facts, agreed));
 }
-
-/** The largest lag at which a switchover starts, in bytes: clients wait until the standby has received this WAL. */
-const maxSwitchoverLagBytes = 16n * 1024n * 1024n;

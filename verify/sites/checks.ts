@@ -1,5 +1,7 @@
 // The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
 import { getOwn } from '../../lib/own-property.ts';
+import { lagLimits } from '../../lib/postgres/lag-limits.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
 import type { JudgedCheck, CheckVerdict, Severity } from '../static/check.ts';
 import {
@@ -66,7 +68,6 @@ const retainsWal = (kept: SiteFacts['status']['kept']): boolean =>
 const describeRole = ({ host, status: { here } }: AnsweringSite): string =>
   `${host}: ${here.server}, gate ${here.gate}`;
 
-const lagLimitMegabytes = 16;
 const maxClockSkewSeconds = 2;
 
 // prettier-ignore
@@ -103,8 +104,8 @@ export const pairChecks: readonly PairCheck[] = [
     judge: createBothSitesJudge((_, b) => passIf(isStreaming(b.status), b.status.todo)),
   },
   {
-    code: 'LAG', severity: 'warning', says: `the standby’s lag is less than ${String(lagLimitMegabytes)} MB`, source: 'a failover loses the WAL that the standby has not received', remedy: 'check the network link between the sites, and the standby’s disk',
-    judge: createBothSitesJudge((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimitMegabytes * 2 ** 20, `${b.status.lag.bytes} bytes`)),
+    code: 'LAG', severity: 'warning', says: `the standby’s lag is less than ${formatSize(lagLimits.siteCheck)}`, source: 'a failover loses the WAL that the standby has not received', remedy: 'check the network link between the sites, and the standby’s disk',
+    judge: createBothSitesJudge((_, b) => b.status.lag?.bytes === undefined ? createUnknownVerdict('no standby streams') : passIf(Number(b.status.lag.bytes) < lagLimits.siteCheck, `${b.status.lag.bytes} bytes`)),
   },
   {
     code: 'WITNESSES', severity: 'warning', says: 'the pair has witnesses (third hosts that vote on which site may accept clients), and all of them answer', source: 'docs/sites.md, Split brain', remedy: 'run cfha sites install on each witness; open witnesses.port (5480) there and on both sites; without witnesses two primaries are possible',

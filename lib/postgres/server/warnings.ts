@@ -1,7 +1,8 @@
 // Derives warnings from the state of a server. `cfha status` and the health endpoint both use this file. The thresholds are the same as in
 // cfha's alert rules for Prometheus. The functions do no I/O.
-import { warningLimits, type Warning } from '../../../meta/status-problems.ts';
+import { minSlotSafeBytes, type Warning } from '../../../meta/status-problems.ts';
 import { formatSize } from '../../units/size.ts';
+import { lagLimits } from '../lag-limits.ts';
 import type { HealthState, SlotState } from './health-state.ts';
 
 /** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */
@@ -31,7 +32,7 @@ function findSlotWarning(
   const todo = backlogBytes === null ? `repair the client of the slot; ${drop}` : `cfha feed status; ${drop}`;
   if (lost)
     return { code: 'SLOT_LOST', node, says: `the slot ${name} on ${node} has lost WAL that its client needs`, todo };
-  if (safeBytes !== null && safeBytes < warningLimits.safeBytes)
+  if (safeBytes !== null && safeBytes < minSlotSafeBytes)
     return {
       code: 'SLOT_NEARLY_LOST',
       node,
@@ -44,7 +45,7 @@ function findSlotWarning(
 }
 
 function findLagWarning(node: string, bytes: number): Warning | undefined {
-  if (bytes <= warningLimits.lagBytes) return undefined;
+  if (bytes <= lagLimits.statusWarning) return undefined;
   return {
     code: 'STANDBY_LAGGING',
     node,
