@@ -1,4 +1,5 @@
 // Folder directions. docs/architecture.md shows them as a picture.
+const { globSync, readFileSync } = require('node:fs');
 
 /** What each folder may import of the others. */
 const may = {
@@ -33,8 +34,28 @@ const may = {
 };
 const folders = Object.keys(may);
 const programs = `^(${folders.join('|')})/`;
-const pure =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|region-file/schema|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(findings|diagnosis/(steps|diagnosis|text)|static/(checks|facts|check|cib-queries|node-script|setting-names|read-)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+
+/** The decisions, which are pure whatever their headers say. */
+const core =
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(diagnosis/(steps|diagnosis|text)|static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+
+function claimsPurity(file) {
+  const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
+  return /\bpure\b|\bno I\/O|\bno side effects/i.test(header.replaceAll('\n//', ''));
+}
+
+const pureByHeader = globSync(`{${folders.join(',')},packaging}/**/*.ts`, { cwd: __dirname })
+  .filter(claimsPurity)
+  .map((file) => `^${file.replaceAll('.', '\\.')}$`);
+
+/** The modules through which the product reaches the clock, the terminal, files, processes, the network and PostgreSQL. */
+const doors = [
+  '^lib/host/(clock|screen|terminal)\\.ts$',
+  '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file)\\.ts$',
+  '^lib/host/processes/(local|processes|signals|spawn|ssh)\\.ts$',
+  '^lib/host/network/(http|own-addresses|port-probe)\\.ts$',
+  '^lib/postgres/client/session\\.ts$',
+];
 
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !may[folder].includes(other));
@@ -84,8 +105,20 @@ module.exports = {
     {
       name: 'core-is-pure',
       severity: 'error',
-      from: { path: pure, pathNot: '^bootstrap/region-file/schema' },
+      from: { path: core },
       to: { dependencyTypes: ['core', 'npm'] },
+    },
+    {
+      name: 'pure-as-its-header-says',
+      severity: 'error',
+      from: { path: pureByHeader },
+      to: { dependencyTypes: ['core', 'npm'], pathNot: '^(node:)?path$|node_modules/zod/' },
+    },
+    {
+      name: 'pure-files-use-no-door',
+      severity: 'error',
+      from: { path: [core, ...pureByHeader] },
+      to: { path: doors, dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'one-door-to-processes',

@@ -1,5 +1,5 @@
 // Decides which files of a WAL archive can be removed, and why the others are retained. Only the oldest files are removed, so the remaining
-// WAL never has a gap.
+// WAL never has a gap. Pure.
 import { buildSegmentName } from '../../lib/postgres/wal/timeline-history.ts';
 import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { isSegmentFile, getWalPosition, type ArchiveListing, type WalFile } from '../archive-contents/listing.ts';
