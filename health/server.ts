@@ -17,8 +17,8 @@ import { createConnectionBudget, type ConnectionLimits } from './connection-budg
 import { buildHealthAnswer, type HealthCheckResult } from './answer.ts';
 import { formatMetrics, metricsContentType } from './metrics/text.ts';
 import { buildBadRequestAnswer, parseHealthRequest, type HealthAnswer, type HealthRequest } from './paths.ts';
-import { allowedMethods, refuseRequest } from './invalid-request.ts';
-import { limitPipelining } from './pipelining.ts';
+import { allowedMethods, refuseRequest } from './http/invalid-request.ts';
+import { limitPipelining } from './http/pipelining.ts';
 import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';

@@ -1,8 +1,8 @@
 // Answers an HTTP request that Node's parser rejects. The answer includes the reason, to help an administrator who tests by hand.
 import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { formatLimit, limits } from '../lib/limits.ts';
-import { getOwn } from '../lib/own-property.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
+import { getOwn } from '../../lib/own-property.ts';
 
 export const allowedMethods = ['GET', 'HEAD', 'OPTIONS'];
 
@@ -31,7 +31,7 @@ export function refuseRequest(error: ParserError, socket: Duplex): void {
   sendRefusal(socket, ...selectErrorResponse(error));
 }
 
-/** Writes the last answer of a connection, in place of all answers that have not begun. */
+/** Writes the last answer of a connection, in place of all answers that have not started. */
 export function sendRefusal(socket: Duplex, status: number, says: string): void {
   const text = `${JSON.stringify({ ok: false, reason: 'BAD_REQUEST', says })}\n`;
   const lines = [

@@ -2,7 +2,7 @@
 // hold thousands. Node's HTTP parser cannot be stopped within a read, so the requests are counted before the parser gets them.
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { formatLimit, limits } from '../lib/limits.ts';
+import { formatLimit, limits } from '../../lib/limits.ts';
 import { sendRefusal } from './invalid-request.ts';
 
 /** How long a refused client has to read the reason. Closing a socket with unread input resets it, and the reason could be lost. */
