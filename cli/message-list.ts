@@ -1,51 +1,37 @@
-// Lists all messages that have a code: those of the agent, `cfha status`, `cfha bootstrap` and `cfha verify`.
-import { reasons } from '../agent/reasons.ts';
-import { remedies } from '../agent/remedies.ts';
-import { messageTexts, type MessageText } from '../bootstrap/messages/messages.ts';
-import { fillPlaceholders, type DocumentedMessage } from '../operate/messages/documented-message.ts';
-import { siteProblems } from '../meta/site-problems.ts';
-import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
-import { staticChecks } from '../verify/static/checks.ts';
+// The registry of all codes. `cfha explain CODE` and docs/messages.md present it.
+import type { DocumentedMessage, MessageReference } from '../operate/messages/documented-message.ts';
+import { catalogues, owners, type Owner } from './codes/catalogues.ts';
+import { sameFaults, type OwnedCode } from './codes/same-faults.ts';
 
-type BootstrapTexts = Readonly<Record<string, (details: never) => MessageText>>;
-
-const agentCodes = Object.keys(reasons) as (keyof typeof reasons)[];
-
-const agentMessages: readonly DocumentedMessage[] = agentCodes.map((code) => ({
-  ...{ code, program: 'the agent', page: 'docs/messages.md' },
-  text: fillPlaceholders(reasons[code]),
-  remedy: remedies[code],
-}));
-
-const bootstrapTexts: BootstrapTexts = messageTexts;
-
-const bootstrapMessages: readonly DocumentedMessage[] = Object.entries(bootstrapTexts).map(([code, message]) => {
-  const [text, remedy] = fillPlaceholders(message);
-  return { code, program: 'cfha bootstrap', text, remedy, page: 'docs/messages.md' };
+const meanings = owners.flatMap((owner) => {
+  const { program, page } = catalogues[owner];
+  return catalogues[owner].meanings.map((meaning) => {
+    const id: OwnedCode = `${owner} ${meaning.code}`;
+    return { ...meaning, id, owner, program, page };
+  });
 });
 
-const verifyCheckMessages: readonly DocumentedMessage[] = staticChecks.map(({ code, says, remedy }) => ({
-  ...{ code, program: 'cfha verify', page: 'docs/verify.md' },
-  text: `this condition does not hold: ${says}`,
-  remedy,
-}));
+type OwnedMeaning = (typeof meanings)[number];
 
-const statusMessages: readonly DocumentedMessage[] = Object.entries({ ...statusProblems, ...statusWarnings }).map(
-  ([code, [text, remedy]]) => ({
-    ...{ code, program: 'cfha status', page: 'docs/messages.md' },
-    ...{ text, remedy },
-  }),
-);
+function buildReference({ code, owner, program, page }: OwnedMeaning): MessageReference {
+  const firstOnPage = meanings.find((other) => other.code === code && other.page === page);
+  return { code, program, page, anchor: firstOnPage?.owner === owner ? code : `${code}-${owner}` };
+}
 
-const siteMessages: readonly DocumentedMessage[] = Object.entries(siteProblems).map(([code, [text, remedy]]) => ({
-  ...{ code, program: 'cfha sites status', page: 'docs/messages.md' },
-  ...{ text, remedy },
-}));
+function listSameFault({ id }: OwnedMeaning): readonly MessageReference[] {
+  const related = new Set(sameFaults.filter((fault) => fault.includes(id)).flat());
+  return meanings.filter((other) => other.id !== id && related.has(other.id)).map(buildReference);
+}
 
-export const documentedMessages: readonly DocumentedMessage[] = [
-  ...agentMessages,
-  ...statusMessages,
-  ...siteMessages,
-  ...bootstrapMessages,
-  ...verifyCheckMessages,
-];
+export function listMessagesOf(owner: Owner): readonly DocumentedMessage[] {
+  return meanings
+    .filter((meaning) => meaning.owner === owner)
+    .map((meaning) => ({
+      ...buildReference(meaning),
+      text: meaning.text,
+      remedy: meaning.remedy,
+      see_also: listSameFault(meaning),
+    }));
+}
+
+export const documentedMessages: readonly DocumentedMessage[] = owners.flatMap(listMessagesOf);

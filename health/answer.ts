@@ -5,6 +5,7 @@ import { buildPatroniCluster, type EndpointAddress } from './cluster.ts';
 import { buildPatroniServerFields, findOwnNode } from './patroni.ts';
 import type { HealthAnswer, HealthRequest, MaximumLag, RoleRequest, StandbyCondition } from './paths.ts';
 import type { HealthState } from '../lib/postgres/server/health-state.ts';
+import type { HealthReason } from './reasons.ts';
 
 /** The result of one check of the server. */
 export type HealthCheckResult = {
@@ -61,8 +62,8 @@ export function isWritable(checkResult: HealthCheckResult): boolean {
 const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: undefined };
 
 /** Why a request gets HTTP status 503. `reason`: a code for programs. `says`: the message for an administrator. */
-type Rejection = { readonly reason: string; readonly says: string };
-const buildRejection = (reason: string, says: string): Rejection => ({ reason, says });
+type Rejection = { readonly reason: HealthReason; readonly says: string };
+const buildRejection = (reason: HealthReason, says: string): Rejection => ({ reason, says });
 
 function findRejection(healthRequest: HealthRequest, checkResult: HealthCheckResult): Rejection | undefined {
   switch (healthRequest.asks) {

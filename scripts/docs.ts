@@ -2,18 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { notificationRules } from '../agent/rules/notify.ts';
-import { reasons } from '../agent/reasons.ts';
-import { remedies } from '../agent/remedies.ts';
 import { describeStep } from '../agent/steps.ts';
 import type { Decision, Rule } from '../agent/decision.ts';
 import { replicatedTable, singleServerTable } from '../agent/table.ts';
-import {
-  pairErrors,
-  preflightErrors,
-  runFailures,
-  preflightNotes,
-  preflightWarnings,
-} from '../bootstrap/messages/messages.ts';
 import { formatJsonSchema } from '../bootstrap/region-file/json-schema.ts';
 import { formatLimit, limits, type Limit } from '../lib/limits.ts';
 import { advertisedActions } from '../meta/actions.ts';
@@ -21,13 +12,11 @@ import { attributes } from '../meta/attributes.ts';
 import { exitCodes } from '../meta/exit-codes.ts';
 import { parameters, type ParameterDeclaration } from '../meta/parameters.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
-import { fillPlaceholders, formatAnchor } from '../operate/messages/documented-message.ts';
-import { siteProblems } from '../meta/site-problems.ts';
-import { statusProblems, statusWarnings } from '../meta/status-problems.ts';
+import { formatMessagesPage } from './docs-messages.ts';
 import { formatDashboard, formatMetricsPage, formatPrometheusRules } from './docs-metrics.ts';
 import { formatFaultsPage, formatVerifyPage } from './docs-faults.ts';
 import { formatRegionFilePage } from './docs-region-file.ts';
-import { formatTable, replaceRepeatedCells, type Row } from './markdown-table.ts';
+import { formatTable } from './markdown-table.ts';
 import { formatSituationsPage } from './site-situations.ts';
 import { drawAgentDiagram } from './state-diagrams.ts';
 import { formatCommandReference } from './share/command-reference.ts';
@@ -116,76 +105,6 @@ ${formatTable(['name', 'type', 'default', 'meaning'], rows)}
 ## Actions
 
 ${formatTable(['action', 'timeout', 'interval', 'role'], actions)}`;
-}
-
-const escapeHtml = (text: string): string => text.replaceAll('<', '&lt;');
-
-type MessageTexts = Readonly<Record<string, (details: never) => readonly [string, string]>>;
-
-function formatMessageTable(texts: MessageTexts): string {
-  const rows = Object.entries(texts).map(([code, text]) => {
-    const [sentence, remedy] = fillPlaceholders(text);
-    return [formatAnchor(code), escapeHtml(sentence), escapeHtml(remedy)];
-  });
-  return formatTable(['code', 'text', 'what to do'], rows);
-}
-
-function formatProblemTable(problems: Readonly<Record<string, readonly [text: string, remedy: string]>>): string {
-  const rows = Object.entries(problems).map(([code, [text, remedy]]) => [formatAnchor(code), text, remedy]);
-  return formatTable(['code', 'problem', 'what to do'], rows);
-}
-
-export function formatMessagesPage(): string {
-  const messages = Object.entries(reasons).map(([code, text]) => [
-    formatAnchor(code),
-    escapeHtml(fillPlaceholders(text)),
-    remedies[code as keyof typeof reasons],
-  ]);
-  const findFirstWithRemedy = ([, , remedy]: Row): number => messages.findIndex((other) => other[2] === remedy);
-  // Messages with the same remedy are neighbours, so that the reader sees the row to which they refer.
-  const rows = messages.toSorted((a, b) => findFirstWithRemedy(a) - findFirstWithRemedy(b));
-  return `${generatedFileNotice}
-# Messages of the agent
-
-The log and Pacemaker's exit reason have the code in brackets before the text. Pacemaker cuts an exit reason after 127 bytes.
-\`cfha explain CODE\` prints a row of these tables.
-
-${formatTable(['code', 'text', 'what to do'], replaceRepeatedCells(rows))}
-# Problems that cfha status reports
-
-\`cfha status\` prints the object and the exact command, \`cfha status --json\` also the code.
-
-${formatProblemTable({ ...statusProblems, ...statusWarnings })}
-# Problems of a pair of sites
-
-\`cfha sites status --both\` and the [endpoint of a site](sites-monitoring.md) report these problems.
-
-${formatProblemTable(siteProblems)}
-# Messages of cfha bootstrap
-
-The preflight prints all its messages about all nodes at once, before it changes anything. A message about one node starts with the node’s name.
-
-## Errors of the preflight
-
-cfha bootstrap changes nothing until they are corrected.
-
-${formatMessageTable(preflightErrors)}
-## Warnings of the preflight
-
-cfha bootstrap changes nothing until they are corrected or accepted: for one run with \`--accept CODE\`, permanently with \`accept: [CODE]\` in the region file.
-
-${formatMessageTable(preflightWarnings)}
-## Notes of the preflight
-
-cfha bootstrap prints them and continues. \`--accept CODE\` or \`accept: [CODE]\` hides a note.
-
-${formatMessageTable(preflightNotes)}
-## Failures of a run
-
-${formatMessageTable(runFailures)}
-## Errors of cfha sites bootstrap
-
-${formatMessageTable(pairErrors)}`;
 }
 
 function formatLimitsPage(): string {

@@ -2,6 +2,7 @@
 import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
+import { supportedVersions } from '../../lib/postgres/versions.ts';
 import {
   findSubscription,
   type GlobalFacts,
@@ -12,6 +13,7 @@ import {
   type Subscription,
   type Table,
 } from './facts.ts';
+import type { FindingCode } from './finding-codes.ts';
 import { publishWithoutTruncateOption, type TableChanges } from './publication.ts';
 import { findRegionOfId } from './region-ids.ts';
 import { findSchemaDifferences } from './schema-differences.ts';
@@ -25,33 +27,6 @@ export type Finding = {
   readonly problem: string;
   readonly remedy: string;
 };
-
-export type FindingCode =
-  | 'NOT_PRIMARY'
-  | 'VERSION'
-  | 'SILENT'
-  | 'RIGHTS'
-  | 'WAL_LEVEL'
-  | 'WAL_LIMIT'
-  | 'SLOTS'
-  | 'WORKERS'
-  | 'STANDBYS'
-  | 'FAILOVER'
-  | 'LOGIN'
-  | 'ADDRESS'
-  | 'TLS'
-  | 'NO_TABLES'
-  | 'TABLES'
-  | 'TRUNCATE'
-  | 'IDENTITY'
-  | 'IDS'
-  | 'SCHEMA'
-  | 'UNIQUE'
-  | 'ROW_FILTER'
-  | 'OCCUPIED'
-  | 'SLOT_LOST'
-  | 'SLOT_TAKEN'
-  | 'PAUSED';
 
 /** A region of the feed file, with the facts that cfha has read about the region. */
 export type InspectedRegion = {
@@ -102,7 +77,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
   const at = (level: Finding['level']) => createFindingConverter(level, 'global');
   const errors = [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'correct global.host: the address must lead to the primary'),
-    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
+    ...findVersionProblem(facts.version),
     ...unless(facts.isSuperuser, 'RIGHTS', 'the role is not a superuser, and only a superuser can subscribe with a password file', 'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user'),
   ]; // prettier-ignore
   const needed = regions + 1;
@@ -167,10 +142,15 @@ function createFindingConverter(level: Finding['level'], where: string) {
   return ([code, problem, remedy]: FeedProblem): Finding => ({ level, code, where, problem, remedy });
 }
 
+function findVersionProblem(serverVersionNum: number): readonly FeedProblem[] {
+  const { from } = supportedVersions;
+  return unless(serverVersionNum >= from * 10_000, 'VERSION', `PostgreSQL is older than ${from}`, 'upgrade PostgreSQL');
+}
+
 function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
   return [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'use the virtual IP of the region as host'),
-    ...unless(facts.version >= 130000, 'VERSION', 'PostgreSQL is older than 13', 'upgrade PostgreSQL'),
+    ...findVersionProblem(facts.version),
     ...unless(facts.walLevel === 'logical', 'WAL_LEVEL', `wal_level is ${facts.walLevel}`, 'set wal_level to logical and restart the servers of the region; in a region file: postgres.settings.wal_level'),
   ]; // prettier-ignore
 }

@@ -2,6 +2,7 @@
 // cfha runs none of these commands, because they abort the work of others or change a schema.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import type { AdviceCode } from './advice-codes.ts';
 import { matchesTablePatterns, quoteRelation, type TableFacts } from './tasks.ts';
 
 /**
@@ -17,7 +18,7 @@ export type AgedObject = {
 };
 
 /** A problem that an administrator must repair. `says` describes the problem, and `todo` has the command. */
-export type Advice = { readonly code: string; readonly says: string; readonly todo: string };
+export type Advice = { readonly code: AdviceCode; readonly says: string; readonly todo: string };
 
 /** A database in which the bloat could not be measured. */
 export type UnreadDatabase = { readonly database: string; readonly why: string };
@@ -46,7 +47,7 @@ export function listAdvice(
   );
   return [
     ...aged.filter(({ kind, age }) => age > maxAges[kind]).map(createAgeAdvice),
-    ...slow.map((table) => ({
+    ...slow.map((table): Advice => ({
       code: 'AUTOVACUUM_LATE',
       says: `autovacuum starts too late for the busy table ${table.name}`,
       todo: `in ${table.database}: alter table ${quoteRelation(table)} set (autovacuum_enabled = on, autovacuum_vacuum_scale_factor = 0.02)`,

@@ -2,16 +2,24 @@
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 
-export type DocumentedMessage = {
+/** One meaning of a code, and its place in the documentation. */
+export type MessageReference = {
   readonly code: string;
   /** The program that prints the message, such as `the agent`. */
   readonly program: string;
+  /** The page with the anchor, such as `docs/messages.md`. */
+  readonly page: string;
+  readonly anchor: string;
+};
+
+/** An element of `messages` in `cfha explain CODE --json`. */
+export type DocumentedMessage = MessageReference & {
   /** The text, with placeholders such as `<node>` for its details. */
   readonly text: string;
   /** What to do, in Markdown. Links are relative to docs/. */
   readonly remedy: string;
-  /** The page with the code's anchor, such as `docs/messages.md`. */
-  readonly page: string;
+  /** The other codes for the same fault. */
+  readonly see_also: readonly MessageReference[];
 };
 
 const placeholderProxy = new Proxy({}, { get: (_, name) => `<${String(name)}>` });
@@ -22,8 +30,8 @@ export function fillPlaceholders<T>(text: (details: never) => T): T {
 }
 
 /** Returns a message code with an HTML anchor, so that a link can point to the code's line in a documentation page. */
-export function formatAnchor(code: string): string {
-  return `<a id="${code}"></a>\`${code}\``;
+export function formatAnchor(code: string, anchor: string = code): string {
+  return `<a id="${anchor}"></a>\`${code}\``;
 }
 
 type ExplainCodeOptions = { readonly json: boolean; readonly messages: readonly DocumentedMessage[] };
@@ -51,13 +59,14 @@ export function explainCode(
   return 2;
 }
 
-function formatMessage({ code, program, text, remedy, page }: DocumentedMessage): string {
+function formatMessage({ code, program, text, remedy, page, anchor, see_also }: DocumentedMessage): string {
+  const others = see_also.map((other) => `${other.code} (${other.program})`).join(', ');
   return `${code}, a message of ${program}
 
 Text:        ${text}
 What to do:  ${formatPlainText(remedy)}
-Runbook:     ${page}#${code}
-`;
+Runbook:     ${page}#${anchor}
+${others === '' ? '' : `See also:    ${others}\n`}`;
 }
 
 /** Converts Markdown to plain text. A link becomes its text and, in brackets, the page. */

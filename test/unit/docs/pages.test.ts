@@ -29,7 +29,7 @@ test('every link in what cfha explain prints leads to a page, and to a heading o
 });
 
 test('every message has an anchor in the page that cfha explain names as its runbook', () => {
-  expect(documentedMessages.filter(({ code, page }) => !read(page).includes(`<a id="${code}"></a>`))).toEqual([]);
+  expect(documentedMessages.filter(({ anchor, page }) => !read(page).includes(`<a id="${anchor}"></a>`))).toEqual([]);
 });
 
 const pages = ['.', 'docs', 'docs/decisions'].flatMap((folder) =>

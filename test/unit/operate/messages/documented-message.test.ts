@@ -22,6 +22,7 @@ describe('cfha explain CODE', () => {
 Text:        former primary: <because>. The start is refused: the agent cannot prove that the current primary has all WAL of this node. The lock is <file>
 What to do:  See A former primary does not start (docs/operations.md#a-former-primary-does-not-start).
 Runbook:     docs/messages.md#LOCKED
+See also:    FORMER_PRIMARY_LOCKED (cfha status), LOCK (cfha verify)
 `,
     });
     expect(explain('[LOCKED]')).toEqual(explain('LOCKED'));
@@ -30,6 +31,21 @@ Runbook:     docs/messages.md#LOCKED
   it('prints the messages of bootstrap and of the checks, too', () => {
     expect(explain('UNREACHABLE').out).toContain('ssh failed: <because>');
     expect(explain('NEEDRESTART').out).toMatch(/a message of cfha verify\n\nText: +this condition does not hold: /);
+  });
+
+  it.each([
+    ['PRIMARY', ['cfha verify', 'the health endpoint']],
+    ['SLOT_LOST', ['cfha status', 'cfha feed init']],
+    ['CLOCKS', ['cfha verify', 'cfha sites verify']],
+    ['PREPARED_OLD', ['cfha maintenance']],
+  ])('prints every meaning of %s', (code, programs) => {
+    expect(explain(code).out.match(/(?<=, a message of ).*/g)).toEqual(programs);
+  });
+
+  it('gives each meaning its own runbook and related codes', () => {
+    const [ofStatus, ofBootstrap] = explain('FENCING_FAILED').out.split('a message of cfha bootstrap');
+    expect(ofStatus).toContain('docs/messages.md#FENCING_FAILED\n\n');
+    expect(ofBootstrap).toContain('docs/messages.md#FENCING_FAILED-bootstrap\nSee also:    FENCE_DEVICE_FAILED');
   });
 
   it('prints JSON', () => {
@@ -43,9 +59,12 @@ Runbook:     docs/messages.md#LOCKED
     expect(explain('LOKED')).toMatchObject({ code: 2, out: '', err: expect.stringContaining('cfha explain LOCKED') });
   });
 
-  it.each(['postgresql', 'locked', 'VMDB-PRODUCTION'])('takes %s for the ID of a resource', (word) => {
-    expect(explain(word)).toEqual({ code: undefined, out: '', err: '' });
-  });
+  it.each(['postgresql', 'locked', 'PG', 'DB', 'PGSQL', 'VMDB-PRODUCTION'])(
+    'takes %s for the ID of a resource',
+    (word) => {
+      expect(explain(word)).toEqual({ code: undefined, out: '', err: '' });
+    },
+  );
 });
 
 describe('the text for a terminal', () => {

@@ -1,0 +1,58 @@
+// The catalogues of codes, by owner. A code is unique within its catalogue, but may have another meaning in another one.
+import { reasons } from '../../agent/reasons.ts';
+import { remedies } from '../../agent/remedies.ts';
+import { messageTexts, type MessageText } from '../../bootstrap/messages/messages.ts';
+import { feedFindings } from '../../feed/rules/finding-codes.ts';
+import { healthReasons } from '../../health/reasons.ts';
+import { maintenanceAdvice } from '../../maintenance/rules/advice-codes.ts';
+import { siteProblems } from '../../meta/site-problems.ts';
+import { statusProblems, statusWarnings } from '../../meta/status-problems.ts';
+import { fillPlaceholders, type DocumentedMessage } from '../../operate/messages/documented-message.ts';
+import { pairChecks } from '../../verify/sites/checks.ts';
+import { staticChecks } from '../../verify/static/checks.ts';
+
+type Meaning = Pick<DocumentedMessage, 'code' | 'text' | 'remedy'>;
+type Catalogue = Pick<DocumentedMessage, 'program' | 'page'> & { readonly meanings: readonly Meaning[] };
+
+function listProblems(problems: Readonly<Record<string, readonly [text: string, remedy: string]>>): readonly Meaning[] {
+  return Object.entries(problems).map(([code, [text, remedy]]) => ({ code, text, remedy }));
+}
+
+function listChecks(checks: readonly Readonly<{ code: string; says: string; remedy: string }>[]): readonly Meaning[] {
+  return checks.map(({ code, says, remedy }) => ({ code, text: `this condition does not hold: ${says}`, remedy }));
+}
+
+function listAgentMessages(): readonly Meaning[] {
+  const codes = Object.keys(reasons) as (keyof typeof reasons)[];
+  return codes.map((code) => ({ code, text: fillPlaceholders(reasons[code]), remedy: remedies[code] }));
+}
+
+function listBootstrapMessages(): readonly Meaning[] {
+  return Object.entries<(details: never) => MessageText>(messageTexts).map(([code, message]) => {
+    const [text, remedy] = fillPlaceholders(message);
+    return { code, text, remedy };
+  });
+}
+
+export const messagesPage = 'docs/messages.md';
+
+/** Add a catalogue at the end: on each page, the first owner of a code has the anchor `#CODE`, to which alerts link. */
+export const catalogues = {
+  agent: { program: 'the agent', page: messagesPage, meanings: listAgentMessages() },
+  status: {
+    program: 'cfha status',
+    page: messagesPage,
+    meanings: listProblems({ ...statusProblems, ...statusWarnings }),
+  },
+  'sites-status': { program: 'cfha sites status', page: messagesPage, meanings: listProblems(siteProblems) },
+  bootstrap: { program: 'cfha bootstrap', page: messagesPage, meanings: listBootstrapMessages() },
+  verify: { program: 'cfha verify', page: 'docs/verify.md', meanings: listChecks(staticChecks) },
+  'sites-verify': { program: 'cfha sites verify', page: messagesPage, meanings: listChecks(pairChecks) },
+  health: { program: 'the health endpoint', page: messagesPage, meanings: listProblems(healthReasons) },
+  feed: { program: 'cfha feed init', page: messagesPage, meanings: listProblems(feedFindings) },
+  maintenance: { program: 'cfha maintenance', page: messagesPage, meanings: listProblems(maintenanceAdvice) },
+} as const satisfies Record<string, Catalogue>;
+
+export type Owner = keyof typeof catalogues;
+
+export const owners = Object.keys(catalogues) as readonly Owner[];

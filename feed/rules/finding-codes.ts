@@ -1,0 +1,98 @@
+// The codes of `cfha feed init`, each with its meaning and its remedy. A finding adds the names and the exact command.
+import { supportedVersions } from '../../lib/postgres/versions.ts';
+
+export const feedFindings = {
+  SILENT: [
+    'a region does not answer, refuses the login, or is the global database itself',
+    'Check the server, its address in the feed file, and the password file.',
+  ],
+  NOT_PRIMARY: [
+    'the server is a standby',
+    'In the feed file, use an address that leads to the primary, such as the virtual IP.',
+  ],
+  VERSION: [`PostgreSQL is older than ${supportedVersions.from}`, 'Upgrade PostgreSQL.'],
+  RIGHTS: [
+    'the role of the feed file may not subscribe or publish',
+    'Use a superuser for the global database. For a region, use the owner of the database and its tables.',
+  ],
+  WAL_LEVEL: [
+    '`wal_level` of the region is not `logical`',
+    'Set it to `logical`, and restart the servers of the region.',
+  ],
+  WAL_LIMIT: [
+    'WAL can fill the disk of the region while the global database is unreachable',
+    'Set `max_slot_wal_keep_size` in the region.',
+  ],
+  SLOTS: [
+    'the region has fewer than two free replication slots or WAL senders',
+    'Raise `max_replication_slots` and `max_wal_senders`, and restart the servers of the region.',
+  ],
+  WORKERS: [
+    'the global server has too few workers or replication origins for all regions',
+    'Raise the settings in the message, and restart the global server.',
+  ],
+  STANDBYS: [
+    'the standbys of the global database are asynchronous, so its failover can lose rows',
+    'Use `rep_mode=sync` there, or run `cfha feed repair` after each failover.',
+  ],
+  FAILOVER: [
+    'a failover of the region stops the feed, because no standby has the slot',
+    'Use PostgreSQL 17 or later on both sides, or run `cfha feed repair` after each failover.',
+  ],
+  LOGIN: [
+    'the global server cannot log in to the region for replication',
+    'Provide a role with `LOGIN` and `REPLICATION`, its rule in pg_hba.conf, and its line in the password file.',
+  ],
+  ADDRESS: [
+    'the subscription connects to another address than the feed file has',
+    'Use the virtual IP of the region in both.',
+  ],
+  TLS: [
+    'the global server does not verify the certificate of the region',
+    'Set `ca` for the region in the feed file. Add `sslmode=verify-full` and `sslrootcert` to an existing subscription.',
+  ],
+  NO_TABLES: ['the publication has no tables', 'Correct `exclude_tables`.'],
+  TABLES: [
+    'the tables of the feed file differ from those of the publication or the region',
+    'Correct the names in the feed file, or run `cfha feed init --update-tables`.',
+  ],
+  TRUNCATE: [
+    'the publication sends TRUNCATE, which removes the rows of all regions from a global table',
+    'In the region, run the `alter publication` of the message.',
+  ],
+  IDENTITY: [
+    'a table has no primary key, so an UPDATE or DELETE in the region would fail',
+    'Add a primary key, set a replica identity, or exclude the table.',
+  ],
+  IDS: [
+    'a table has IDs outside the range of its region',
+    'Correct the number of the region. Two regions with the same IDs cannot be merged.',
+  ],
+  SCHEMA: [
+    'a table differs between the region and the global database',
+    'Bring both databases to the same version of the application, or exclude the table.',
+  ],
+  UNIQUE: [
+    'a unique index lacks the column id, so equal values of two regions stop the feed',
+    'Make sure that the values differ, or drop the index in the global database.',
+  ],
+  ROW_FILTER: [
+    'the region cannot apply the row filters',
+    'Use PostgreSQL 15 or later. Filter only by columns of the replica identity.',
+  ],
+  OCCUPIED: [
+    'the global database already has rows of the region, or rows whose region is unknown',
+    '`--replace-region NUMBER` deletes the rows of a region there, and copies them again. Exclude tables with rows of an unknown region.',
+  ],
+  SLOT_LOST: [
+    'the slot of the subscription is missing or invalid, so the global database lacks rows',
+    'Run `cfha feed repair --region NUMBER`.',
+  ],
+  SLOT_TAKEN: [
+    'the region already has a slot of this name, which another database may be using',
+    'Choose another name with the key `subscription`, or drop the slot if nothing uses it.',
+  ],
+  PAUSED: ['the subscription is disabled, and the region retains its WAL', 'Run `cfha feed resume --region NUMBER`.'],
+} as const;
+
+export type FindingCode = keyof typeof feedFindings;

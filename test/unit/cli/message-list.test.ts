@@ -1,0 +1,52 @@
+import { constants } from 'node:os';
+import { expect, test } from '@jest/globals';
+import { catalogues, owners } from '../../../cli/codes/catalogues.ts';
+import { sameFaults } from '../../../cli/codes/same-faults.ts';
+import { documentedMessages } from '../../../cli/message-list.ts';
+import { productSources } from '../product-sources.ts';
+
+/** The places where a source has codes. */
+const places = [
+  /\b(?:code|reason)\??(?::| =| [=!]==) (?:[^,;{}\n]* \? )?'\w+'(?: [:|] '\w+')*/g,
+  /\btype \w*(?:Code|Reason) =[^;]*;/g,
+  /^ {2}[A-Z_]+(?=: (?:\(|\[\s*['`]))/gm,
+  /['` ]\[[A-Z]+_[A-Z_]+\]|cfha explain [A-Z_]+/g,
+];
+
+function findCodes(source: string): readonly string[] {
+  const takers = [...source.matchAll(/(\w+)(?: = )?\(\s*(?:code|reason): /g)];
+  const calls = takers.map(([, name = '']) => new RegExp(`\\b${name}\\(\\s*'\\w+'`, 'g'));
+  const texts = [...places, ...calls].flatMap((place) => source.match(place) ?? []);
+  return texts.flatMap((text) => text.match(/\b[A-Z][A-Z_]{2,}\b/g) ?? []);
+}
+
+/** True for the errors of the system and of Node.js, and for the placeholder in help texts. */
+const isForeign = (code: string): boolean =>
+  Object.hasOwn(constants.errno, code) || /^(ERR_|ENOTFOUND$|EUCLEAN$|CODE$)/.test(code);
+
+test.each([
+  "return { code: 'NEW_ONE', says };",
+  "return { reason: isLate ? 'late' : 'NEW_ONE' };",
+  "if (problem.code === 'NEW_ONE') return;",
+  "type JobCode =\n  | 'NEW_ONE';",
+  "const problems = {\n  NEW_ONE: ['text', 'remedy'],\n};",
+  "const refuse = (code: string) => code;\nrefuse('NEW_ONE');",
+  'print(`[NEW_ONE] text`);',
+])('the search finds the code in %j', (source) => expect(findCodes(source)).toEqual(['NEW_ONE']));
+
+test('the registry has every code of the product’s source', () => {
+  const registered = new Set(documentedMessages.map(({ code }) => code));
+  const found = productSources.flatMap(({ path, code: source }) => findCodes(source).map((code) => ({ path, code })));
+  expect(found.length).toBeGreaterThan(registered.size);
+  expect(found.filter(({ code }) => !registered.has(code) && !isForeign(code))).toEqual([]);
+});
+
+test('each meaning has an anchor of its own', () => {
+  const anchors = documentedMessages.map(({ page, anchor }) => `${page}#${anchor}`);
+  expect(anchors).toEqual([...new Set(anchors)]);
+});
+
+test('"see also" names only codes that their owner has', () => {
+  const known = owners.flatMap((owner) => catalogues[owner].meanings.map(({ code }) => `${owner} ${code}`));
+  expect(sameFaults.flat().filter((id) => !known.includes(id))).toEqual([]);
+});
