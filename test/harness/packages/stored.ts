@@ -1,7 +1,8 @@
 // What earlier releases have stored, as their own code has written it to test/recordings/stored.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { HostFacts } from '../../../bootstrap/look/facts.ts';
+import type { Facts, HostFacts } from '../../../bootstrap/look/facts.ts';
+import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 
 export const storedFolder = join(import.meta.dirname, '../../recordings/stored');
 
@@ -27,3 +28,16 @@ export function readStored(release: string, name: string): unknown {
 
 export const readBuiltRegions = (release: string) =>
   readStored(release, 'regions') as Readonly<Record<string, BuiltRegion>>;
+
+type SimulatedHosts = Readonly<{ facts: Facts; act: (command: Command) => Promise<unknown> }>;
+
+/** Runs and returns the commands of each unreached goal. Unlike bootstrap, continues after a command that the hosts do not simulate. */
+export async function runGoalCommands(hosts: SimulatedHosts, goals: readonly Goal[]): Promise<readonly Command[]> {
+  const commands: Command[] = [];
+  for (const goal of goals)
+    for (const command of goal.lacks(hosts.facts).length === 0 ? [] : goal.commands(hosts.facts)) {
+      commands.push(command);
+      await hosts.act(command);
+    }
+  return commands;
+}

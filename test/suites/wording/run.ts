@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { findLongSentences, maxWords } from './sentences.ts';
 import { findTerms } from './terms.ts';
 
-/** The list itself, the output of other programs, and the sentences of the OCF API. */
+/** The list itself, the output of other programs and of earlier releases, and the sentences of the OCF API. */
 const ignored =
-  /^(test\/((suites\/wording|recordings|unit\/wording)\/|suites\/conformance\/sentences\.ts$)|LICENSE|package-lock\.json)/;
+  /^(test\/((suites\/wording|recordings|unit\/wording)\/|suites\/conformance\/sentences\.ts$)|bootstrap\/upgrade\/defaults\/texts-|LICENSE|package-lock\.json)/;
 const written = /\.(ts|md|sh|cjs|js|json|yaml|yml)$|^scripts\/[\w-]+$/;
 
 const paths = process.argv.slice(2);

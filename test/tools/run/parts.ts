@@ -186,6 +186,7 @@ export const parts: readonly Part[] = [
     testbed: 'own',
     fullOnly: true,
   }),
+  suite('contract-stored', 'the files, records and backups of each release open with today’s code'),
   suite('outside-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
     testbed: 'own',
     fullOnly: true,

@@ -3,23 +3,22 @@ import { describe, expect, it } from '@jest/globals';
 import assert from 'node:assert/strict';
 import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/apply/run-result.ts';
 import type { Facts } from '../../../../bootstrap/look/facts.ts';
-import type { Goal } from '../../../../bootstrap/plan/goal.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { addApplicationKeys } from '../../../../bootstrap/region-file/application-keys.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
 import { separateOffers } from '../../../../bootstrap/upgrade/defaults/offers.ts';
 import { listUpgradeGoals } from '../../../../bootstrap/upgrade/goals.ts';
-import { readBuiltRegions, storedReleases, type BuiltRegion } from '../../../harness/packages/stored.ts';
+import {
+  readBuiltRegions,
+  runGoalCommands,
+  storedReleases,
+  type BuiltRegion,
+} from '../../../harness/packages/stored.ts';
 import { aContext, PretendHosts } from '../pretend-hosts.ts';
 
 const toContext = (keys: object) => aContext(regionFileSchema.parse(addApplicationKeys(keys)));
 const listIds = (all: readonly UnreachedGoal[]) => all.map(({ goal }) => goal.id);
 const listLacks = (all: readonly UnreachedGoal[]) => all.flatMap(({ lacks }) => lacks);
-
-async function apply(hosts: PretendHosts, goals: readonly Goal[]): Promise<void> {
-  for (const goal of goals)
-    if (goal.lacks(hosts.facts).length > 0) for (const command of goal.commands(hosts.facts)) await hosts.act(command);
-}
 
 /** The simulated primary always has today's role for the health endpoint. */
 function withRecordedRole({ hosts }: Facts, { grants }: BuiltRegion): Facts {
@@ -38,12 +37,12 @@ async function upgrade(release: string, name: string) {
   assert(built !== undefined);
   const context = toContext(built.keys);
   const hosts = new PretendHosts(context);
-  await apply(hosts, listGoals(context));
+  await runGoalCommands(hosts, listGoals(context));
   const unsimulated = listLacks(findUnreachedGoals(listGoals(context), hosts.facts));
   hosts.configure(built.configuration);
   for (const [node, host] of Object.entries(hosts.hosts)) {
     Object.assign(host, built.host, { files: built.files[node] });
-    await apply(hosts, listUpgradeGoals(context, node));
+    await runGoalCommands(hosts, listUpgradeGoals(context, node));
   }
   const compare = (keys: object = {}) => {
     const changed = toContext({ ...built.keys, ...keys });
@@ -108,7 +107,7 @@ describe.each(storedReleases)('after cfha upgrade, a region of %s', (release) =>
   it('gets the offers from bootstrap; then the former values are drift', async () => {
     const { built, context, hosts } = await upgrade(release, 'plain');
     const goals = listGoals(context);
-    await apply(hosts, goals);
+    await runGoalCommands(hosts, goals);
     expect(separateOffers(context, goals, hosts.facts)).toEqual({ drift: [], offers: [] });
     hosts.configure(built.configuration);
     for (const host of Object.values(hosts.hosts)) host.corosync = built.host.corosync;

@@ -1,6 +1,6 @@
 // Lets a release read region files and build them on its own simulated hosts. Records what that release leaves on a node.
-import type { Command, Goal } from '../../../../../bootstrap/plan/goal.ts';
-import type { BuiltRegion } from '../../../../harness/packages/stored.ts';
+import type { Goal } from '../../../../../bootstrap/plan/goal.ts';
+import { runGoalCommands, type BuiltRegion } from '../../../../harness/packages/stored.ts';
 import type { PretendHosts } from '../../../../unit/bootstrap/pretend-hosts.ts';
 import { firstRegions, laterRegions, latestRegions } from './region-keys.ts';
 import { call, load } from './release-code.ts';
@@ -13,12 +13,7 @@ async function build(tree: string, spec: object): Promise<Omit<BuiltRegion, 'key
   const context = await call(tree, `${simulation}#aContext`, spec);
   const Hosts = (await load(tree, `${simulation}#PretendHosts`)) as new (of: unknown) => PretendHosts;
   const hosts = new Hosts(context);
-  const commands: Command[] = [];
-  for (const goal of (await call(tree, planners, context)) as readonly Goal[])
-    for (const command of goal.lacks(hosts.facts).length === 0 ? [] : goal.commands(hosts.facts)) {
-      commands.push(command);
-      await hosts.act(command);
-    }
+  const commands = await runGoalCommands(hosts, (await call(tree, planners, context)) as readonly Goal[]);
   const { units, corosync } = hosts.host('db1');
   const sql = commands.find(({ input }) => input?.includes('CREATE DATABASE'))?.input ?? '';
   const access = commands.find(

@@ -1,0 +1,44 @@
+// Today's code reads from an administrator's files all that the release has read from them.
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+import { parseFeedSpec } from '../../../../feed/file/feed-file.ts';
+import { parseSitesFile } from '../../../../sites/bootstrap/sites-file.ts';
+import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
+import { readBuiltRegions, readStored, storedEnvironment } from '../../../harness/packages/stored.ts';
+
+const readers = { region: parseRegionFile, global: parsePairSpec, sites: parseSitesFile, feed: parseFeedSpec };
+
+export type StoredFile = Readonly<{ kind: keyof typeof readers; text: string; spec: unknown }>;
+
+/** Creates the password files that a text names, and returns their directory. Call `hideNodeFolders` first. */
+export function providePasswordFiles(text: string): string {
+  const folder = '/mnt/admin';
+  mkdirSync(folder, { recursive: true });
+  for (const name of text.match(/(?<=\bfile: )[\w.]+/g) ?? [])
+    writeFileSync(join(folder, name), `${storedEnvironment.PASSWORD}\n`, { mode: 0o600 });
+  return folder;
+}
+
+export function getSpec(read: unknown): unknown {
+  assert(read instanceof Object && 'spec' in read, JSON.stringify(read));
+  return read.spec;
+}
+
+/** An empty mapping means the same as a missing one. */
+const omitEmptyMappings = (spec: unknown): unknown =>
+  JSON.parse(JSON.stringify(spec), (_key, value: unknown) => (JSON.stringify(value) === '{}' ? undefined : value));
+
+export function openFiles(release: string): void {
+  const regions = Object.values(readBuiltRegions(release)).map(({ keys, spec }): StoredFile => ({
+    kind: 'region',
+    text: JSON.stringify(keys),
+    spec,
+  }));
+  for (const { kind, text, spec } of [
+    ...regions,
+    ...Object.values(readStored(release, 'files') as Record<string, StoredFile>),
+  ])
+    assert.partialDeepStrictEqual(getSpec(readers[kind](text, providePasswordFiles(text))), omitEmptyMappings(spec));
+}

@@ -1,0 +1,97 @@
+// Lets a release write a node's records, and format the values that it keeps in the CIB and in PostgreSQL.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { attributes } from '../../../../../meta/attributes.ts';
+import * as given from '../contents.ts';
+import { call, load } from './release-code.ts';
+
+const { resource } = given;
+const requestedEpochKey = 'begun';
+
+export async function writeFirstRecords(tree: string): Promise<void> {
+  const { requested, ...state } = given.siteState;
+  await call(tree, 'global/state.ts#remember', { ...state, [requestedEpochKey]: requested });
+  await call(tree, 'global/keeper.ts#writeMemory', await load(tree, 'global/places.ts#keeperFile'), given.vote);
+  await call(tree, 'agent/job.ts#writeJob', resource, given.rejoinJob);
+}
+
+export async function writeRecords(tree: string): Promise<void> {
+  const { name, record } = given.rewind;
+  const voterFile = await load(tree, 'sites/paths.ts#voterFile');
+  await call(tree, 'sites/site/saved-state.ts#saveState', given.siteState);
+  await call(tree, 'sites/lease/voter-service.ts#writeVoterRecord', voterFile, { ...given.vote, renewed: true });
+  await call(tree, 'agent/records/rejoin-job.ts#writeRejoinJobRecord', resource, given.rejoinJob);
+  await call(tree, 'agent/records/rewind.ts#writeStartedRewind', given.recordLocation, name);
+  await call(tree, 'agent/records/rewind.ts#writePreservedWalRecord', given.recordLocation, name, record);
+  await call(tree, 'agent/records/failed-base-backup.ts#recordFailedBackup', resource, given.failedBackup);
+}
+
+/** Lets the release save the history of a recorded failover. Returns the entries that the release sees. */
+export async function writeHistory(tree: string): Promise<unknown> {
+  const stdout = readFileSync(join(tree, 'test/recordings/history/2.1.5-plug/db2.txt'), 'utf8');
+  const source = { view: { resource, vip: { id: 'pgvip' } }, node: 'db2' };
+  const history = await call(tree, 'operate/recorder/saved-history.ts#readOwnHistory', source, 0, () => ({
+    code: 0,
+    stdout,
+  }));
+  const { entries, save } = history as { entries: unknown; save: () => void };
+  save();
+  return entries;
+}
+
+const stepLists = {
+  'rolling update': 'update/rolling.ts#listRollingSteps',
+  restore: 'update/restore.ts#listRestoreSteps',
+  'major upgrade': 'update/major.ts#listMajorUpgradeSteps',
+};
+
+/** Lets the release record all steps of each procedure, without their effects. Returns the text of procedure.json for each kind. */
+export async function writeProcedures(tree: string, spec: unknown): Promise<object> {
+  const run = (_node: string, { argv: [program = '', ...args] }: { argv: readonly string[] }) => ({
+    code: 0,
+    stdout: execFileSync(program, args, { encoding: 'utf8' }),
+  });
+  const region = { spec, hosts: { run }, report: () => undefined };
+  const file = String(await load(tree, 'update/procedure.ts#procedureFile'));
+  const texts: Record<string, string> = {};
+  for (const [kind, place] of Object.entries(stepLists)) {
+    const procedure = { ...given.procedure, kind, done: [] };
+    const steps = (await call(tree, place, region, procedure, { command: 'true', reboot: true })) as readonly object[];
+    const idle = steps.map((step) => ({ ...step, run: () => undefined }));
+    await call(
+      tree,
+      ['update/procedure.ts#runRemainingSteps', 'update/procedure.ts#takeSteps'],
+      region,
+      procedure,
+      idle,
+    );
+    texts[kind] = readFileSync(file, 'utf8');
+  }
+  return texts;
+}
+
+export async function formatAgentValues(tree: string): Promise<object> {
+  const declared = (await load(tree, 'meta/attributes.ts#attributes')) as typeof attributes;
+  const timelineWriters = [
+    'agent/rules/election/timeline-record.ts#formatTimelineId',
+    'agent/rules/history.ts#historyOf',
+  ];
+  const namesWriters = ['agent/rules/sync/sync-names.ts#formatRepModeConf', 'agent/rules/sync.ts#repModeConf'];
+  return {
+    lifetimes: Object.fromEntries(Object.values(declared).map(({ name, lifetime }) => [name(resource), lifetime])),
+    timeline: await call(tree, timelineWriters, { timeline: 26, systemIdentifier: given.systemId }),
+    repModeConf: await call(tree, namesWriters, given.standbys, 1),
+  };
+}
+
+export async function formatJobValues(tree: string): Promise<object> {
+  const commentWriters = ['formatFeedCommentSql', 'formatWriteRecordSql'].map(
+    (name) => `feed/rules/continuity.ts#${name}`,
+  );
+  const attribute = String(await call(tree, 'meta/job-results.ts#buildJobAttributeName', 'backup'));
+  return {
+    jobAttributes: { [attribute]: await call(tree, 'meta/job-results.ts#formatJobResult', given.jobResult) },
+    feedSql: await call(tree, commentWriters, 'region_1', given.feedRecord),
+  };
+}
