@@ -42,12 +42,7 @@ import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockIdleNodes } from './procedure/guard.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
-import {
-  collectSourceFindings,
-  probeAndCheckPorts,
-  probeNewVirtualIps,
-  probeRunningCluster,
-} from './preflight/probes.ts';
+import { probeAndCheckPorts, probeChanges, probeRunningCluster } from './preflight/probes.ts';
 import { listGoals } from './plan/plan.ts';
 import { isRegionBuilt, listRegionFindings, type PreflightInput } from './preflight/preflight.ts';
 import type { Goal } from './plan/goal.ts';
@@ -61,7 +56,6 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
-import { collectArchiveFindings } from './restore/preflight.ts';
 import { separateOffers } from './upgrade/defaults/offers.ts';
 import { upgradeRegion } from './upgrade/rolling.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
@@ -306,8 +300,6 @@ export async function collectFindings(
     ...listClearTextFindings(context, facts),
     ...listClientNameFindings(context.spec, facts, locateKey),
     ...listRegionFindings(context, { facts, ...evidence }),
-    ...(mode === 'check' ? [] : await probeNewVirtualIps(context, hosts, facts)),
-    ...(mode === 'check' ? [] : await collectSourceFindings(context, hosts, facts)),
-    ...(mode === 'check' ? [] : await collectArchiveFindings({ context, hosts }, facts)),
+    ...(mode === 'check' ? [] : await probeChanges(context, hosts, { facts, ...evidence })),
   ];
 }

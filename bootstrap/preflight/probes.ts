@@ -7,6 +7,8 @@ import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflig
 import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';
 import type { Message } from '../messages/messages.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
+import { collectArchiveFindings } from '../restore/preflight.ts';
+import { probeChangedDevices } from './changed-devices.ts';
 import { listNewVirtualIps, listVirtualIpFindings } from './findings/network.ts';
 import { listSourceContentFindings } from './findings/source/source.ts';
 import { isRegionBuilt, isStorageUnmounted, type PreflightInput } from './preflight.ts';
@@ -48,8 +50,19 @@ export async function probeAndCheckPorts(
   return { probes: await probeNodes(context, hosts, names), ports };
 }
 
+/** Tests what this run would put into use, and returns the findings. */
+export async function probeChanges(context: RegionContext, hosts: Hosts, input: PreflightInput): Promise<Message[]> {
+  const { facts } = input;
+  return [
+    ...(await probeNewVirtualIps(context, hosts, facts)),
+    ...(await probeChangedDevices(context, hosts, input)),
+    ...(await collectSourceFindings(context, hosts, facts)),
+    ...(await collectArchiveFindings({ context, hosts }, facts)),
+  ];
+}
+
 /** Tests the virtual IPs that the region file adds to a running cluster, and returns the findings. */
-export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
+async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const addresses = listNewVirtualIps(context.spec, facts);
   if (addresses.length === 0 || context.adoption === 'release' || !isRegionBuilt(context, facts)) return [];
   const script = formatVirtualIpScript(addresses);
@@ -59,7 +72,7 @@ export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, f
 }
 
 /** Returns the findings about the content of `postgres.source`; none once the first node has its data or the region is built. */
-export async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
+async function collectSourceFindings(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const first = getOwn(facts.hosts, context.layout.first.name);
   if (context.spec.postgres.source === undefined || first === undefined) return [];
   if (first.data.state === 'ours' || isRegionBuilt(context, facts)) return [];

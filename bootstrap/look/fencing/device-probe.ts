@@ -42,14 +42,13 @@ const reportFunction = `report_fence() {
 `;
 
 /** Returns the script, which has the passwords of the devices. */
-export function formatFenceProbe({
-  spec,
-  layout,
-  passwords,
-}: Pick<RegionContext, 'spec' | 'layout' | 'passwords'>): string {
+export function formatFenceProbe(
+  { spec, layout, passwords }: Pick<RegionContext, 'spec' | 'layout' | 'passwords'>,
+  devices: readonly FenceDevice[] = listFenceDevices(spec),
+): string {
   // fence_sbd fails on a disk that has no header yet. look-script.ts checks the sbd disks instead.
   if (spec.fencing.sbd !== undefined) return '';
-  const probes = listFenceDevices(spec).map((one) => {
+  const probes = devices.map((one) => {
     const device = { ...toPacemakerDevice(one), pacemaker: layout.pacemakerVersion };
     return formatDeviceProbe(addPassword(device, getOwn(passwords.fencing, one.name)), one);
   });

@@ -3,10 +3,19 @@ import { bothFamilies, ipv6Alone, namesOfAnyCase } from '../../harness/region/ki
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { bootstrapScenarios } from './cases/cases.ts';
+import { changedDeviceRefused } from './cases/changed-device.ts';
 import { quorumDevice } from './cases/quorum.ts';
 import { replacedNode } from './cases/replacement.ts';
 
 await runSuite<RegionCase>({
-  cases: [...bootstrapScenarios, ipv6Alone, bothFamilies, namesOfAnyCase, replacedNode, { ...quorumDevice, nodes: 3 }],
+  cases: [
+    ...bootstrapScenarios,
+    changedDeviceRefused,
+    ipv6Alone,
+    bothFamilies,
+    namesOfAnyCase,
+    replacedNode,
+    { ...quorumDevice, nodes: 3 },
+  ],
   play: onTestbed(),
 });

@@ -1,0 +1,44 @@
+// Tests a fence device before a running region gets its new options, machines or password. A mistake would end the region's fencing.
+import { getOwn } from '../../lib/own-property.ts';
+import type { RegionContext } from '../context.ts';
+import type { Hosts } from '../hosts/connections.ts';
+import { fencePasswordPath, listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
+import { parseScriptOutput } from '../inventory/script-output.ts';
+import { findClusterFacts, type Facts } from '../look/facts.ts';
+import { formatFenceProbe, parseFenceAnswers } from '../look/fencing/device-probe.ts';
+import { runScript } from '../look/preflight-scripts.ts';
+import type { Message } from '../messages/messages.ts';
+import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
+import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
+import type { PreflightInput } from './preflight.ts';
+
+function hasNewOptions({ name }: FenceDevice, { spec, layout }: RegionContext, facts: Facts): boolean {
+  const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === name);
+  const found = getOwn(findClusterFacts(facts)?.configuration.resources, name);
+  return Object.entries(wanted?.attributes ?? {}).some(
+    ([option, value]) => (getOwn(found?.attributes, option) ?? '') !== value,
+  );
+}
+
+function hasNewPassword(device: FenceDevice, { secretFiles }: RegionContext, facts: Facts): boolean {
+  const wanted = secretFiles.find(({ path }) => path === fencePasswordPath(device));
+  if (wanted === undefined) return false;
+  return Object.values(facts.hosts).some(({ files }) => getOwn(files, wanted.path)?.sha256 !== wanted.sha256);
+}
+
+/** Asks each changed device from the nodes that have no `probes` yet, and returns the findings. */
+export async function probeChangedDevices(
+  context: RegionContext,
+  hosts: Hosts,
+  { facts, probes }: PreflightInput,
+): Promise<Message[]> {
+  const changed = listFenceDevices(context.spec).filter(
+    (device) => hasNewOptions(device, context, facts) || hasNewPassword(device, context, facts),
+  );
+  if (changed.length === 0 || context.adoption === 'release') return [];
+  const script = `${formatFenceProbe(context, changed)}echo end\n`;
+  const probe = async (host: string): Promise<Message[]> =>
+    listDeviceAnswerFindings(context, host, parseFenceAnswers(parseScriptOutput(await runScript(hosts, host, script))));
+  const unprobed = Object.keys(facts.hosts).filter((host) => !Object.hasOwn(probes, host));
+  return (await Promise.all(unprobed.map(probe))).flat();
+}
