@@ -192,7 +192,7 @@ export const preflightErrors = {
   ],
   TEXT_NOT_ASCII: (r: HostDetails & { text: string; program: string; found: string }): MessageText => [
     `${r.program} ${r.found} may not store "${r.text}" unchanged, which has letters outside ASCII`,
-    'Use a path or name in ASCII, or a distribution with Pacemaker 2.1.5 and pcs 0.11 or later.',
+    'Use a path or name in ASCII, or a distribution with Pacemaker 2.1.8 and pcs 0.11 or later.',
   ],
   UNIT_MASKED: (r: HostDetails & { unit: string }): MessageText => [
     `${r.unit} is masked and cannot be started`,

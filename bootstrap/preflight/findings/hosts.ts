@@ -1,5 +1,6 @@
 // Findings about one host: connection, root privileges, name, programs, versions, locales and security modules.
 import { getOwn } from '../../../lib/own-property.ts';
+import { describeStorableValue, isEarlierVersion } from '../../../lib/pacemaker/dialect.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { listAgentParameters, type RegionSpec } from '../../region-file/schema.ts';
 import type { Message } from '../../messages/messages.ts';
@@ -70,7 +71,11 @@ function buildMissingProgramsFinding(host: string, missing: readonly MissingSoft
  * The oldest releases that cfha supports: the first with `pcs cluster config update`, with `priority-fencing-delay`, and with a
  * default token timeout of 3 s.
  */
-const minimumVersions: Readonly<Record<string, string>> = { pcs: '0.10.8', pacemaker: '2.0.4', corosync: '3.1' };
+const minimumVersions: Readonly<Record<string, readonly number[]>> = {
+  pcs: [0, 10, 8],
+  pacemaker: [2, 0, 4],
+  corosync: [3, 1],
+};
 
 function listSystemFindings(
   host: string,
@@ -78,8 +83,8 @@ function listSystemFindings(
 ): Message[] {
   const old = Object.entries(minimumVersions).flatMap(([program, wanted]): Message[] => {
     const found = getOwn(versions, program);
-    if (found === undefined || !isOlderVersion(found, wanted)) return [];
-    return [{ code: 'SYSTEM_TOO_OLD', host, program, found, wanted }];
+    if (found === undefined || !isEarlierVersion(found, wanted)) return [];
+    return [{ code: 'SYSTEM_TOO_OLD', host, program, found, wanted: wanted.join('.') }];
   });
   return [
     ...(family === 'other' ? [{ code: 'SYSTEM_UNKNOWN', host, system } as const] : []),
@@ -90,11 +95,11 @@ function listSystemFindings(
   ];
 }
 
-/**
- * The oldest releases that keep letters outside ASCII in the CIB. An earlier Pacemaker writes octal numbers in their place. An earlier pcs
- * may run on Python 3.6, which cannot decode them in the locale C.
- */
-const minimumUnicodeVersions: Readonly<Record<string, string>> = { pacemaker: '2.1.5', pcs: '0.11' };
+/** Whether a release may damage a text with letters outside ASCII. pcs 0.10 may run on Python 3.6, which cannot decode them in the locale C. */
+const damagesText: Readonly<Record<'pacemaker' | 'pcs', (version: string, text: string) => boolean>> = {
+  pacemaker: (version, text) => describeStorableValue(text, version) !== undefined,
+  pcs: (version) => isEarlierVersion(version, [0, 11]),
+};
 
 /** Returns the paths, commands and machine names of the region file that are stored in the CIB. */
 function listCibTexts(spec: RegionSpec): string[] {
@@ -105,10 +110,12 @@ function listCibTexts(spec: RegionSpec): string[] {
 
 function listNonAsciiFindings(host: string, { versions }: Survey, spec: RegionSpec): Message[] {
   const texts = listCibTexts(spec).filter((text) => /\P{ASCII}/u.test(text));
-  return Object.entries(minimumUnicodeVersions).flatMap(([program, wanted]): Message[] => {
+  return Object.entries(damagesText).flatMap(([program, damages]): Message[] => {
     const found = getOwn(versions, program);
-    if (found === undefined || !isOlderVersion(found, wanted)) return [];
-    return texts.map((text) => ({ code: 'TEXT_NOT_ASCII', host, text, program, found }));
+    if (found === undefined) return [];
+    return texts
+      .filter((text) => damages(found, text))
+      .map((text) => ({ code: 'TEXT_NOT_ASCII', host, text, program, found }));
   });
 }
 
@@ -138,15 +145,4 @@ function listHardeningFindings(host: string, survey: Survey, { postgres }: Regio
 export function isSameLocale(a: string, b: string): boolean {
   const plain = (name: string) => name.toLowerCase().replace(/[^a-z0-9.@]/g, '');
   return plain(a) === plain(b);
-}
-
-/** Whether the first version is older than the second: 0.9 is older than 0.10. */
-export function isOlderVersion(version: string, than: string): boolean {
-  const numbers = (text: string) => text.split('.').map((part) => Number.parseInt(part, 10) || 0);
-  const [a, b] = [numbers(version), numbers(than)];
-  for (let i = 0; i < Math.max(a.length, b.length); i++) {
-    const difference = (a[i] ?? 0) - (b[i] ?? 0);
-    if (difference !== 0) return difference < 0;
-  }
-  return false;
 }
