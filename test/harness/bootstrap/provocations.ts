@@ -41,7 +41,7 @@ const servers: readonly Provocation[] = [
   { code: 'CLOCK_NOT_KEPT', by: 'no service keeps the clock', says: 'db1: the clock is not synchronised', file: [['accept: [CLOCK_NOT_KEPT]', 'accept: []']] },
   { code: 'SELINUX_DIFFERS', by: 'SELinux on one node', says: 'the nodes have different modes of SELinux: db1 absent, db2 enforcing', there: before('getenforce', 'echo Enforcing') },
   { code: 'SELINUX_ENFORCES', by: 'SELinux enforces', says: 'db2: SELinux is enforcing' },
-  { code: 'FIPS_MODE', by: 'sysctl reports FIPS mode', says: 'db2: the host is in FIPS mode', there: 'mv /usr/sbin/sysctl /usr/sbin/sysctl.real; ' + before('sysctl', 'if [ "$2" = crypto.fips_enabled ]; then echo 1; else exec sysctl.real "$@"; fi') },
+  { code: 'FIPS_MODE', by: 'sysctl reports FIPS mode', says: 'db2: the host is in FIPS mode, but cfha contains its own OpenSSL, which is not validated', there: 'mv /usr/sbin/sysctl /usr/sbin/sysctl.real; ' + before('sysctl', 'if [ "$2" = crypto.fips_enabled ]; then echo 1; else exec sysctl.real "$@"; fi') },
   { code: 'FAPOLICYD_DENIES', by: 'a unit fapolicyd, and no cfha for postgres', says: 'db2: fapolicyd is active, and the user postgres cannot run /usr/sbin/cfha', there: 'systemd-run -q --unit fapolicyd sleep infinity; rm -f /usr/sbin/cfha' },
   { code: 'WATCHDOG_NONE', by: 'no /dev/watchdog', says: 'db1: this host has no watchdog' },
   { code: 'IDS_DIFFER', by: 'postgres has another id', says: 'the user postgres has different ids (uid:gid): db1 101:104, db2 4711:104', there: 'usermod -u 4711 postgres' },
