@@ -1,8 +1,9 @@
 // Runs the programs of a Debian release without a testbed: in a throw-away overlay of its root filesystem, in namespaces of their own.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { say } from '../suite/case.ts';
-import { ensureRootfs, type Suite } from '../testbed/disks/rootfs.ts';
+import { say, type Case } from '../suite/case.ts';
+import type { Level } from '../suite/entry.ts';
+import { ensureRootfs, suites, type Suite } from '../testbed/disks/rootfs.ts';
 import { exitCode, run, type Outcome, type RunOptions } from '../testbed/processes.ts';
 
 export type Release = Readonly<{
@@ -54,6 +55,15 @@ export async function inRelease<T>(suite: Suite, use: (release: Release) => Prom
     first.stdin.end();
     await ended;
   }
+}
+
+/** Returns a case for each Debian release. `level` is that of Debian 12, the only root filesystem of the default run. */
+export function inEachRelease(name: string, level: Level, play: (release: Release) => Promise<void>): Case<unknown>[] {
+  return suites.map((suite) => ({
+    name: `${name} (${suite})`,
+    level: suite === 'bookworm' ? level : 'full',
+    play: () => inRelease(suite, play),
+  }));
 }
 
 function enterRelease(pid: string): Release {

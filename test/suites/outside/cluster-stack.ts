@@ -16,9 +16,8 @@ import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { parseCluster, parseNodesAttributes, queryCibArgv, queryNodesArgv } from '../../../lib/pacemaker/cib/state.ts';
 import { calculateStallTolerance } from '../../../lib/pacemaker/corosync-stall.ts';
 import { root as checkout } from '../../harness/checkout.ts';
-import { inRelease, type Release } from '../../harness/platforms/in-release.ts';
+import { inEachRelease, type Release } from '../../harness/platforms/in-release.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { suites } from '../../harness/testbed/disks/rootfs.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 import { aContext } from '../../unit/bootstrap/pretend-hosts.ts';
 
@@ -119,10 +118,6 @@ const contracts = {
   'a recurring monitor that Pacemaker records as failed counts as a failure': failMonitor,
 };
 
-export const clusterStackCases: readonly Case<unknown>[] = suites.flatMap((suite) =>
-  Object.entries(contracts).map(([name, play]) => ({
-    name: `${suite}: ${name}`,
-    level: suite === 'bookworm' ? 'sampled' : 'full',
-    play: () => inRelease(suite, play),
-  })),
+export const clusterStackCases: readonly Case<unknown>[] = Object.entries(contracts).flatMap(([name, play]) =>
+  inEachRelease(name, 'sampled', play),
 );

@@ -13,11 +13,10 @@ import { slowAgents } from '../../../../lib/pacemaker/fencing/timeout.ts';
 import { queryPower } from '../../../../operate/fencing/power-query.ts';
 import { endSuspensionArgv } from '../../../../operate/fencing/suspended-machine.ts';
 import { formatPowerQueries } from '../../../../verify/static/scripts/power-script.ts';
-import type { Release } from '../../../harness/platforms/in-release.ts';
+import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import type { Machine, Power } from '../../../harness/testbed/vcenter/inventory.ts';
 import { withVcenter } from '../../../harness/testbed/vcenter/stand-alone.ts';
 import { aContext, aFile, aSpec, aSurvey } from '../../../unit/bootstrap/pretend-hosts.ts';
-import { inEachRelease } from './each-release.ts';
 
 function describeMachine(n: number, name: string, power: Power): Machine {
   return {

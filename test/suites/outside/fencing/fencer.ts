@@ -7,8 +7,7 @@ import type { Values } from '../../../../lib/pacemaker/cib/element.ts';
 import { formatAgentCommand } from '../../../../lib/pacemaker/fencing/agent-call.ts';
 import { findMachine } from '../../../../lib/pacemaker/fencing/device.ts';
 import { formatHostMap } from '../../../../lib/pacemaker/fencing/host-map.ts';
-import type { Release } from '../../../harness/platforms/in-release.ts';
-import { inEachRelease } from './each-release.ts';
+import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 
 const recordingAgent = `#!/bin/sh
 input=$(cat)

@@ -4,9 +4,8 @@ import { selectDialect } from '../../../../lib/pacemaker/dialect.ts';
 import { staticChecks } from '../../../../verify/static/checks.ts';
 import { root } from '../../../harness/checkout.ts';
 import { cibPath } from '../../../harness/platforms/cib-file.ts';
-import type { Release } from '../../../harness/platforms/in-release.ts';
+import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import { must } from '../../../harness/testbed/processes.ts';
-import { inEachRelease } from './each-release.ts';
 import { loadRegion } from './pcs-commands.ts';
 
 const topics = [

@@ -12,10 +12,9 @@ import { listFenceObstacles } from '../../../../lib/pacemaker/fencing/levels.ts'
 import * as pcs from '../../../../lib/pacemaker/pcs.ts';
 import { root } from '../../../harness/checkout.ts';
 import { cibPath, createCibFile, type CibFile } from '../../../harness/platforms/cib-file.ts';
-import type { Release } from '../../../harness/platforms/in-release.ts';
+import { inEachRelease, type Release } from '../../../harness/platforms/in-release.ts';
 import { spoiled } from '../../../harness/region/kinds/recorded.ts';
 import { aFile, aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
-import { inEachRelease } from './each-release.ts';
 
 /** Returns a file with the region that this release has built for the recordings. */
 export async function loadRegion(release: Release): Promise<CibFile> {
