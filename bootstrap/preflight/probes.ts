@@ -62,7 +62,7 @@ export async function probeChanges(context: RegionContext, hosts: Hosts, input: 
 }
 
 /** Tests the virtual IPs that the region file adds to a running cluster, and returns the findings. */
-async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
+export async function probeNewVirtualIps(context: RegionContext, hosts: Hosts, facts: Facts): Promise<Message[]> {
   const addresses = listNewVirtualIps(context.spec, facts);
   if (addresses.length === 0 || context.adoption === 'release' || !isRegionBuilt(context, facts)) return [];
   const script = formatVirtualIpScript(addresses);

@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals';
+import { listRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';
 import { listHostFindings } from '../../../../bootstrap/preflight/findings/hosts.ts';
 import { aFile, aSpec, aSurvey } from '../pretend-hosts.ts';
 
@@ -10,6 +11,6 @@ it.each([
 ])('the restore command %s with Pacemaker %s has the findings %j', (command, pacemaker, codes) => {
   const archive = { archive_command: '/bin/cp %p /wal/%f', restore_command: command };
   const spec = aSpec({ postgres: { ...aFile.postgres, archive } });
-  const survey = { ...aSurvey, versions: { ...aSurvey.versions, pacemaker } };
+  const survey = { ...aSurvey, programs: listRequiredPrograms(spec), versions: { ...aSurvey.versions, pacemaker } };
   expect(listHostFindings('db1', survey, { spec, arch: 'x64' }).map(({ code }) => code)).toEqual(codes);
 });
