@@ -1,9 +1,11 @@
 // Paths of the files that cfha bootstrap writes on the nodes.
 import { buildAdoptionCibPaths } from '../../lib/pacemaker/cib/migration.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './fence-devices.ts';
-import type { NodeLayout } from './node-layout.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { monitoringFile } from '../../lib/pacemaker/status-record.ts';
+
+/** The paths that depend on the node's distribution. node-layout.ts finds them. */
+type NodePaths = Readonly<Record<'data' | 'home' | 'passfile', string>>;
 
 export const executablePath = '/usr/sbin/cfha';
 /** The resource agent that Pacemaker calls: a script that starts cfha. */
@@ -29,15 +31,15 @@ export const groupLogDirectory = '/var/log/cfha-postgresql';
  */
 export const adoptionFolder = '/etc/cfha/adoption';
 export const adoptionFiles = buildAdoptionCibPaths(adoptionFolder);
-export const accessFilePath = (layout: NodeLayout): string => `${layout.data}/pg_hba.conf`;
-export const settingsFilePath = (layout: NodeLayout): string => `${layout.data}/cfha.conf`;
+export const accessFilePath = (layout: NodePaths): string => `${layout.data}/pg_hba.conf`;
+export const settingsFilePath = (layout: NodePaths): string => `${layout.data}/cfha.conf`;
 /** Returns the path of the CA's certificate on a node. The file exists only in a region with TLS. */
-export const authorityFilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/ca.pem`;
+export const authorityFilePath = ({ home }: Pick<NodePaths, 'home'>): string => `${home}/.cfha/ca.pem`;
 /** Returns the path of the file with the node's certificate and private key. The file exists only in a region with TLS. */
-export const certificateFilePath = ({ home }: Pick<NodeLayout, 'home'>): string => `${home}/.cfha/server.pem`;
+export const certificateFilePath = ({ home }: Pick<NodePaths, 'home'>): string => `${home}/.cfha/server.pem`;
 
 /** Returns the files on a node whose content bootstrap compares with the expected content. */
-export function listComparedFiles(spec: RegionSpec, layout: NodeLayout): string[] {
+export function listComparedFiles(spec: RegionSpec, layout: NodePaths): string[] {
   const secret = listFenceDevices(spec).filter(({ hasPassword }) => hasPassword);
   return [
     agentPath,
