@@ -3,12 +3,13 @@ import { expect } from '../waiting.ts';
 import type { Stage, State } from './stage.ts';
 
 const listFiles = (folders: string): string =>
-  `find /etc /usr /opt /root/.ssh /var/lib/pcsd ${folders} -xdev -not -type d -printf '%p %s %T@ %m %u %l\\n'`;
+  `find /etc /usr /opt /root/.ssh ${folders} -xdev -not -type d -printf '%p %s %T@ %m %u %l\\n'`;
 
 /** The scripts leave out what a node in that state changes by itself. Line numbers reveal a moved or repeated line. */
 const listingScripts = {
-  bare: listFiles('/var/lib/pacemaker /var/lib/corosync /var/lib/postgresql'),
+  bare: listFiles('/var/lib/pcsd /var/lib/pacemaker /var/lib/corosync /var/lib/postgresql'),
   bootstrapped: `${listFiles('')}
+find /var/lib/pcsd -type f -exec cksum {} +
 for scope in resources constraints crm_config; do cibadmin --query --scope=$scope | grep -Hn --label=$scope ''; done
 grep -Hn '' /var/lib/postgresql/*/main/*.conf`,
 } as const;
