@@ -79,7 +79,7 @@ describe('files of garbage', () => {
     expect([
       parsePidFile(large),
       parseRepModeConf(large),
-      findPassword(large, { host: 'a', port: 'a', database: 'a', user: 'a' }),
+      findPassword(large, { host: 'a', port: 'a', database: 'a', user: 'b' }),
     ]).toEqual([undefined, undefined, undefined]);
   });
 });

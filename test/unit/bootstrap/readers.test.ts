@@ -122,7 +122,9 @@ describe('a look', () => {
   });
 
   it('asks the server for the roles of the file', () => {
-    expect(formatServerFactsSql(aSpec())).toContain("IN ('replicator', 'cloudforms', 'cfha_health')");
+    expect(formatServerFactsSql(aSpec())).toContain(
+      "IN ('replicator', 'cloudforms', 'cfha_health', 'constructor', '__proto__')",
+    );
   });
 });
 

@@ -28,7 +28,7 @@ it('a feed file has ManageIQ’s names by default', () => {
 }); // prettier-ignore
 
 it('all problems are reported with their lines', () => {
-  const wrong = file.replace('number: 20', 'number: 10').replace('big_table', '"a\\"b"');
+  const wrong = file.replace('number: 20', 'number: 10').replace('big_table', 't'.repeat(64));
   const found = (text: string) => {
     const read = parseFeedSpec(text);
     return 'problems' in read ? read.problems.map(({ path, at }) => `${at?.line}: ${path}`) : [];

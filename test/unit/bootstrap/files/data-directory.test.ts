@@ -171,7 +171,10 @@ describe('an unfinished directory', () => {
   asRoot.it('with what its owner cannot remove is left, and that is said', async () => {
     await shell('mkdir -p "$1/theirs"; echo 1 >"$1/theirs/file"; chown "$2" "$1"', building(), user);
     const { code, stderr } = await run(prepareDirectoryArgv(building(), bin, user));
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`run rm -rf ${building()}`)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringContaining(`${building()} contains files that ${user} cannot remove`),
+    ]);
   });
 });
 

@@ -40,7 +40,9 @@ describe('Corosync’s timeouts', () => {
     hosts.story.length = 0;
     const fast = aContext(specWith({ failover: 'fast' }));
     expect(await reachGoals(listGoals(fast), hosts.facts, hosts)).toMatchObject({ ended: 'done' });
-    expect(hosts.story.filter((line) => !/cfha-watcher|CIB|push the changes/.test(line))).toEqual([
+    expect(
+      hosts.story.filter((line) => !/cfha-watcher|with systemd|private file|CIB|push the changes/.test(line)),
+    ).toEqual([
       'db1: change Corosync’s timeouts',
       'db1: apply the timeouts to Corosync’s links',
       'db1: set the timers of Corosync’s links',

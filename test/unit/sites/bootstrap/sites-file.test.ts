@@ -30,7 +30,7 @@ describe('a sites file', () => {
     ['witnesses.secret.file', { witnesses: { ...witnesses, secret: { file: 'missing' } } }],
     ['first.routes[0].via', { first: { ...first, routes: [{ to: '10.1.0.0/16', via: 'fd00::1' }] } }],
     ['first.mounts', { archive: undefined, first: { ...first, mounts: {} } }],
-    ['first.mounts.read.from', { archive, first: { ...first, mounts: { read: { from: 'a b' } } } }],
+    ['first.mounts.read.from', { archive, first: { ...first, mounts: { read: { from: 'a\nb' } } } }],
     ['archive.read', { archive: { ...archive, read: '/srv' }, first: { ...first, mounts: {} } }],
     ['postgres.settings.fsync', { postgres: { ...postgres, settings: { fsync: 'off' } } }],
   ])('is refused for %s, with the position of that key', (path, changes) => {

@@ -240,7 +240,13 @@ describe('the line that includes a file', () => {
 describe('the settings that are read', () => {
   it('are all that a start overrides or refuses, or a monitor reports', () => {
     const value = (name: string) => (name === 'hot_standby' ? 'off' : '1');
-    const settings = new Proxy<Settings>({}, { get: (_, name) => ({ value: value(String(name)), file: auto }) });
+    const settings = new Proxy<Settings>(
+      {},
+      {
+        getOwnPropertyDescriptor: () => ({ configurable: true }),
+        get: (_, name) => ({ value: value(String(name)), file: auto }),
+      },
+    );
     const limits = Object.fromEntries(Object.keys(standbyLimitDefaults).map((name) => [name, 1000])) as StandbyLimits;
     const snapshot = aSnapshot({ configured: { settings, limits } });
     const { overrides = [] } = buildSettingOverrides({ snapshot, call: aCall({ replication_slot_name: 'ha' }) });
