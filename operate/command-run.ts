@@ -30,7 +30,7 @@ export type RegionCommandOptions = {
   readonly yes: boolean;
   readonly json: boolean;
   /** If true, the command ends after its plan. */
-  readonly onlyPlan?: boolean;
+  readonly plan?: boolean;
   /** If false, a switchover does not pause the connection poolers. */
   readonly pause?: boolean | undefined;
 };
@@ -94,7 +94,7 @@ export async function performRegionCommand(
     const plan = command.plan(before);
     printer.plan(plan);
     if (!('plan' in plan)) return 'nothing' in plan ? 0 : 2;
-    if (options.onlyPlan === true) return 0;
+    if (options.plan === true) return 0;
     const present = options.yes ? before : await confirmAndRereadRegion(command, plan, { options, world, printer });
     if (present === undefined) return 2;
     await logConfirmedPlan(plan.plan, world);
@@ -299,7 +299,7 @@ async function executeRunStep({ argv, says }: Extract<CommandStep, { do: 'run' }
 }
 
 /** Returns functions that print plans and steps: as plain text, or as one JSON object per line. */
-function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'>) {
+export function createPrinter(json: boolean, { out, err }: Pick<Terminal, 'out' | 'err'>) {
   let waitingFor = '';
   const event = (name: string, of: object): void => out(`${JSON.stringify({ event: name, ...of })}\n`);
   return {

@@ -20,8 +20,8 @@ export const confirmOffDeclaration = declareCommand({
     ['cfha confirm-off db1 --plan', 'on db2: show whether db1 still answers'],
     ['cfha confirm-off db1', 'on db2, after you have made sure that db1 is off'],
   ],
-  run: async ({ plan, ...options }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { confirmOffCommand } = await import('../../operate/fencing/confirm-off.ts');
-    return confirmOffCommand({ ...options, onlyPlan: plan }, terminal());
+    return confirmOffCommand(options, terminal());
   },
 });

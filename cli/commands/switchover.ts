@@ -1,4 +1,6 @@
 // cfha switchover
+import type { Output } from '../../lib/host/terminal.ts';
+import type { RegionCommandOptions } from '../../operate/command-run.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
@@ -39,9 +41,9 @@ export const switchoverDeclaration = declareCommand({
     ['cfha switchover --at 02:00', 'tonight, or not at all if no standby streams at that time'],
     ['cfha switchover --to db2 --yes', 'promote db2 without confirmation'],
   ],
+  check: ({ plan, scheduled }) => !plan || scheduled === undefined || '--plan and --scheduled exclude each other',
   run: async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }, { terminal, environment }) => {
-    if (resumePoolers === true)
-      return (await import('../../operate/switchover/pooler-pause.ts')).resumePoolersCommand(terminal());
+    if (resumePoolers === true) return runResumePoolers(options, terminal());
     if (scheduled !== undefined) {
       const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
       return runScheduledSwitchover(options.resource, scheduled, terminal());
@@ -62,3 +64,10 @@ export const switchoverDeclaration = declareCommand({
     );
   },
 });
+
+async function runResumePoolers({ plan, json }: RegionCommandOptions, output: Output): Promise<number> {
+  if (plan !== true) return (await import('../../operate/switchover/pooler-pause.ts')).resumePoolersCommand(output);
+  const { createPrinter } = await import('../../operate/command-run.ts');
+  createPrinter(json, output).plan({ plan: ['each paused pooler of this node’s list is resumed'], wait: 'not at all' });
+  return 0;
+}

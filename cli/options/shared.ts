@@ -25,7 +25,7 @@ export const resourceOption = declareText('ID of the PostgreSQL resource; requir
 export const regionChange = {
   target: 'node',
   effect: 'changes data',
-  options: { resource: resourceOption, yes: yesOption, json: jsonLinesOption },
+  options: { resource: resourceOption, plan: planOptions.plan, yes: yesOption, json: jsonLinesOption },
   exitCodes: {
     0: 'done, or nothing to do',
     1: 'failed, or not finished in time',
