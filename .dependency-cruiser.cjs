@@ -53,6 +53,7 @@ const doors = [
   '^lib/host/(clock|screen|terminal)\\.ts$',
   '^lib/host/files/(as-owner|bounded-read|directories|disk|file-lock|open-file)\\.ts$',
   '^lib/host/processes/(local|processes|signals|spawn|ssh)\\.ts$',
+  '^lib/host/relay/(caller-end|conversation|node-end)\\.ts$',
   '^lib/host/network/(http|own-addresses|port-probe)\\.ts$',
   '^lib/postgres/client/session\\.ts$',
 ];

@@ -31,6 +31,18 @@ export function settleArguments(values: Values, args: readonly string[], paramet
   }
 }
 
+/** An option with its value, or another word alone. */
+type WordGroup = Readonly<{ option: string | undefined; words: readonly string[] }>;
+
+/** Groups the words of a command line, which may still be invalid. Of a list, only the first value stays with its option. */
+export function groupWords(args: readonly string[], parameters: readonly Parameter[]): readonly WordGroup[] {
+  const [word] = args;
+  if (word === undefined) return [];
+  const use = parseUse(word, parameters.map(toOption));
+  const count = use === undefined || use.option.isSwitch || use.text !== undefined ? 1 : 2;
+  return [{ option: use?.option.name, words: args.slice(0, count) }, ...groupWords(args.slice(count), parameters)];
+}
+
 function toOption(parameter: Parameter): Option {
   const { name, alias = [], type, defaultDescription } = parameter;
   return {

@@ -5,9 +5,8 @@ import { program } from './command-list.ts';
 import { findSubcommand, type CommandNode } from './command-tree.ts';
 import type { CommandContext } from './context.ts';
 import { builtInOptions, isList, type Parameter } from './parameter.ts';
+import { addDefaultFile, markRegionFile, runOnTarget, type Values } from './target.ts';
 import { UsageError } from './usage-error.ts';
-
-type Values = Readonly<Record<string, unknown>>;
 
 /** A call for help has only `node`. */
 type Call = Readonly<{ node: CommandNode; values?: Values; run?: (context: CommandContext) => Promise<number> }>;
@@ -24,19 +23,39 @@ export function createParser(version: string): Argv {
     });
 }
 
-export function parseCommandLine(parser: Argv, args: readonly string[]): Call {
+/** `defaultFile`: the region file of a call that names none; empty without one. */
+export function parseCommandLine(parser: Argv, typed: readonly string[], defaultFile = ''): Call {
+  const args = markRegionFile(program, typed);
+  const { node, values: given } = findCall(parser, args, defaultFile !== '');
+  const { command } = node;
+  if (command === undefined || given === undefined) return { node };
+  const values = defaultFile === '' ? given : addDefaultFile(node, given, defaultFile);
+  return { node, values, run: (context) => runOnTarget({ node, command, args, values }, context) };
+}
+
+function findCall(parser: Argv, args: readonly string[], hasDefaultFile: boolean): Call {
   let call: Call = { node: program };
   const settle = (values: Values): void =>
     settleArguments(values, args, [...builtInOptions, ...call.node.positionals, ...call.node.options]);
   parser.parserConfiguration({ 'dot-notation': false }).middleware(settle, true).strict().recommendCommands();
   parser.showHelp = endParsing;
-  register(parser, program, { words: args, report: (found) => (call = found) });
+  register(parser, hasDefaultFile ? makeFileOptional(program) : program, {
+    words: args,
+    report: (found) => (call = found),
+  });
   try {
     parser.parseSync(args);
   } catch (error) {
     if (!(error instanceof ParsingEnded)) throw error;
   }
   return call;
+}
+
+function makeFileOptional(node: CommandNode): CommandNode {
+  const positionals = node.positionals.map((one) =>
+    one.isRegionFile === true ? { ...one, demandOption: false } : one,
+  );
+  return { ...node, positionals, subcommands: node.subcommands.map(makeFileOptional) };
 }
 
 function endParsing(): never {
@@ -65,8 +84,7 @@ function registerSubcommands(parser: Argv, family: CommandNode, { words, report 
       false,
       (inner) => register(inner, node, { words: called === undefined ? [] : words.slice(1), report }),
       (values) => {
-        // yargs has validated the values against the declaration from which `declareCommand` derives their type.
-        if (command !== undefined) report({ node, values, run: (context) => command.run(values as never, context) });
+        if (command !== undefined) report({ node, values });
         endParsing();
       },
     );

@@ -1,5 +1,6 @@
 // Every command of cfha. Within a group, the help keeps this order.
 import { adoptDeclaration } from './commands/adopt.ts';
+import { answerRelayDeclaration } from './commands/answer-relay.ts';
 import { bootstrapDeclaration } from './commands/bootstrap.ts';
 import { certificatesDeclaration } from './commands/certificates.ts';
 import { checkDeclaration } from './commands/check.ts';
@@ -76,5 +77,6 @@ export const program: CommandNode = buildCommandTree({
     feedFamily,
     serveDeclaration,
     watcherDeclaration,
+    answerRelayDeclaration,
   ],
 });

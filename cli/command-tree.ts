@@ -1,5 +1,6 @@
 // The declarations as a tree, in which each command has its full name and the options that it inherits.
 import { groupHeadings, targetTexts, type Command, type Description, type Family, type Group } from './declaration.ts';
+import { relayOptions } from './options/shared.ts';
 import { formatPositional, listParameters, type Parameter } from './parameter.ts';
 
 export type CommandNode = Required<Omit<Description, 'positionals' | 'options'>> &
@@ -24,7 +25,10 @@ export function buildCommandTree(declared: Command | Family, parents: readonly F
     positionals: listParameters(declared.positionals),
     options: listParameters([...parents, declared].reduce((all, { options }) => ({ ...all, ...options }), {})),
   };
-  if ('run' in declared) return { ...node, subcommands: [], command: declared };
+  if ('run' in declared) {
+    const options = [...node.options, ...listParameters(declared.target === 'one node' ? relayOptions : {})];
+    return { ...node, options, subcommands: [], command: declared };
+  }
   return { ...node, subcommands: declared.commands.map((one) => buildCommandTree(one, [...parents, declared])) };
 }
 
@@ -56,7 +60,8 @@ export function listGroups({
 
 /** Returns the words that follow the name in a synopsis, such as `FILE` and `[OPTIONS]`. */
 export function listPlaceholders({ command, positionals, options }: CommandNode): readonly string[] {
-  const words = command === undefined ? ['COMMAND'] : positionals.map(formatPositional);
+  const file = command?.target === 'one node' ? ['[FILE]'] : [];
+  const words = command === undefined ? ['COMMAND'] : [...file, ...positionals.map(formatPositional)];
   return options.length === 0 ? words : [...words, '[OPTIONS]'];
 }
 

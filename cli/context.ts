@@ -1,5 +1,6 @@
 // The context that `main` passes to each command: the output and the environment.
 import type { Environment } from '../agent/invocation.ts';
+import type { RunRelayed } from '../lib/host/relay/node-end.ts';
 import type { Output, openTerminal } from '../lib/host/terminal.ts';
 
 export type CommandContext = {
@@ -14,4 +15,5 @@ export type CommandContext = {
    */
   readonly output: Output;
   readonly environment: Environment;
+  readonly runRelayed: RunRelayed;
 };

@@ -1,5 +1,6 @@
 // What a command declares. The parser, the help, the manual pages, the completion and docs/commands.md are derived from it.
 import type { ArgumentsCamelCase, InferredOptionTypes, Options } from 'yargs';
+import type { Output } from '../lib/host/terminal.ts';
 import type { CommandContext } from './context.ts';
 
 /** The headings of a list of commands, in their order. */
@@ -20,6 +21,8 @@ export type Group = keyof typeof groupHeadings | 'internal';
 export const targetTexts = {
   none: 'Runs on any host.',
   node: 'Runs on a database server.',
+  'one node':
+    'Runs on a database server. With a region file (FILE), cfha chooses a node and runs the command there by ssh.',
   region: 'Runs on a host that reaches the nodes by ssh.',
   'node or region': 'Runs on a node, or with the region file on a host that reaches the nodes by ssh.',
   site: 'Runs on a host of the pair.',
@@ -34,7 +37,10 @@ export const targetTexts = {
  */
 type Effect = 'reads' | 'changes hosts' | 'changes data';
 
-export type ParametersByName = Readonly<Record<string, Options>>;
+export type PreferredRole = 'primary' | 'standby';
+
+/** `isRegionFile`: the default of the parameter is in CFHA_REGION. */
+export type ParametersByName = Readonly<Record<string, Options & { isRegionFile?: boolean }>>;
 
 export type Description = Readonly<{
   /** The last word of the name: `archive` for `cfha wal archive`. */
@@ -56,6 +62,14 @@ type Behaviour<Values> = Readonly<{
   effect: Effect;
   /** Returns true, or why the values make an invalid call. */
   check?: (values: Values) => true | string;
+  /** Returns false for a call to which CFHA_REGION does not apply. */
+  needsRegion?: (values: Values) => boolean;
+  /** For the target `one node`: the node to choose if it answers; by default the primary. */
+  prefers?: PreferredRole;
+  /** For the target `one node`: returns the options with times, in a form that names the zone. May throw `OperationalError`. */
+  resolveTimes?: (values: Values) => Readonly<Record<string, string>>;
+  /** For the target `one node`: replaces the usual message and exit code if no node gives a result. */
+  reportFailure?: (problem: string, output: Output) => number;
   /** Loads the implementation with `import()`, runs it, and returns the exit code. */
   run: (values: Values, context: CommandContext) => Promise<number>;
 }>;

@@ -6,25 +6,35 @@ import { formatVersionLine } from '../meta/program-version.ts';
 import { findJobByScriptName } from '../sites/paths.ts';
 import { createParser, parseCommandLine } from './command-line.ts';
 import { formatHelp } from './help.ts';
-import { cleanLines } from '../lib/host/foreign-text.ts';
-import { openTerminal, standardOutput } from '../lib/host/terminal.ts';
+import { getOwn } from '../lib/own-property.ts';
+import { openTerminal, standardOutput, type Dialogue } from '../lib/host/terminal.ts';
 import { UsageError, formatUsageError } from './usage-error.ts';
+import { regionVariable } from '../lib/region-variable.ts';
 
 /** Parses the command line and runs the command. Returns the exit code. 0: done; 1: failed; 2: invalid call or configuration. */
 export async function main(): Promise<number> {
   closeInheritedTerminals();
   const args = resolveArguments(process.argv0, process.argv.slice(2));
-  const context = { terminal: openTerminal, output: standardOutput, environment: process.env };
+  return runCommandLine(args, undefined, getOwn(process.env, regionVariable));
+}
+
+/** `dialogue`: undefined for the terminal of this process. */
+async function runCommandLine(args: readonly string[], dialogue?: Dialogue, defaultFile?: string): Promise<number> {
+  const output = dialogue?.output ?? standardOutput;
+  const context = {
+    terminal: () => openTerminal(dialogue),
+    output,
+    environment: process.env,
+    runRelayed: runCommandLine,
+  };
   try {
-    const { node, run } = parseCommandLine(createParser(formatVersionLine(process.version)), args);
+    const { node, run } = parseCommandLine(createParser(formatVersionLine(process.version)), args, defaultFile);
     if (run !== undefined) return await run(context);
-    openTerminal().out(formatHelp(node));
+    context.terminal().out(formatHelp(node));
     return 0;
   } catch (error) {
     const isUsageError = error instanceof UsageError;
-    process.stderr.write(
-      cleanLines(isUsageError ? formatUsageError(error.message, args) : `cfha: ${formatUnhandledError(error)}`),
-    );
+    output.err(isUsageError ? formatUsageError(error.message, args) : `cfha: ${formatUnhandledError(error)}`);
     return isUsageError ? 2 : 1;
   }
 }

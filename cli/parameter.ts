@@ -1,8 +1,8 @@
 // An option or a positional argument, and the words in which the help and the pages describe it.
-import type { Options } from 'yargs';
+import { regionVariable } from '../lib/region-variable.ts';
 import type { ParametersByName } from './declaration.ts';
 
-export type Parameter = Readonly<Options & { name: string }>;
+export type Parameter = Readonly<ParametersByName[string] & { name: string }>;
 
 /** yargs adds these to every command. */
 export const builtInOptions: readonly Parameter[] = [
@@ -38,7 +38,8 @@ export function formatPositional(positional: Parameter): string {
 
 /** Returns the meaning of a parameter, with its choices and its default. */
 export function describeParameter(parameter: Parameter): string {
-  const { describe = '', choices, demandOption } = parameter;
+  const { describe = '', choices, demandOption, isRegionFile } = parameter;
+  if (isRegionFile === true) return `${describe} (default: the file in ${regionVariable})`;
   const values = choices === undefined ? '' : ` (one of: ${choices.join(', ')})`;
   return describe + values + (demandOption === true ? ' (required)' : describeDefault(parameter));
 }

@@ -28,10 +28,10 @@ export async function openRegionNodes(file: string | undefined, output: Output):
       close: () => Promise.resolve(),
     };
   }
-  const { readRegionFileWithoutPasswords } = await import('../bootstrap/region-file/file-without-passwords.ts');
+  const { readRegionSpec } = await import('../bootstrap/region-file/file-without-passwords.ts');
   const { connectHosts } = await import('../bootstrap/hosts/connections.ts');
-  const read = readRegionFileWithoutPasswords(file, output);
-  if (read === undefined) return undefined;
-  const { run, close } = connectHosts(read.spec, dirname(resolve(file)), 'impatient');
-  return { region: read.spec.region, names: read.spec.nodes.map(({ name }) => name), run, close };
+  const spec = readRegionSpec(file, output);
+  if (spec === undefined) return undefined;
+  const { run, close } = connectHosts(spec, dirname(resolve(file)), 'impatient');
+  return { region: spec.region, names: spec.nodes.map(({ name }) => name), run, close };
 }

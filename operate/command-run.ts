@@ -24,6 +24,7 @@ import { warnAboutUnloggedTables } from './switchover/unlogged-query.ts';
 import { watchRecoveryRecords } from '../meta/recovery-record.ts';
 import { prepareShutdown } from './recovery/preparation.ts';
 import { listRecoveries } from './recovery/steps.ts';
+import { regionFileAdvice } from '../lib/region-variable.ts';
 
 export type RegionCommandOptions = {
   readonly resource: string | undefined;
@@ -44,7 +45,7 @@ export type RegionCommandExitCode = 0 | 1 | 2 | 130;
 /** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who ran `cibadmin`. */
 export function describeCibQueryFailure({ failure }: Pick<Result, 'failure'>, uid: number): string {
   if (failure === 'not found')
-    return 'Pacemaker is not installed on this host. Run cfha on a node of the region, as root';
+    return `Pacemaker is not installed on this host. Run cfha on a node of the region, as root. ${regionFileAdvice}`;
   if (failure?.startsWith('not started') === true) return `cibadmin was ${failure}`;
   if (uid !== 0)
     return 'only root may read the state of the cluster, so the state of the cluster is unknown. Run the same command with sudo, or as root';

@@ -23,6 +23,7 @@ import {
   removeArchivedFiles,
 } from './archive-changes.ts';
 import type { Output } from '../lib/host/terminal.ts';
+import { regionFileAdvice } from '../lib/region-variable.ts';
 
 type DirectoryOptions = { readonly directory: string | undefined; readonly data: string | undefined };
 type ReportOptions = DirectoryOptions & { readonly json: boolean };
@@ -141,7 +142,7 @@ async function readSettingsAndSwitchUser({ directory, data }: DirectoryOptions):
   const settings = { ...file, ...(data === undefined ? {} : { data }), directory: directory ?? file.directory };
   if (settings.directory === undefined)
     throw new ExpectedError(
-      `no archive directory is configured: add postgres.archive to the region file; without a region, set directory = … in ${settingsFile}, or use --directory`,
+      `no archive directory is configured: add postgres.archive to the region file; without a region, set directory = … in ${settingsFile}, or use --directory. ${regionFileAdvice}`,
     );
   const user = await findUser(settings.user, createSpawnExec());
   if (user === undefined)

@@ -4,8 +4,16 @@ import { startLockHolder, type LockHolderStartResult } from '../../lib/host/proc
 import { resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { localExec, type CommandWithInputFile, type ExecWithInputFile } from '../../lib/host/processes/local.ts';
-import { openSshConnections, sshFailureCode, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import {
+  openSshConnections,
+  sshFailureCode,
+  buildSshTarget,
+  remoteArgv,
+  sshArgv,
+  type SshSettings,
+} from '../../lib/host/processes/ssh.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { regionVariable } from '../../lib/region-variable.ts';
 
 /** The connections to the nodes of a region. */
 export type Hosts = {
@@ -25,7 +33,8 @@ const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
 
 // A hardened host gives root the umask 077 or 027, also through sudo. The user postgres could not pass a directory that is created with it.
 // A script that writes a secret sets a stricter umask itself.
-const usualUmaskArgv = ['sh', '-c', 'umask 022; exec "$@"', 'cfha'] as const;
+// With a region file from the login's environment, cfha on a node would pass its command on to the nodes, without end.
+const usualSettingsArgv = ['sh', '-c', `unset ${regionVariable}; umask 022; exec "$@"`, 'cfha'] as const;
 
 /**
  * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
@@ -37,8 +46,7 @@ export type ConnectionMode = 'patient' | 'impatient';
 /** Returns the connections to all nodes of the region. Relative paths of ssh files start at `folder`. */
 export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionMode = 'patient'): Hosts {
   const ssh = openSshConnections(mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 });
-  const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
-  const keys = { ...spec.ssh, identity: path(spec.ssh.identity), known_hosts: path(spec.ssh.known_hosts) };
+  const keys = resolveSshFiles(spec.ssh, folder);
   const nodes = new Map<string, { readonly exec: ExecWithInputFile; readonly argv: (argv: Argv) => Argv }>(
     spec.nodes.map(({ name, address }) => {
       return [
@@ -56,11 +64,25 @@ export function connectHosts(spec: RegionSpec, folder: string, mode: ConnectionM
     run: (name, command) =>
       node(name).exec({
         ...command,
-        argv: [...usualUmaskArgv, ...(mode === 'patient' ? runLockedArgv : []), ...command.argv],
+        argv: [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : []), ...command.argv],
       }),
     hold: (name, argv) => startLockHolder(node(name).argv(argv)),
     close: () => ssh.close(),
   };
+}
+
+function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
+  const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
+  return { ...ssh, identity: path(ssh.identity), known_hosts: path(ssh.known_hosts) };
+}
+
+type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string }>;
+
+/** Returns the command line that runs a program on a node, over a connection that ends with the program, or after 30 s of silence. */
+export function buildNodeArgv({ address, ssh, folder }: NodeLogin, argv: Argv): Argv {
+  if (isOwnAddress(address)) return argv;
+  const target = { ...buildSshTarget(address, resolveSshFiles(ssh, folder)), aliveSeconds: 5, aliveCount: 5 };
+  return sshArgv(target, 'none', remoteArgv(ssh.user, { argv }));
 }
 
 /** Returns why the ssh connection failed; undefined if the command itself has ended, with any exit code. */

@@ -1,9 +1,10 @@
 // Reads a region file for a command that needs no password. No environment variable is read, and no password prompt appears.
 import { dirname, resolve } from 'node:path';
+import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
-import { parseRegionFile, type RegionFile } from './region-file.ts';
+import { parseRegionFile, parseRegionSpec, type RegionFile } from './region-file.ts';
 
 const dummySecretInput = { fromEnvironment: () => 'not used', ask: () => 'not used' };
 
@@ -12,12 +13,27 @@ export function readRegionFileWithoutPasswords(
   file: string,
   output: Output,
 ): Omit<RegionFile, 'passwords'> | undefined {
+  return readOrPrintProblems<RegionFile>(file, output, (text) =>
+    parseRegionFile(text, dirname(resolve(file)), dummySecretInput),
+  );
+}
+
+/** Like `readRegionFileWithoutPasswords`, for a command that only logs in to the nodes: the password files need not exist. */
+export function readRegionSpec(file: string, output: Output): RegionFile['spec'] | undefined {
+  return readOrPrintProblems(file, output, parseRegionSpec)?.spec;
+}
+
+function readOrPrintProblems<Read extends Pick<RegionFile, 'spec'>>(
+  file: string,
+  output: Output,
+  parse: (text: string) => Read | { problems: Problem[] },
+): Read | undefined {
   const text = readSmallFile(resolve(file));
   if ('problem' in text) {
     output.err(`cfha: ${file} ${text.problem}\n`);
     return undefined;
   }
-  const read = parseRegionFile(text.text, dirname(resolve(file)), dummySecretInput);
+  const read = parse(text.text);
   if (!('problems' in read)) return read;
   createPrinter({ ...output, json: false }).problems(file, read.problems);
   return undefined;

@@ -29,6 +29,15 @@ export function parseRegionFile(
   return completeRegionFile(parsed, result, { folder, here, problems: listSchemaProblems(result, parsed.value) });
 }
 
+/** Parses a region file, and opens none of the files that it names. */
+export function parseRegionSpec(text: string): Pick<RegionFile, 'spec'> | { problems: Problem[] } {
+  const parsed = parseYaml(text, regionFileSchema);
+  if ('problems' in parsed) return parsed;
+  const result = regionFileSchema.safeParse(addApplicationKeys(parsed.value));
+  const problems = [...listSchemaProblems(result, parsed.value), ...findConsistencyProblems(parsed.value)];
+  return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
+}
+
 /**
  * `folder`: the region file's directory. `here`: reads passwords from the environment or the terminal. `problems`: the problems that the
  * caller has found already.

@@ -12,6 +12,7 @@ export const adoptDeclaration = declareCommand({
   positionals: {
     file: {
       type: 'string',
+      isRegionFile: true,
       demandOption: true,
       describe: 'Region file of the cluster, written by cfha init --from-cluster',
     },

@@ -7,7 +7,7 @@ export const checkDeclaration = declareCommand({
   word: 'check',
   summary: 'Run one or all checks of the region, as a Nagios or Icinga plugin',
   group: 'inspect',
-  target: 'node',
+  target: 'one node',
   effect: 'reads',
   positionals: { name: { type: 'string', describe: 'Check to run (a Nagios service); --list prints the names' } },
   options: {
@@ -29,6 +29,11 @@ export const checkDeclaration = declareCommand({
     ['cfha check', 'all checks, with the worst result as exit code'],
   ],
   exitCodes: { 0: 'ok', 1: 'warning', 2: 'critical', 3: 'unknown, missing privileges, or invalid call' },
+  needsRegion: ({ list }) => !list,
+  reportFailure: (problem, { out }) => {
+    out(`CFHA UNKNOWN - ${problem}\n`);
+    return 3;
+  },
   run: async ({ name, warning, critical, list, resource }, { output }) => {
     const { checkCommand, listServicesCommand } = await import('../../operate/check/command.ts');
     return list ? listServicesCommand(output) : await checkCommand({ name, warning, critical, resource }, output);

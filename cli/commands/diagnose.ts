@@ -13,6 +13,7 @@ export const diagnoseDeclaration = declareCommand({
   positionals: {
     file: {
       type: 'string',
+      isRegionFile: true,
       describe: 'Region file, or an archive of cfha report; without a file, only this node is examined',
     },
   },

@@ -8,12 +8,13 @@ export const explainDeclaration = declareCommand({
   word: 'explain',
   summary: 'Explain a message by its code, or the state of this node and what the agent would do next',
   group: 'inspect',
-  target: 'node',
+  target: 'one node',
   effect: 'reads',
   positionals: {
     word: { type: 'string', describe: `Code of a message, such as LOCKED; or the ${resourceOption.describe}` },
   },
   options: {
+    resource: resourceOption,
     json: jsonOption,
     facts: declareSwitch('Print the input of the agent’s decision as JSON, without passwords, for a bug report'),
     validate: declareSwitch('First check that the agent accepts the resource’s parameters and this node'),
@@ -27,11 +28,12 @@ export const explainDeclaration = declareCommand({
     1: 'the cluster does not answer, or --validate has found a problem',
     2: 'the message or the resource does not exist',
   },
-  run: async ({ word, json, facts, validate }, { terminal, environment }) => {
+  needsRegion: ({ word, validate }) => word === undefined || validate,
+  run: async ({ word, resource, json, facts, validate }, { terminal, environment }) => {
     const explained = word === undefined || validate ? undefined : await explainMessage(word, json, terminal());
     if (explained !== undefined) return explained;
     const { explainCommand } = await import('../../operate/explain.ts');
-    return explainCommand({ resource: word, json, facts, validate }, environment, terminal());
+    return explainCommand({ resource: word ?? resource, json, facts, validate }, environment, terminal());
   },
 });
 

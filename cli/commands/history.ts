@@ -20,6 +20,7 @@ export const historyDeclaration = declareCommand({
   positionals: {
     file: {
       type: 'string',
+      isRegionFile: true,
       describe: 'Region file, or an archive of cfha report; without a file, only the logs of this node are read',
     },
   },

@@ -4,6 +4,7 @@ import type { LoadBalancerRegion } from '../../health/balancers/region.ts';
 import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { declareCommand } from '../declaration.ts';
+import { regionFilePositional } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
 
 const programs = ['haproxy', 'keepalived', 'pgbouncer'] as const;
@@ -16,7 +17,7 @@ export const lbDeclaration = declareCommand({
   effect: 'reads',
   positionals: {
     program: { choices: programs, demandOption: true, describe: 'The balancer or pooler' },
-    file: { type: 'string', demandOption: true, describe: 'Region file' },
+    file: regionFilePositional,
   },
   options: {
     'health-port': {

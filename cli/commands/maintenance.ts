@@ -7,7 +7,7 @@ export const maintenanceDeclaration = declareCommand({
   summary:
     'Rebuild bloated indexes and vacuum tables while clients keep working. For Pacemaker’s maintenance mode, see cfha pause',
   group: 'upkeep',
-  target: 'node',
+  target: 'one node',
   effect: 'changes data',
   options: {
     plan: { type: 'boolean', describe: 'Print the tasks with their sizes and reasons, and change nothing' },
@@ -20,6 +20,7 @@ export const maintenanceDeclaration = declareCommand({
   },
   examples: [['cfha maintenance --plan', 'on the node of the primary, as root']],
   exitCodes: { ...jobExitCodes, 3: 'work remains; with --plan: there is a manual task' },
+  needsRegion: ({ watch }) => watch !== true,
   run: async ({ plan = false, watch = false, ...options }, context) => {
     const { printPlan, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
     const call = {

@@ -7,7 +7,7 @@ export const migrateDeclaration = declareCommand({
   word: 'migrate',
   summary: 'Replace the resource agent ocf:heartbeat:pgsql by ocf:custom:cfpgsql, or back, while PostgreSQL runs',
   group: 'build',
-  target: 'node',
+  target: 'one node',
   effect: 'changes data',
   positionals: {
     resource: { type: 'string', demandOption: true, describe: 'ID of the PostgreSQL resource (not of its clone)' },

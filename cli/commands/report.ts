@@ -10,7 +10,9 @@ export const reportDeclaration = declareCommand({
   group: 'inspect',
   target: 'node or region',
   effect: 'reads',
-  positionals: { file: { type: 'string', describe: 'Region file; without it, only this node is examined' } },
+  positionals: {
+    file: { type: 'string', isRegionFile: true, describe: 'Region file; without it, only this node is examined' },
+  },
   options: {
     resource: resourceOption,
     output: declareText('Path of the archive; by default cfha-report-REGION-TIME.tar.gz in the current directory'),

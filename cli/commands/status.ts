@@ -17,6 +17,7 @@ export const statusDeclaration = declareCommand({
   positionals: {
     name: {
       type: 'string',
+      isRegionFile: true,
       array: true,
       describe: `Region files (.yaml), whose nodes are queried over ssh; an archive of cfha report; or the ${resourceOption.describe}`,
     },
@@ -44,6 +45,7 @@ export const statusDeclaration = declareCommand({
     3: 'writable, but a failover would fail or lose data, or there is a warning',
     4: 'not writable',
   },
+  needsRegion: ({ host, fleet, record }) => (host ?? fleet) === undefined && !record,
   run: async ({ name = [], record, ...options }, { terminal, output }) => {
     if (record) return (await import('../../operate/recorder/command.ts')).recordStatusCommand(name[0], output);
     if ((options.host ?? options.fleet) !== undefined) return showEndpointStatus(name, options, terminal());

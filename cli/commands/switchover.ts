@@ -1,6 +1,9 @@
 // cfha switchover
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { RegionCommandOptions } from '../../operate/command-run.ts';
+import { parseStartTime } from '../../operate/time-input.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange } from '../options/shared.ts';
 import { declareText } from '../options/values.ts';
@@ -38,10 +41,13 @@ export const switchoverDeclaration = declareCommand({
   },
   examples: [
     ['cfha switchover', 'show the plan, and ask for confirmation'],
+    ['cfha switchover region.yaml --plan', 'from an administrator’s host: only show the plan'],
     ['cfha switchover --at 02:00', 'tonight, or not at all if no standby streams at that time'],
     ['cfha switchover --to db2 --yes', 'promote db2 without confirmation'],
   ],
   check: ({ plan, scheduled }) => !plan || scheduled === undefined || '--plan and --scheduled exclude each other',
+  needsRegion: ({ scheduled }) => scheduled === undefined,
+  resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
   run: async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }, { terminal, environment }) => {
     if (resumePoolers === true) return runResumePoolers(options, terminal());
     if (scheduled !== undefined) {
@@ -70,4 +76,10 @@ async function runResumePoolers({ plan, json }: RegionCommandOptions, output: Ou
   const { createPrinter } = await import('../../operate/command-run.ts');
   createPrinter(json, output).plan({ plan: ['each paused pooler of this node’s list is resumed'], wait: 'not at all' });
   return 0;
+}
+
+function resolveStartTime(text: string): string {
+  const start = parseStartTime(text, timeOfDayMs());
+  if ('problem' in start) throw new OperationalError(`--at: given "${text}"; ${start.problem}`);
+  return new Date(start.atMs).toISOString();
 }

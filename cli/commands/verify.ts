@@ -16,6 +16,7 @@ export const verifyDeclaration = declareCommand({
   positionals: {
     file: {
       type: 'string',
+      isRegionFile: true,
       describe: 'Region file, or an archive of cfha report; without a file, --static checks this node alone',
     },
   },
@@ -38,6 +39,7 @@ export const verifyDeclaration = declareCommand({
     130: 'interrupted; the drill was undone',
   },
   note: 'All checks and drills: docs/verify.md',
+  needsRegion: ({ cib }) => cib === undefined,
   run: async (options, { terminal, output }) =>
     (await printFromReportArchive('verify', options, output)) ?? (await runVerify(options, terminal())),
 });

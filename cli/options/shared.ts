@@ -1,7 +1,12 @@
 // The arguments, options and exit codes that several commands share.
 import { declareSwitch, declareText } from './values.ts';
 
-export const regionFilePositional = { type: 'string', demandOption: true, describe: 'Region file (YAML)' } as const;
+export const regionFilePositional = {
+  type: 'string',
+  demandOption: true,
+  isRegionFile: true,
+  describe: 'Region file (YAML)',
+} as const;
 export const yesOption = declareSwitch('Do not ask for confirmation');
 export const jsonOption = declareSwitch('Print one JSON object');
 export const jsonLinesOption = declareSwitch('Print JSON lines');
@@ -21,9 +26,18 @@ export const planOptions = {
 
 export const resourceOption = declareText('ID of the PostgreSQL resource; required if the cluster has several');
 
+/** Each command with the target `one node` gets these options. */
+export const relayOptions = {
+  file: {
+    ...declareText('Region file; the same as FILE, which must end in .yaml or .yml, or have a slash'),
+    isRegionFile: true,
+  },
+  on: declareText('Node of the region file that runs the command, instead of the one that cfha would choose'),
+} as const;
+
 /** What all commands declare that change a running region. */
 export const regionChange = {
-  target: 'node',
+  target: 'one node',
   effect: 'changes data',
   options: { resource: resourceOption, plan: planOptions.plan, yes: yesOption, json: jsonLinesOption },
   exitCodes: {

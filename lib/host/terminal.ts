@@ -25,6 +25,22 @@ export const standardOutput: Output = {
   err: (text: string) => void process.stderr.write(cleanLines(text)),
 };
 
+/** Where the administrator reads and types. `askForLine` is undefined without a terminal; `signal` withdraws its question. */
+export type Dialogue = Readonly<{
+  output: Output;
+  askForLine: ((question: string, signal?: AbortSignal) => Promise<string>) | undefined;
+}>;
+
+export function getLocalDialogue(): Dialogue {
+  return { output: standardOutput, askForLine: process.stdin.isTTY ? askAtTerminal : undefined };
+}
+
+/** Keeps a lost terminal or a closed pipe from crashing the process. */
+export function surviveWriteErrors(): void {
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  process.stdout.once('error', reportFullOutput);
+}
+
 /** A redirected output is incomplete on a full disk. The command continues, because it may be in the middle of a change. */
 function reportFullOutput(error: unknown): void {
   if (['ENOSPC', 'EDQUOT'].includes(getErrorCode(error) ?? ''))
@@ -37,7 +53,7 @@ function reportFullOutput(error: unknown): void {
  * first Ctrl-C ends it immediately. A second Ctrl-C, or a Ctrl-C at a prompt, ends every command immediately, except during
  * `runUninterrupted`. After a lost terminal (SIGHUP), `stopping` returns true too.
  */
-export function openTerminal() {
+export function openTerminal({ output, askForLine }: Dialogue = getLocalDialogue()) {
   let mustStop = false;
   let stopsBetweenSteps = false;
   let questions = 0;
@@ -46,26 +62,22 @@ export function openTerminal() {
     process.on(signal, () => {
       if (busyNotice === undefined && (mustStop || questions > 0 || !stopsBetweenSteps)) process.exit(130);
       mustStop = true;
-      process.stderr.write(
-        cleanLines(busyNotice ?? '\nStopping after the current command. Press Ctrl-C again to stop now.\n'),
-      );
+      output.err(busyNotice ?? '\nStopping after the current command. Press Ctrl-C again to stop now.\n');
     });
   }
   process.on('SIGHUP', () => {
     if (questions > 0) process.exit(130);
     mustStop = true;
   });
-  // Write errors are ignored, so that a lost terminal does not crash the process.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  process.stdout.once('error', reportFullOutput);
-  const line = async (text: string): Promise<string> => {
-    questions += 1;
-    return askForLine(text).finally(() => (questions -= 1));
-  };
-  const yes = async (text: string): Promise<boolean> => /^y(es)?$/i.test((await line(text)).trim());
-  const atTerminal = process.stdin.isTTY;
+  surviveWriteErrors();
+  const line =
+    askForLine &&
+    (async (text: string): Promise<string> => {
+      questions += 1;
+      return askForLine(text).finally(() => (questions -= 1));
+    });
   return {
-    ...standardOutput,
+    ...output,
     arch: process.arch,
     pid: process.pid,
     root: process.getuid?.() === 0,
@@ -80,9 +92,9 @@ export function openTerminal() {
       return work().finally(() => (busyNotice = undefined));
     },
     /** Asks a yes-no question; undefined without a terminal. */
-    ask: atTerminal ? yes : undefined,
+    ask: line && (async (text: string): Promise<boolean> => /^y(es)?$/i.test((await line(text)).trim())),
     /** Asks a question and returns the typed line; undefined without a terminal. */
-    line: atTerminal ? line : undefined,
+    line,
   };
 }
 
@@ -118,13 +130,13 @@ function describeCaller(): string {
 }
 
 /** Asks a question and returns the typed line. After Ctrl-D, returns an empty line. */
-function askForLine(text: string): Promise<string> {
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
+function askAtTerminal(text: string, signal?: AbortSignal): Promise<string> {
+  const lines = createInterface({ input: process.stdin, output: process.stderr, signal });
   // During a prompt, Ctrl-C reaches readline and sends no SIGINT to the process.
   lines.on('SIGINT', () => {
     process.stderr.write('\n');
     process.exit(130);
   });
   const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-  return Promise.race([lines.question(text), closed]).finally(() => lines.close());
+  return Promise.race([lines.question(cleanLines(text)), closed]).finally(() => lines.close());
 }

@@ -16,6 +16,7 @@ import { queryCibArgv } from '../pacemaker/cib/state.ts';
 import { startConfinedLauncher, type ConfinedLauncher } from './confined-program.ts';
 import { jobSettingsFile, readJobSettings, type JobSettings } from './settings.ts';
 import { formatErrorMessage } from '../host/system-error.ts';
+import { regionFileAdvice } from '../region-variable.ts';
 
 /** The context that a running job receives: settings, cluster state, and functions for output. */
 export type Job = {
@@ -76,7 +77,8 @@ export async function runJob(
 }
 
 async function prepareJob(call: JobInvocation, { out, err }: Output, signal: AbortSignal) {
-  if (getOwnIdentity().uid !== 0) throw new OperationalError('only root may run this command. Run it with sudo');
+  if (getOwnIdentity().uid !== 0)
+    throw new OperationalError(`only root may run this command. Run it with sudo. ${regionFileAdvice}`);
   const settings = readSettings(call);
   const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');

@@ -10,6 +10,7 @@ import { OperationalError } from '../host/processes/exec.ts';
 import { limits } from '../limits.ts';
 import { lagLimits } from '../postgres/lag-limits.ts';
 import { megabyte } from '../units/size.ts';
+import { regionFileAdvice } from '../region-variable.ts';
 
 export const jobSettingsFile = '/etc/cfha/jobs.json';
 
@@ -106,7 +107,7 @@ function readSettingsText(file: string): string {
   if ('text' in read) return decodeSavedText(encodeLosslessly(read.text));
   throw new OperationalError(
     'missing' in read
-      ? `this command runs on a node, and this host has no ${file}. From a workstation: ssh NODE cfha … If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
+      ? `this command runs on a node, and this host has no ${file}. ${regionFileAdvice}. If this host is a node, add backup, maintenance or scan to the region file, then run cfha bootstrap REGION.yaml`
       : `${file} ${read.problem}. cfha bootstrap REGION.yaml writes the file again`,
   );
 }

@@ -15,6 +15,7 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
+import { regionFileAdvice } from '../../lib/region-variable.ts';
 import { queryLocalServer } from '../local-query.ts';
 import { primaryTimelineSql, parsePrimaryTimeline, findStalePromotions } from '../status/timeline-records.ts';
 import { parseRegionView } from '../../lib/pacemaker/cib/region-view.ts';
@@ -217,7 +218,7 @@ async function readResourceState(resource: string, exec: Exec): Promise<Resource
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
   if (cib.code !== 0)
     throw new OperationalError(
-      'the cluster does not answer. Run cfha as root on a node where Pacemaker runs (systemctl status pacemaker)',
+      `the cluster does not answer. Run cfha as root on a node where Pacemaker runs (systemctl status pacemaker). ${regionFileAdvice}`,
     );
   const running = parseResourceState(cib.stdout, resource, timeOfDayMs());
   if (running.agent === undefined)

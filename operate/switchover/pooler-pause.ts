@@ -16,6 +16,7 @@ import { readPoolers, withPoolerConsole, type Poolers } from '../../lib/postgres
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { createMonitorContext } from '../local-query.ts';
+import { regionFileAdvice } from '../../lib/region-variable.ts';
 
 const lockFile = '/run/cfha-poolers/pause.lock';
 const guardUnit = 'cfha-resume-poolers.service';
@@ -143,7 +144,7 @@ async function resumeListedPoolers(): Promise<readonly string[]> {
   try {
     const poolers = readPoolers();
     return poolers === undefined
-      ? ['this host has no list of poolers. Run the command on a node, as root']
+      ? [`this host has no list of poolers. Run the command on a node, as root. ${regionFileAdvice}`]
       : await callEachPoolerDatabase(poolers, resumeDatabase);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

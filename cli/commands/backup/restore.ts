@@ -31,7 +31,8 @@ export const restoreDeclaration = declareCommand({
   word: 'restore',
   summary: 'Restore to a point in time in a separate directory; the region is not changed',
   group: 'data',
-  target: 'node',
+  target: 'one node',
+  prefers: 'standby',
   effect: 'changes data',
   options: {
     to: { ...declareText(`Recovery target: ${targetFormsText}`), demandOption: true, coerce: parseTargetOption },
@@ -70,6 +71,7 @@ export const restoreDeclaration = declareCommand({
     ['cfha backup restore --to latest --temporary --set shared_buffers=8GB', 'replay faster'],
   ],
   exitCodes: jobExitCodes,
+  resolveTimes: ({ to }) => ({ to: formatTarget(to) }),
   run: async (
     { to: target, into, from, timeline, set: settings = {}, stageTablespaces, plan, ...options },
     context,

@@ -7,7 +7,7 @@ export const initDeclaration = declareCommand({
   summary:
     'Mark a directory as the WAL archive of one database cluster; files are archived only into a marked directory',
   group: 'build',
-  target: 'node',
+  target: 'one node',
   effect: 'changes data',
   options: { directory: directoryOption, data: dataOption },
   examples: [['cfha wal init --directory /srv/wal --data /var/lib/postgresql/15/main', 'once, on one node']],

@@ -8,7 +8,7 @@ export const pruneDeclaration = declareCommand({
   word: 'prune',
   summary: 'Remove old files that no server and no base backup needs; works on the primary only',
   group: 'data',
-  target: 'node',
+  target: 'one node',
   effect: 'changes data',
   options: {
     'keep-days': {

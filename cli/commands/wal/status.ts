@@ -7,7 +7,7 @@ export const statusDeclaration = declareCommand({
   word: 'status',
   summary: 'Show size, gaps and growth of the archive, when its disk will be full, and whether archiving fails',
   group: 'inspect',
-  target: 'node',
+  target: 'one node',
   effect: 'reads',
   options: { directory: directoryOption, data: dataOption, json: jsonOption },
   examples: [['cfha wal status', 'as root or as postgres']],

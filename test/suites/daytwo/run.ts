@@ -5,13 +5,23 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { balancerCases } from './balancers.ts';
 import { encryptedCase } from './encrypted.ts';
 import { fleetCase } from './fleet.ts';
+import { fromAdminCase } from './from-admin.ts';
 import { historyCases } from './history.ts';
 import { patroniCase } from './patroni.ts';
 import { stateCases } from './provoked.ts';
 import { recordCases } from './records.ts';
 
 await runSuite({
-  cases: [encryptedCase, ...recordCases, ...historyCases, ...stateCases, patroniCase, ...balancerCases, fleetCase],
+  cases: [
+    encryptedCase,
+    ...recordCases,
+    ...historyCases,
+    ...stateCases,
+    patroniCase,
+    ...balancerCases,
+    fromAdminCase,
+    fleetCase,
+  ],
   play: (cases, options) => {
     installPackages({ prometheus: '/usr/bin/prometheus', haproxy: '/usr/sbin/haproxy', curl: '/usr/bin/curl' });
     return onTestbed()(cases, options);

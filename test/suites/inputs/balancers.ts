@@ -19,7 +19,12 @@ async function runLb({ root }: Server, postgres: object, words: string): Promise
     writeFileSync(join(root, `${name}.password`), `${name}-secret\n`, { mode: 0o600 });
   const printed: string[] = [];
   const print = (part: string): void => void printed.push(part);
-  const context = { terminal: openTerminal, environment: {}, output: { out: print, err: print } };
+  const context = {
+    terminal: openTerminal,
+    environment: {},
+    output: { out: print, err: print },
+    runRelayed: () => Promise.reject(new Error('cfha lb relays nothing')),
+  };
   const { run } = parseCommandLine(createParser('1'), ['lb', ...words.split(' ').toSpliced(1, 0, file)]);
   const code = await run?.(context);
   return [...printed, code].join('');

@@ -13,7 +13,9 @@ it.each([
 );
 
 it('a job on a workstation leads to a node', () =>
-  expect(() => readJobSettings('/nowhere/jobs.json')).toThrow(/^this command runs on a node.* ssh NODE cfha /));
+  expect(() => readJobSettings('/nowhere/jobs.json')).toThrow(
+    /^this command runs on a node.* cfha COMMAND region\.yaml/,
+  ));
 
 it('a typographic dash is not taken for a misspelt command', () => {
   expect(formatUsageError('Did you mean check?', ['–help'])).toContain('typographic dash');

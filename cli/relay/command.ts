@@ -1,0 +1,79 @@
+// Runs a command from the administrator's host on one node of the region. Only that node ever learns the command.
+import { dirname, resolve } from 'node:path';
+import { buildNodeArgv } from '../../bootstrap/hosts/connections.ts';
+import { executablePath } from '../../bootstrap/inventory/paths.ts';
+import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
+import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { Command } from '../declaration.ts';
+import { openRelay, type Relay } from '../../lib/host/relay/caller-end.ts';
+import { chooseNode, describeChoice } from './node-choice.ts';
+
+type RelayedCall = Readonly<{
+  command: Command;
+  file: string;
+  on: string | undefined;
+  resource: string | undefined;
+  /** Returns the command line for the node. */
+  buildArgs: (resource: string) => readonly string[];
+}>;
+
+type NodeRelay = Relay & Readonly<{ name: string }>;
+type Failure = Readonly<{ problem: string; code: 1 | 2 }>;
+
+/** Returns the command's exit code on the node. 1: no node answers, or the connection is lost. 2: invalid call or region file. */
+export async function relayCommand(call: RelayedCall, output: Output): Promise<number> {
+  surviveWriteErrors();
+  const { reportFailure } = call.command;
+  const spec = readRegionSpec(call.file, output);
+  if (spec === undefined) return reportFailure?.(`${call.file} is no valid region file`, output) ?? 2;
+  const result = await runInRegion(call, spec, output).catch(toRefusal);
+  if (typeof result === 'number') return result;
+  if (reportFailure !== undefined) return reportFailure(result.problem, output);
+  output.err(`cfha: ${result.problem}\n`);
+  return result.code;
+}
+
+function toRefusal(error: unknown): Failure {
+  if (error instanceof OperationalError) return { problem: error.message, code: 2 };
+  throw error;
+}
+
+async function runInRegion(call: RelayedCall, spec: RegionSpec, output: Output): Promise<number | Failure> {
+  const { command, file, resource = spec.cluster.resources.postgresql } = call;
+  const args = call.buildArgs(resource);
+  const folder = dirname(resolve(file));
+  const relays = listCandidates(spec, call.on).map(({ name, address }): NodeRelay => {
+    const argv = buildNodeArgv({ address, ssh: spec.ssh, folder }, [executablePath, 'answer-relay', resource]);
+    return { name, ...openRelay(argv, { ...getLocalDialogue(), output }) };
+  });
+  const choice = await chooseNode(relays, { region: spec.region, role: command.prefers ?? 'primary' });
+  const unused = relays.filter((relay) => 'problems' in choice || relay !== choice.node);
+  for (const { close } of unused) close();
+  if ('problems' in choice)
+    return {
+      problem: `the command has reached no node of region ${spec.region}, and nothing was changed: ${choice.problems.join('; ')}`,
+      code: choice.isWrongRegion ? 2 : 1,
+    };
+  output.err(`cfha: on ${describeChoice(choice)}\n`);
+  return (await choice.node.run(args)) ?? describeLoss(call, choice.node.name);
+}
+
+function listCandidates({ region, nodes }: RegionSpec, on: string | undefined): RegionSpec['nodes'] {
+  if (on === undefined) return nodes;
+  const named = nodes.filter(({ name }) => isSameNode(name, on));
+  if (named.length > 0) return named;
+  throw new OperationalError(
+    `--on: given "${on}"; the nodes of region ${region} are ${nodes.map(({ name }) => name).join(', ')}`,
+  );
+}
+
+function describeLoss({ command, file }: RelayedCall, node: string): Failure {
+  const advice =
+    command.effect === 'reads'
+      ? 'Run the command again'
+      : `The command may still run there. Before you repeat it: cfha status ${file}`;
+  return { problem: `the connection to ${node} is lost, so the outcome is unknown. ${advice}`, code: 1 };
+}

@@ -1,0 +1,55 @@
+// Finds the region file of a call, and with it the host on which the command runs.
+import { getOwn } from '../lib/own-property.ts';
+import { regionVariable } from '../lib/region-variable.ts';
+import { groupWords } from './arguments.ts';
+import { findSubcommand, type CommandNode } from './command-tree.ts';
+import type { CommandContext } from './context.ts';
+import type { Command } from './declaration.ts';
+import { relayOptions } from './options/shared.ts';
+import { isList } from './parameter.ts';
+import { UsageError } from './usage-error.ts';
+
+export type Values = Readonly<Record<string, unknown>>;
+
+/** yargs has validated the values against the declaration from which `declareCommand` derives their type. */
+type ParsedCall = Readonly<{ node: CommandNode; command: Command; args: readonly string[]; values: Values }>;
+
+/** Tells a region file from the name of a node, a check or a resource. */
+const regionFilePattern = /^(?!-).*(\/|\.ya?ml$)/is;
+
+/** Writes the region file among the arguments of a command for one node as `--file`, so that the others keep their positions. */
+export function markRegionFile(node: CommandNode, args: readonly string[]): readonly string[] {
+  const called = findSubcommand(node, args[0]);
+  if (called !== undefined) return [...args.slice(0, 1), ...markRegionFile(called, args.slice(1))];
+  if (node.command?.target !== 'one node') return args;
+  return groupWords(args, [...node.positionals, ...node.options]).flatMap(({ option, words }) =>
+    words.map((word) => (option === undefined && regionFilePattern.test(word) ? `--file=${word}` : word)),
+  );
+}
+
+/** Returns the values with `file` as the region file, if the call needs one and names none. */
+export function addDefaultFile({ command, positionals, options }: CommandNode, values: Values, file: string): Values {
+  const parameter = [...positionals, ...options].find(({ isRegionFile }) => isRegionFile === true);
+  if (parameter === undefined || command?.needsRegion?.(values as never) === false) return values;
+  const given = [getOwn(values, parameter.name) ?? []].flat();
+  return given.length > 0 ? values : { ...values, [parameter.name]: isList(parameter) ? [file] : file };
+}
+
+export async function runOnTarget(call: ParsedCall, context: CommandContext): Promise<number> {
+  const { command, values } = call;
+  const { file, on, resource } = values as Partial<Record<'file' | 'on' | 'resource', string>>;
+  if (command.target !== 'one node' || (file ?? on) === undefined) return command.run(values as never, context);
+  if (file === undefined) throw new UsageError(`--on needs the region file, as an argument or in ${regionVariable}`);
+  const { relayCommand } = await import('./relay/command.ts');
+  return relayCommand({ command, file, on, resource, buildArgs: (id) => buildNodeArgs(call, id) }, context.output);
+}
+
+/** Returns the command line that means on a node what the call means here. */
+function buildNodeArgs({ node, command, args, values }: ParsedCall, resource: string): readonly string[] {
+  const resolved = Object.entries({ resource, ...command.resolveTimes?.(values as never) }).filter(([name]) =>
+    node.options.some((option) => option.name === name),
+  );
+  const dropped = [...Object.keys(relayOptions), ...resolved.map(([name]) => name)];
+  const kept = groupWords(args, node.options).filter(({ option = '' }) => !dropped.includes(option));
+  return [...kept.flatMap(({ words }) => words), ...resolved.map(([name, value]) => `--${name}=${value}`)];
+}

@@ -1,0 +1,79 @@
+// The end of a relay on the administrator's host: a connection to one node, which changes nothing until it gets a command.
+import { cleanOutputEnd } from '../foreign-text.ts';
+import { startConversation, type Conversation } from './conversation.ts';
+import type { Argv } from '../processes/exec.ts';
+import { sshFailureCode } from '../processes/ssh.ts';
+import type { Dialogue } from '../terminal.ts';
+import { formatMessage, parseNodeMessage, type CallerMessage, type Greeting, type NodeMessage } from './messages.ts';
+
+export type Reply = Greeting | Readonly<{ problem: string }>;
+
+export type Relay = Readonly<{
+  reply: Promise<Reply>;
+  /** Returns the exit code of the command; undefined if its outcome is unknown. */
+  run: (args: readonly string[]) => Promise<number | undefined>;
+  close: () => void;
+}>;
+
+/** ssh may take 10 s to connect, and a cluster that hangs as long again. */
+const greetingSeconds = 30;
+/** How long a node may take to end after the second Ctrl-C. */
+const lastWaitMs = 5000;
+
+/** `argv` starts `cfha answer-relay` on the node. */
+export function openRelay(argv: Argv, { output, askForLine }: Dialogue): Relay {
+  const reply = Promise.withResolvers<Reply>();
+  const ended = new AbortController();
+  let isRunning = false;
+  let loginErrors = '';
+  const present = (message: NodeMessage): void => {
+    if ('out' in message) output.out(message.out);
+    else if ('err' in message) output.err(message.err);
+    else if ('question' in message)
+      void askForLine?.(message.question, ended.signal).then((answer) => send(node, { answer }));
+  };
+  const node = startConversation(argv, {
+    onLine: (line) => {
+      const message = parseNodeMessage(line) ?? { err: `${line}\n` };
+      if (isRunning) present(message);
+      else if ('greeting' in message) reply.resolve(message.greeting);
+    },
+    onErrorOutput: (text) => {
+      if (isRunning) output.err(text);
+      else loginErrors = cleanOutputEnd(loginErrors + text);
+    },
+  });
+  setTimeout(() => reply.resolve({ problem: `no answer within ${greetingSeconds} s` }), greetingSeconds * 1000).unref();
+  void node.ended.then((code) => reply.resolve({ problem: describeEarlyEnd(code, loginErrors) }));
+  return {
+    reply: reply.promise,
+    run: (args) => {
+      isRunning = true;
+      send(node, { request: { args, hasTerminal: askForLine !== undefined } });
+      return forwardSignalsUntilEnd(node).finally(() => ended.abort());
+    },
+    close: node.abandon,
+  };
+}
+
+function send(node: Conversation, message: CallerMessage): void {
+  node.write(formatMessage(message));
+}
+
+function describeEarlyEnd(code: number | undefined, errors: string): string {
+  if (code === 2) return 'its cfha is too old for commands from another host. Run cfha upgrade, or log in to the node';
+  return /.+$/.exec(errors.trim())?.[0] ?? 'the connection was closed';
+}
+
+async function forwardSignalsUntilEnd(node: Conversation): Promise<number | undefined> {
+  let isInterrupted = false;
+  const interrupt = (): void => {
+    send(node, { interrupt: true });
+    if (isInterrupted) setTimeout(node.abandon, lastWaitMs).unref();
+    isInterrupted = true;
+  };
+  process.on('SIGINT', interrupt).on('SIGTERM', interrupt).on('SIGHUP', node.endInput);
+  const code = await node.ended;
+  process.off('SIGINT', interrupt).off('SIGTERM', interrupt).off('SIGHUP', node.endInput);
+  return code === sshFailureCode ? undefined : code;
+}

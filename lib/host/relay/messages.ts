@@ -1,0 +1,45 @@
+// What cfha on an administrator's host and `cfha answer-relay` on a node tell each other, as one JSON object a line. The two may have
+// different versions, so only add to these messages (docs/decisions/0046).
+import * as z from 'zod';
+import { parseJson } from '../../json.ts';
+
+const greetingSchema = z.object({
+  /** The name of the node's cluster; empty without one. */
+  region: z.string(),
+  /** Empty while Pacemaker does not answer. */
+  node: z.string(),
+  /** `standby`: the first one that streams. */
+  cluster: z
+    .object({ quorate: z.boolean(), primary: z.string().optional(), standby: z.string().optional() })
+    .optional(),
+});
+
+const nodeMessageSchema = z.union([
+  z.object({ greeting: greetingSchema }),
+  z.object({ out: z.string() }),
+  z.object({ err: z.string() }),
+  z.object({ question: z.string() }),
+]);
+
+const requestSchema = z.object({ args: z.array(z.string()).readonly(), hasTerminal: z.boolean() });
+
+const callerMessageSchema = z.union([
+  z.object({ request: requestSchema }),
+  z.object({ answer: z.string() }),
+  z.object({ interrupt: z.literal(true) }),
+]);
+
+export type Greeting = z.infer<typeof greetingSchema>;
+export type Request = z.infer<typeof requestSchema>;
+export type NodeMessage = z.infer<typeof nodeMessageSchema>;
+export type CallerMessage = z.infer<typeof callerMessageSchema>;
+
+export const parseNodeMessage = (line: string): NodeMessage | undefined =>
+  nodeMessageSchema.safeParse(parseJson(line)).data;
+export const parseCallerMessage = (line: string): CallerMessage | undefined =>
+  callerMessageSchema.safeParse(parseJson(line)).data;
+
+/** JSON leaves Unicode's line and paragraph separators as they are, but readline ends a line there. */
+export function formatMessage(message: NodeMessage | CallerMessage): string {
+  return JSON.stringify(message).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029');
+}
