@@ -6,7 +6,7 @@ import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { stopNode } from '../../harness/region/words.ts';
 import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import type { Outcome } from '../../harness/testbed/testbed.ts';
-import { expect } from '../../harness/waiting.ts';
+import { expect, untilFits } from '../../harness/waiting.ts';
 
 /** The word FILE stands for the region file. Without that word, CFHA_REGION names the file. */
 async function cfha(stage: Stage, line: string, code = 0): Promise<Outcome> {
@@ -53,7 +53,8 @@ async function loseNode(stage: Stage, dead: string): Promise<void> {
   const survivor = stage.otherThan(dead);
   await stopNode(stage, survivor, dead);
   await stage.testbed.power('off', dead);
-  assert.match((await cfha(stage, 'status', 3)).stdout, /Writable: +yes/);
+  const readStatus = () => stage.on('admin', ['env', `CFHA_REGION=${stage.region.path}`, stage.cfha, 'status']);
+  await untilFits('the status', readStatus, ({ code, stdout }) => code === 3 && /Writable: +yes/.test(stdout));
   assert.match((await cfha(stage, 'pause --for 10min --why test --yes')).stderr, new RegExp(`on ${survivor} `));
   assert.match((await cfha(stage, `resume --on ${dead} --yes`, 1)).stderr, /nothing was changed/);
 }

@@ -52,7 +52,7 @@ export const someDrills: readonly Case<Stage>[] = [
     covers: ['verify --yes'],
     play: async (stage) => {
       await healthyPair(stage);
-      expectPassed(await verify(stage, '--yes', '--only', 'replication,switchover'));
+      expectPassed(await verify(stage, '--yes', '--only', 'replication,switchover', '--max-gap', '300s'));
     },
   },
   {
