@@ -30,7 +30,7 @@ export type AccessMergeOptions = {
   readonly version?: number;
 };
 
-/** A line of the merged pg_hba.conf: `entry` is set for a rule of the region file, and `record` for a line that the file has already. */
+/** A line of the merged pg_hba.conf. `entry` is set for a rule of the region file, and `record` for a line that the file has already. */
 type MergedLine = { readonly record?: AccessRecord; readonly entry?: RegionRule | undefined };
 
 /** Returns the text of pg_hba.conf (`present`) with the region's rules merged in, and which lines were added, kept or removed. */

@@ -1,19 +1,19 @@
-// The limits above which a standby counts as lagging. They differ, because each one guards against another harm.
+// The limits above which a standby counts as lagging. Each one guards against another harm.
 import { megabyte } from '../units/size.ts';
 
 /** In bytes of WAL. A WAL segment usually has 16 MB. */
 export const lagLimits = {
-  /** `STANDBY_LAGGING` and its alert. A promotion must replay this WAL first. A short burst of writes should alert nobody. */
+  /** `STANDBY_LAGGING` and its alert. A promotion must replay this WAL first. A short burst of writes should cause no alert. */
   statusWarning: 256 * megabyte,
   /** The default of `cfha check lag --warning`: a failover would lose more than one segment. */
   checkWarning: 16 * megabyte,
   /** The default of `cfha check lag --critical`: a failover would lose many segments. */
   checkCritical: 256 * megabyte,
-  /** The default of `maintenance.max_lag_mb`. It is below `statusWarning`, so that maintenance causes no alert. */
+  /** The default of `maintenance.max_lag_mb`: below `statusWarning`, so that maintenance causes no alert. */
   maintenance: 128 * megabyte,
   /** The configuration of `cfha lb` keeps readers away from a standby whose data are older. */
   readers: 16 * megabyte,
-  /** The loss that a failover from hung storage may cause, without maximum_lag_on_failover. It is small, because a hang may end. */
+  /** The loss that a failover from hung storage may cause, without maximum_lag_on_failover: small, because a hang may end. */
   stalledStorage: 16 * megabyte,
   /** `cfha sites switchover` refuses a greater lag, because clients wait until the standby has received this WAL. */
   siteSwitchover: 16 * megabyte,

@@ -6,7 +6,7 @@ export const includeNames = 'include|include_if_exists|include_dir';
 
 /**
  * The shell function `config_values 'NAME|NAME…'` reads a configuration file from its input, and prints `name value` for each line with one
- * of the names. It is meant for paths, so it decodes no escape of a control character.
+ * of the names. The function is meant for paths, so it decodes no escape of a control character.
  */
 export const configValuesFunction = String.raw`config_values() {
   LC_ALL=C sed -nE "s/^[[:space:]]*($1)([[:space:]=]+([^[:space:]#'=]+)|[[:space:]=]*'(([^'\\\\]|\\\\.|'')*)').*/\\L\\1\\E \\3\\4/I; T
@@ -15,7 +15,7 @@ export const configValuesFunction = String.raw`config_values() {
 `;
 
 /**
- * The Python function `parse(line)` returns the name and the value of a setting; two empty texts for any other line. It needs the modules
+ * The Python function `parse(line)` returns the name and the value of a setting; two empty texts for any other line. The code needs
  * os and re.
  */
 export const parseSettingPython = String.raw`SETTING = re.compile(r"${settingPattern.source}", re.S)

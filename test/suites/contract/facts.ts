@@ -1,8 +1,8 @@
-// A fact is one line about cfha on which another program may rely. Its first word is its kind. Pure.
+// A fact is one line about cfha on which another program may rely. The first word is the fact's kind. Pure.
 
 const limitWord = ' within ';
 
-/** Returns a fact about a set that may shrink and must not grow: the types of a printed key, or the options that a command requires. */
+/** Returns a fact about a set that may shrink and must not grow. Examples are the types of a printed key, and the options that a command requires. */
 export function formatLimit(subject: string, members: Iterable<string>): string {
   return `${subject}${limitWord}{${[...new Set(members)].toSorted().join(' ')}}`;
 }
