@@ -41,6 +41,7 @@ feed_user "$login" sh -euc "$3" authorize "$(${findHomeCommand})" "$2"`;
 /** Returns the options of authorized_keys that leave a key only `cfha sites answer`. sudo would drop the variable, so it is an argument. */
 function formatRestriction(user: string): string {
   const program = user === 'root' ? executablePath : `sudo -n ${executablePath}`;
+  // shellcheck disable=all -- options of authorized_keys
   return `restrict,command="${program} sites answer --call=\\"\${SSH_ORIGINAL_COMMAND:-shell}\\""`;
 }
 
