@@ -2,11 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { listFenceDevices } from '../../../bootstrap/inventory/fence-devices.ts';
 import { listFenceDeviceFindings } from '../../../bootstrap/preflight/findings/fencing/devices.ts';
-import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
-import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
+import { parseRegionSpec } from '../../../bootstrap/region-file/region-file.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../../lib/pacemaker/fencing/metadata.ts';
 import { installPackages } from '../../harness/suite/debian-packages.ts';
 import { aFile, aSurvey } from '../../unit/bootstrap/pretend-hosts.ts';
@@ -24,8 +23,10 @@ function readMetadata(agent: string): FenceMetadata {
 
 function judgeExample(yaml: string): readonly string[] {
   installPackages({ 'fence-agents': '/usr/sbin/fence_pve' });
-  const file = { ...aFile, ...(parse(yaml) as object) };
-  const spec = regionFileSchema.parse(file);
+  const others = Object.entries(aFile).filter(([key]) => !Object.hasOwn(parse(yaml) as object, key));
+  const read = parseRegionSpec(stringify(Object.fromEntries(others)) + yaml);
+  if ('problems' in read) return read.problems.map((one) => JSON.stringify(one));
+  const { spec } = read;
   const devices = listFenceDevices(spec);
   const fenceAgents = Object.fromEntries(devices.map(({ agent }) => [agent, readMetadata(agent)]));
   // cfha passes a password as `password_script`, and Pacemaker a machine as `plug`.
@@ -35,7 +36,7 @@ function judgeExample(yaml: string): readonly string[] {
       unless(fenceAgents[agent]?.options.some(({ name }) => name === option) === true, `${agent} lacks ${option}`),
     );
   });
-  const findings = [...findConsistencyProblems(file), ...listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents }])];
+  const findings = listFenceDeviceFindings(spec, [{ ...aSurvey, fenceAgents }]);
   return [...lacking, ...findings.map((one) => JSON.stringify(one))];
 }
 
