@@ -51,7 +51,7 @@ async function readAgentError(
     ],
     timeoutMs: limitMs,
   });
-  const devices = await Promise.all(view.fenceSetup.devices.map(revealSecrets));
+  const devices = view.fenceSetup.devices.map(revealSecrets);
   return parseLoggedAgentError(
     stdout,
     devices.flatMap(({ secrets }) => secrets),
