@@ -1,8 +1,10 @@
 // cfha cleanup: clear recorded failures, so that Pacemaker starts PostgreSQL again.
+import type { Argv } from '../lib/host/processes/exec.ts';
 import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { findNode, getNodeName, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { parseExitReason } from './status/exit-reason.ts';
 import {
+  buildRunStep,
   endCommand,
   isPostgresRunning,
   refuseUnknownNode,
@@ -38,17 +40,28 @@ function planCleanup(view: View, name: string | undefined): CommandPlan {
       };
 }
 
-/** If a fail count is still set this many milliseconds after the cleanup, PostgreSQL has failed again. */
-const repeatedFailureMs = 5000;
+/** A cleanup deletes the count and the time of a failure separately, and after `crm_resource` has ended. */
+const cleanupSettlingMs = 5000;
+
+/** Returns true if the node has another failure than before the command. A busy cluster still shows the former one for a while. */
+export function hasFailedAgain(view: View, { before, sinceMs }: CommandProgress, name: string): boolean {
+  const node = findNode(view, name);
+  if (node === undefined || node.failures === 0 || sinceMs < cleanupSettlingMs) return false;
+  return node.failedAt === undefined || node.failedAt !== findNode(before, name)?.failedAt;
+}
+
+/** Returns the command that clears PostgreSQL's failures on the node `name`, or on all nodes. */
+export function cleanupArgv(view: View, name: string | undefined): Argv {
+  const node = name === undefined ? [] : [`--node=${getNodeName(findNode(view, name))}`];
+  return ['crm_resource', '--cleanup', `--resource=${view.clone}`, ...node];
+}
 
 function nextCleanupStep(view: View, progress: CommandProgress, name: string | undefined): CommandStep {
-  const node = name === undefined ? [] : [`--node=${getNodeName(findNode(view, name))}`];
-  const argv = ['crm_resource', '--cleanup', `--resource=${view.clone}`, ...node] as const;
-  if (!progress.done.includes('cleanup')) return { do: 'run', mark: 'cleanup', says: 'clear the failures', argv };
+  if (!progress.done.includes('cleanup')) return buildRunStep('cleanup', 'clear the failures', cleanupArgv(view, name));
   const wanted = listFailedNodes(progress.before, name);
   const failed = listFailedNodes(view, name);
-  if (failed.length > 0 && progress.sinceMs > repeatedFailureMs)
-    return endCommand(1, ...failed.map((one) => describeRepeatedFailure(view, one)));
+  const repeated = failed.filter((one) => hasFailedAgain(view, progress, one));
+  if (repeated.length > 0) return endCommand(1, ...repeated.map((one) => describeRepeatedFailure(view, one)));
   if (failed.length === 0 && wanted.every((name) => isPostgresRunning(findNode(view, name))))
     return endCommand(0, `PostgreSQL runs on ${wanted.join(', ')} again`);
   return waitUntilLimit(progress, `PostgreSQL runs on ${wanted.join(', ')}`, 'see cfha status for the remedy');

@@ -8,6 +8,8 @@ import { createBanArgv, deleteConstraintArgv } from '../lib/pacemaker/cib/tempor
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { attributes } from '../meta/attributes.ts';
 import type { RejoinMethod } from '../meta/parameter-types.ts';
+import { cleanupArgv, hasFailedAgain } from './cleanup.ts';
+import { parseExitReason, type ExitReason } from './status/exit-reason.ts';
 import { describeDivergedWal } from './status/advice/refused-start.ts';
 import { listRejoins, formatRejoinProgress } from './status/rejoin-progress.ts';
 import {
@@ -15,6 +17,7 @@ import {
   endCommand,
   firstDefined,
   buildRefusal,
+  buildRunStep,
   type CommandStep,
   type CommandPlan,
   type CommandProgress,
@@ -36,8 +39,6 @@ import { quorumRemedy } from '../meta/status-problems.ts';
 const constraintId = 'cfha-rejoin';
 /** A rejoin fails after this many seconds without progress. A node that is being cloned reports progress every few seconds, and a replay advances. */
 const stallSeconds = 180;
-/** If a fail count is still set this many milliseconds after the last step, PostgreSQL has failed again. */
-const repeatedFailureMs = 5000;
 
 export type RejoinRequest = {
   readonly name: string;
@@ -204,13 +205,7 @@ export function nextClearFailuresStep(
   { name }: Pick<ConsentedRejoin, 'name'>,
 ): CommandStep | undefined {
   if (done.includes('cleanup')) return undefined;
-  const argv = [
-    'crm_resource',
-    '--cleanup',
-    `--resource=${view.clone}`,
-    `--node=${getNodeName(findNode(view, name))}`,
-  ] as const;
-  return { do: 'run', mark: 'cleanup', says: `clear the failures on ${name}`, argv };
+  return buildRunStep('cleanup', `clear the failures on ${name}`, cleanupArgv(view, name));
 }
 
 /**
@@ -224,8 +219,7 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
       name,
       last: endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`),
     });
-  const failed = endIfFailed(node, progress);
-  if (failed !== undefined) return nextConsentDeletionStep(view, progress, { name, last: failed });
+  if (progress.done.length > 0 && hasFailedAgain(view, progress, name)) return retryOrFail(view, progress, name);
   if (progress.stopping)
     return endCommand(1, `interrupted: the rejoin of ${name} continues; to see its progress: cfha status`);
   return isStalled(progress) && !isJobSilentlyAtWork(view, node, progress)
@@ -236,13 +230,19 @@ export function waitForStreaming(view: View, progress: CommandProgress, name: st
     : { do: 'wait', for: describeWaitForStreaming(view, name, progress), seconds: stallSeconds };
 }
 
-function endIfFailed(node: NodeView | undefined, { done, sinceMs }: CommandProgress): CommandStep | undefined {
-  if (node === undefined || node.failures === 0 || done.length === 0 || sinceMs < repeatedFailureMs) return undefined;
-  return endCommand(
-    1,
-    `PostgreSQL failed on ${node.name}: ${node.reason ?? 'for the cause, see crm_mon -1f'}`,
-    'for the remedy, run cfha explain with the code of the message',
-  );
+/** The agent refuses a start with these codes if it has no consent. */
+const codesWithoutConsent: readonly ExitReason['code'][] = ['DIVERGED', 'DATA_MISSING', 'REWIND_UNFINISHED'];
+
+/** Pacemaker repeats a refused start by itself. Such a start may have read the attributes before the consent, so one more is tried. */
+function retryOrFail(view: View, progress: CommandProgress, name: string): CommandStep {
+  const { done, stopping } = progress;
+  const reason = findNode(view, name)?.reason ?? 'for the cause, see crm_mon -1f';
+  const hasRetryLeft = done.includes('word') && !done.includes('retry') && !stopping;
+  if (hasRetryLeft && codesWithoutConsent.includes(parseExitReason(reason).code))
+    return buildRunStep('retry', `start ${name} again, with the permission`, cleanupArgv(view, name));
+  const advice = 'for the remedy, run cfha explain with the code of the message';
+  const last = endCommand(1, `PostgreSQL failed on ${name}: ${reason}`, advice);
+  return nextConsentDeletionStep(view, progress, { name, last });
 }
 
 function isStalled({ quietMs }: CommandProgress): boolean {

@@ -158,6 +158,33 @@ describe('cfha unlock', () => {
     expect(JSON.stringify(end).includes('no WAL is lost')).toBe(isProof);
   }); // prettier-ignore
 
+  describe('after the cleanup', () => {
+    const refusedAt = (failedAt: number, code = 'DIVERGED') =>
+      withNode(locked, { ...refusedNode, failedAt, reason: `[${code}] no start` });
+    const unlock = unlockNode('db2', '1024');
+
+    it('waits while a slow cluster still shows the former failure', () => {
+      let turns = 0;
+      const time = (view: typeof locked) => (++turns > 60 ? aView() : view);
+      const { marks, end } = play(unlock, refusedAt(100), { act: (_, view) => view, time });
+      expect([marks, end?.code]).toEqual([['word', 'cleanup', 'forget'], 0]);
+    });
+
+    it('repeats a start that began before the consent', () => {
+      const act = (mark: string) => (['word', 'cleanup'].includes(mark) ? refusedAt(200) : aView());
+      const { marks, end } = play(unlock, refusedAt(100), { act });
+      expect([marks, end?.code]).toEqual([['word', 'cleanup', 'retry', 'forget'], 0]);
+    });
+
+    it.each([
+      ['DIVERGED', ['word', 'cleanup', 'retry', 'forget']],
+      ['REJOIN_FAILED', ['word', 'cleanup', 'forget']],
+    ])('fails if each start ends with %s', (code, expected) => {
+      const { marks, end } = play(unlock, refusedAt(100), { act: () => refusedAt(200, code) });
+      expect([marks, end?.code]).toEqual([expected, 1]);
+    });
+  });
+
   it('has nothing to do on a node that runs, and refuses foreign data', () => {
     expect(unlockNode('db2', undefined).plan(aView())).toHaveProperty('nothing');
     expect(unlockNode('db1', undefined).plan(aView())).toHaveProperty('nothing');
