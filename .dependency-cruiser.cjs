@@ -1,43 +1,12 @@
 // Folder directions. docs/architecture.md shows them as a picture.
 const { globSync, readFileSync } = require('node:fs');
+const { allowedImports, productFolders: folders } = require('./scripts/folders.ts');
 
-/** What each folder may import of the others. */
-const may = {
-  meta: [],
-  lib: ['meta'],
-  agent: ['lib', 'meta'],
-  bootstrap: ['lib', 'meta'],
-  wal: ['lib', 'meta'],
-  backup: ['wal', 'lib', 'meta'],
-  maintenance: ['lib', 'meta'],
-  feed: ['lib', 'meta'],
-  sites: ['backup', 'bootstrap', 'wal', 'lib', 'meta'],
-  health: ['lib', 'meta'],
-  operate: ['agent', 'lib', 'meta'],
-  update: ['bootstrap', 'operate', 'lib', 'meta'],
-  verify: ['bootstrap', 'operate', 'sites', 'lib', 'meta'],
-  cli: [
-    'agent',
-    'backup',
-    'maintenance',
-    'bootstrap',
-    'feed',
-    'health',
-    'lib',
-    'meta',
-    'operate',
-    'sites',
-    'update',
-    'verify',
-    'wal',
-  ],
-};
-const folders = Object.keys(may);
 const programs = `^(${folders.join('|')})/`;
 
 /** The decisions, which are pure whatever their headers say. */
 const core =
-  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|verify/(diagnosis/(steps|diagnosis|text)|static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
+  '^(meta/|packaging/(package-contents|deb|rpm|notices|sbom)|agent/(snapshot|table|steps|reasons|decide|rules/)|bootstrap/(plan/|look/facts|messages/messages)|(backup|feed|maintenance)/rules/|operate/watcher/rules|sites/(rules/|status/(pair-report|site-problems)|gate/record|lease/(majority|voter)\\.|wal-retention/policy)|support/diagnose/(steps|diagnosis|text)|verify/(static/(checks|facts\\.|check|cib-queries|node-script|setting-names)|drills/(drill\\.|result|state-differences)|region/(drill|observation|situation)|measure/|report/|sites/(checks|drill|site-loss-drills|observation|site-script)))';
 
 function claimsPurity(file) {
   const [header] = /^(\/\/.*\n)*/.exec(readFileSync(`${__dirname}/${file}`, 'utf8'));
@@ -59,7 +28,7 @@ const doors = [
 ];
 
 const directions = folders.flatMap((folder) => {
-  const closed = folders.filter((other) => other !== folder && !may[folder].includes(other));
+  const closed = folders.filter((other) => other !== folder && !allowedImports.get(folder).includes(other));
   const to = { path: `^(${closed.join('|')})/` };
   return closed.length === 0
     ? []
@@ -93,9 +62,7 @@ module.exports = {
       name: 'packages-know-paths-only',
       severity: 'error',
       from: { path: '^packaging/' },
-      to: {
-        path: '^(agent|bootstrap/(?!inventory/paths)|backup|maintenance|cli|feed|health|lib|meta|operate|sites|update|verify|wal)',
-      },
+      to: { path: programs, pathNot: '^bootstrap/inventory/paths' },
     },
     {
       name: 'a-site-runs-without-bootstrap',

@@ -1,10 +1,9 @@
 import tseslint from 'typescript-eslint';
 import { noDroppedError } from './scripts/lint/no-dropped-error.ts';
 import { noNameAsKey } from './scripts/lint/no-name-as-key.ts';
+import { productFolders } from './scripts/folders.ts';
 
-const programs = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'
-  .split(' ')
-  .map((folder) => `${folder}/**`);
+const programs = productFolders.map((folder) => `${folder}/**`);
 
 /** The code that copies, moves, removes or vouches for data. */
 const dataPaths = [

@@ -19,7 +19,7 @@ export type BootstrapOptions = {
   readonly json: boolean;
   readonly accept: readonly string[];
   readonly adoption?: AdoptionMode;
-  readonly upgrade?: boolean;
+  readonly upgrade?: BootstrapRequest['upgrade'];
   readonly replace?: string | undefined;
 };
 
@@ -71,7 +71,7 @@ export async function bootstrapCommand(
     switchover,
     removeForeign,
     adoption,
-    upgrade: upgrade === true,
+    upgrade,
     replaced: replace,
     administrator: `${userInfo().username} on ${hostname()}, process ${terminal.pid}, since ${new Date().toISOString()}`,
     acceptedCodes: accept,

@@ -3,6 +3,8 @@ import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
 import type { Hosts } from './hosts/connections.ts';
 import type { Printer } from './apply/printer.ts';
+import type { ExitCode } from './apply/run-result.ts';
+import type { Message } from './messages/messages.ts';
 import type { RegionFile } from './region-file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';
 
@@ -23,8 +25,8 @@ export type BootstrapRequest = {
   readonly removeForeign: boolean;
   /** Whether the run adopts a running cluster, or releases it (`cfha adopt`); undefined for `cfha bootstrap`. */
   readonly adoption: AdoptionMode | undefined;
-  /** Whether the run only replaces cfha, on one node after the other (`cfha upgrade`). */
-  readonly upgrade: boolean;
+  /** What `cfha upgrade` does after the survey of the hosts, in place of bootstrap's preflight and goals. */
+  readonly upgrade: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
   /** The name of the lost node that a new machine replaces (--replace). */
   readonly replaced: string | undefined;
   /** The user, host, process id and start time of this run. A concurrent run prints this text in the message HOST_LOCKED. */

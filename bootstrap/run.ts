@@ -56,8 +56,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { openLogFile, discardingLog } from '../lib/host/log.ts';
 import { checkInstalledExecutables } from './look/installed-executable.ts';
 import { classifyFindings, reportFailedPreflight } from './preflight/classified-findings.ts';
-import { separateOffers } from './upgrade/defaults/offers.ts';
-import { upgradeRegion } from './upgrade/rolling.ts';
+import { separateOffers } from './defaults/offers.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
 import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
 
@@ -106,7 +105,7 @@ async function surveyAndBootstrap(
   const survey = await surveyAndInstall(
     { request, spec, passwords, hosts },
     // An upgrade installs no packages.
-    (found) => request.upgrade || classifyFindings(found, accepted).blocking.length > 0,
+    (found) => request.upgrade !== undefined || classifyFindings(found, accepted).blocking.length > 0,
   );
   if ('ended' in survey) return survey.ended;
   const { surveys, installedPackages } = survey;
@@ -146,7 +145,7 @@ async function surveyAndBootstrap(
   );
   try {
     const run = { request, installedPackages, locateKey, certificates, context, hosts, sideEffects, log };
-    if (request.upgrade) return await upgradeRegion(run, findings);
+    if (request.upgrade !== undefined) return await request.upgrade(run, findings);
     return await runPreflightAndGoals(run, buildRegionRunSteps(run), findings);
   } finally {
     await log.close();

@@ -15,6 +15,7 @@ import { buildRecordName, findBuildFolder, listPackageFolders, type BuildRecord 
 import { setUpRehearsal } from './rehearsal.ts';
 import { removeLibatomic } from './libatomic.ts';
 import { findTargetNode, type TargetNode } from './target-node.ts';
+import { productFolders } from './folders.ts';
 
 const repositoryFolder = join(import.meta.dirname, '..');
 const architecture = process.argv[2] ?? process.arch;
@@ -28,27 +29,7 @@ function readCommitTime(): string {
 
 function readCommit(): string {
   try {
-    const changed =
-      git(
-        'status',
-        '--porcelain',
-        '--untracked-files=no',
-        '--',
-        'agent',
-        'backup',
-        'feed',
-        'maintenance',
-        'bootstrap',
-        'cli',
-        'health',
-        'lib',
-        'meta',
-        'operate',
-        'sites',
-        'update',
-        'verify',
-        'wal',
-      ) !== '';
+    const changed = git('status', '--porcelain', '--untracked-files=no', '--', ...productFolders) !== '';
     return git('rev-parse', '--short=12', 'HEAD') + (changed ? '+changes' : '');
   } catch {
     return 'unknown'; // the sources are not in a git repository

@@ -3,7 +3,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
-import { separateOffers } from '../upgrade/defaults/offers.ts';
+import { separateOffers } from '../defaults/offers.ts';
 import type { UnreachedGoal } from './run-result.ts';
 import type { CfhaExecutable } from '../context.ts';
 import type { Hosts } from '../hosts/connections.ts';

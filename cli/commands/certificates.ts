@@ -23,7 +23,7 @@ export const certificatesDeclaration = declareCommand({
   ],
   exitCodes: { 0: 'done', 1: 'openssl failed', 2: 'invalid region file, or nothing to renew' },
   run: async ({ file, renew, newCa }, { output }) => {
-    const { certificatesCommand } = await import('../../bootstrap/certificates/command.ts');
+    const { certificatesCommand } = await import('../../clients/certificates/command.ts');
     return certificatesCommand({ file, renew, newCa }, output);
   },
 });

@@ -1,6 +1,6 @@
 // cfha lb
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
-import type { LoadBalancerRegion } from '../../health/balancers/region.ts';
+import type { LoadBalancerRegion } from '../../clients/lb/region.ts';
 import { isAddress, parseAddressRange } from '../../lib/host/network/address.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { declareCommand } from '../declaration.ts';
@@ -84,7 +84,7 @@ async function findConfigurationProblem(
   { program, address = '', device }: BalancerArguments,
   region: LoadBalancerRegion,
 ): Promise<string | undefined> {
-  const problems = await import('../../health/balancers/problems.ts');
+  const problems = await import('../../clients/lb/problems.ts');
   switch (program) {
     case 'haproxy':
       return problems.findHaproxyProblem(region);
@@ -112,15 +112,15 @@ async function formatConfiguration(
 ): Promise<string> {
   switch (program) {
     case 'haproxy':
-      return (await import('../../health/balancers/haproxy.ts')).formatHaproxyConfiguration(region);
+      return (await import('../../clients/lb/haproxy.ts')).formatHaproxyConfiguration(region);
     case 'keepalived':
-      return (await import('../../health/balancers/keepalived.ts')).formatKeepalivedConfiguration({
+      return (await import('../../clients/lb/keepalived.ts')).formatKeepalivedConfiguration({
         region: region.name,
         address,
         device,
       });
     case 'pgbouncer':
-      return (await import('../../health/balancers/pgbouncer.ts')).formatPgbouncerConfiguration(region);
+      return (await import('../../clients/lb/pgbouncer.ts')).formatPgbouncerConfiguration(region);
   }
 }
 

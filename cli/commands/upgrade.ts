@@ -24,7 +24,8 @@ export const upgradeDeclaration = declareCommand({
   },
   run: async ({ file, plan, json, accept }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
-    const options = { file, plan, json, accept, upgrade: true, check: false, restart: false, removeForeign: false };
+    const { upgradeRegion: upgrade } = await import('../../update/cfha-upgrade/rolling.ts');
+    const options = { file, plan, json, accept, upgrade, check: false, restart: false, removeForeign: false };
     return bootstrapCommand(options, terminal());
   },
 });

@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { root } from '../../harness/checkout.ts';
 import type { NumberedMutant } from './switches.ts';
 import type { Preparation, Verdict } from './trial.ts';
+import { productFolders } from '../../../scripts/folders.ts';
 
 /** A mutant may make a loop endless that no switch counts. A process reports more often than this, also on a slow machine. */
 const silenceMs = 600_000;
 
-const folders = ['agent', 'bootstrap', 'cli', 'health', 'lib', 'meta', 'operate', 'sites', 'verify', 'wal', 'test'] as const; // prettier-ignore
+const folders = [...productFolders, 'test'];
 const jest = ['--experimental-vm-modules', '--no-warnings', 'node_modules/jest/bin/jest.js', '--roots', ...folders] as const; // prettier-ignore
 
 /** Returns the unit tests that import one of the files, directly or not. */

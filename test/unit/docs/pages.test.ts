@@ -5,6 +5,7 @@ import { expect, test } from '@jest/globals';
 import { documentedMessages } from '../../../cli/message-list.ts';
 import { alerts } from '../../../health/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
+import { productFolders } from '../../../scripts/folders.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
@@ -133,12 +134,9 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
   const arrows = new Map(
     [...picture.matchAll(/^ *(\w+) --> (.+)$/gm)].map(([, from = '', to = '']) => [from, to.split(' & ')]),
   );
-  const folders = 'agent backup bootstrap cli feed health lib maintenance meta operate sites update verify wal'.split(
-    ' ',
-  );
-  for (const folder of folders) {
+  for (const folder of productFolders) {
     const closed = forbidden.find(({ name }) => name === `directions-of-${folder}`)?.to.path ?? '^()/';
-    const allowed = folders.filter((other) => other !== folder && !new RegExp(closed).test(`${other}/`));
+    const allowed = productFolders.filter((other) => other !== folder && !new RegExp(closed).test(`${other}/`));
     const common = ['lib', 'meta'].filter((other) => !['lib', 'meta'].includes(folder) && other !== folder);
     expect([folder, [...(arrows.get(folder) ?? []), ...common].toSorted()]).toEqual([folder, allowed]);
   }

@@ -10,7 +10,7 @@ import { formatUnit } from '../../../../lib/host/system-files/unit-text.ts';
 import { jobServiceTexts } from '../../../../bootstrap/files/jobs.ts';
 import { formatPruneService } from '../../../../bootstrap/files/wal-archive.ts';
 import { formatWatcherService } from '../../../../bootstrap/files/watcher.ts';
-import { formatHaproxyConfiguration } from '../../../../health/balancers/haproxy.ts';
+import { formatHaproxyConfiguration } from '../../../../clients/lb/haproxy.ts';
 import { buildSiteStatusUnit } from '../../../../health/site-recorder.ts';
 import { buildServeUnit, buildStatusUnit } from '../../../../health/systemd-unit.ts';
 import { buildWitnessUnit, listPossibleHostFiles } from '../../../../sites/rules/host-files.ts';

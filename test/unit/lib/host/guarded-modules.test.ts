@@ -5,9 +5,9 @@ import { expect, it } from '@jest/globals';
 import { sendRequest } from '../../../../lib/host/network/http.ts';
 import { openSession } from '../../../../lib/postgres/client/session.ts';
 import { root } from '../../../harness/checkout.ts';
+import { productFolders } from '../../../../scripts/folders.ts';
 
-const folders = 'agent,backup,bootstrap,cli,feed,health,lib,maintenance,meta,operate,sites,update,verify,wal';
-const sources = globSync(`{${folders}}/**/*.ts`, { cwd: root }).map((file) => ({
+const sources = globSync(`{${productFolders.join(',')}}/**/*.ts`, { cwd: root }).map((file) => ({
   file,
   text: readFileSync(join(root, file), 'utf8'),
 }));

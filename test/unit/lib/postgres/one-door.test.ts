@@ -22,7 +22,20 @@ const known: Readonly<Record<string, string>> = {
     'a replication command of another region’s server, as a role that may not choose a language',
 };
 
-const folders = ['agent', 'bootstrap', 'cli', 'health', 'lib', 'meta', 'operate', 'sites', 'verify', 'wal'];
+const folders = [
+  'agent',
+  'bootstrap',
+  'cli',
+  'clients',
+  'support',
+  'health',
+  'lib',
+  'meta',
+  'operate',
+  'sites',
+  'verify',
+  'wal',
+];
 
 it('every psql has our settings', () => {
   const files = folders.flatMap((folder) => globSync(`${folder}/**/*.ts`, { cwd: root }));

@@ -5,8 +5,8 @@ import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { parameters } from '../../meta/parameters.ts';
-import type { CibFacts } from '../static/facts.ts';
-import { createScriptVariables } from '../static/node-script.ts';
+import type { CibFacts } from '../../verify/static/facts.ts';
+import { createScriptVariables } from '../../verify/static/node-script.ts';
 
 /** A span of time, in ms since 1970. */
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };

@@ -1,8 +1,8 @@
 // What cfha must know about an earlier release, to tell that release's defaults from drift.
-import { hashText } from '../../../lib/host/files/transfer.ts';
-import { getOwn } from '../../../lib/own-property.ts';
-import type { RegionContext, WantedFile } from '../../context.ts';
-import type { Facts, HostFacts } from '../../look/facts.ts';
+import { hashText } from '../../lib/host/files/transfer.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import type { RegionContext, WantedFile } from '../context.ts';
+import type { Facts, HostFacts } from '../look/facts.ts';
 
 /**
  * A default that has changed since a release. Returns the facts that the host would have with the next release's default. Returns no fact

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from '@jest/globals';
 import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
-import { reportCommand } from '../../../../verify/bundle/command.ts';
+import { reportCommand } from '../../../../support/report/command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'cfha-report-'));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));

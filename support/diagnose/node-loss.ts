@@ -1,6 +1,6 @@
 // Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import type { ReachableHosts } from '../hosts.ts';
+import type { ReachableHosts } from '../../verify/hosts.ts';
 import type { NodeLossPrediction } from './diagnosis.ts';
 
 /** Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every host. */

@@ -4,8 +4,8 @@ import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { readAnswer, readCause } from '../../operate/status/answer.ts';
 import { judgeRegion, type RegionStatus } from '../../operate/status/region-status.ts';
-import { isFailedCheck, judgeStaticChecks } from '../static/checks.ts';
-import type { VerifyFacts } from '../static/facts.ts';
+import { isFailedCheck, judgeStaticChecks } from '../../verify/static/checks.ts';
+import type { VerifyFacts } from '../../verify/static/facts.ts';
 import { diagnosisSteps, stepForOtherCodes, type DiagnosisStep } from './steps.ts';
 
 /** One reason why a diagnosis step fails. `command`: the remedy that `cfha status` recommends; undefined if there is none. */

@@ -1,4 +1,4 @@
-// A test here fails if a default changes without an entry in bootstrap/upgrade/defaults/.
+// A test here fails if a default changes without an entry in bootstrap/defaults/.
 import { describe, expect, it } from '@jest/globals';
 import assert from 'node:assert/strict';
 import { findUnreachedGoals, type UnreachedGoal } from '../../../../bootstrap/apply/run-result.ts';
@@ -6,8 +6,8 @@ import type { Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { addApplicationKeys } from '../../../../bootstrap/region-file/application-keys.ts';
 import { regionFileSchema } from '../../../../bootstrap/region-file/schema.ts';
-import { separateOffers } from '../../../../bootstrap/upgrade/defaults/offers.ts';
-import { listUpgradeGoals } from '../../../../bootstrap/upgrade/goals.ts';
+import { separateOffers } from '../../../../bootstrap/defaults/offers.ts';
+import { listUpgradeGoals } from '../../../../update/cfha-upgrade/goals.ts';
 import {
   readBuiltRegions,
   runGoalCommands,

@@ -1,11 +1,11 @@
 // The defaults that have changed since release 1.0.0.
-import { selinuxTypes } from '../../../lib/postgres/selinux.ts';
-import { healthRole } from '../../../lib/postgres/server/health-role.ts';
-import { findLabelType, listLabelledFolders } from '../../files/selinux.ts';
-import { formatLogReopening } from '../../files/server-log.ts';
-import { listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
-import { fenceDirectoryDropInPath } from '../../inventory/paths.ts';
-import type { HostFacts } from '../../look/facts.ts';
+import { selinuxTypes } from '../../lib/postgres/selinux.ts';
+import { healthRole } from '../../lib/postgres/server/health-role.ts';
+import { findLabelType, listLabelledFolders } from '../files/selinux.ts';
+import { formatLogReopening } from '../files/server-log.ts';
+import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
+import { fenceDirectoryDropInPath } from '../inventory/paths.ts';
+import type { HostFacts } from '../look/facts.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 
 const missingGrant = 'no archive status';

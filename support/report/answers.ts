@@ -10,11 +10,11 @@ import { formatLimit, limits } from '../../lib/limits.ts';
 import type { HistoryEntry } from '../../operate/history/entries.ts';
 import { buildEntryJson, formatHistory } from '../../operate/history/report.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
-import type { Diagnosis } from '../diagnosis/diagnosis.ts';
-import { formatDiagnosis } from '../diagnosis/text.ts';
-import { formatChecks } from '../report/static-text.ts';
-import type { JudgedCheck } from '../static/check.ts';
-import { isFailedCheck } from '../static/checks.ts';
+import type { Diagnosis } from '../diagnose/diagnosis.ts';
+import { formatDiagnosis } from '../diagnose/text.ts';
+import { formatChecks } from '../../verify/report/static-text.ts';
+import type { JudgedCheck } from '../../verify/static/check.ts';
+import { isFailedCheck } from '../../verify/static/checks.ts';
 import type { BundleFile } from './tar.ts';
 
 export const savedOutputsFileName = 'answers.json';

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { statusProblems, statusWarnings } from '../../../../meta/status-problems.ts';
-import { diagnoseRegion } from '../../../../verify/diagnosis/diagnosis.ts';
-import { diagnosisSteps } from '../../../../verify/diagnosis/steps.ts';
-import { formatDiagnosis } from '../../../../verify/diagnosis/text.ts';
+import { diagnoseRegion } from '../../../../support/diagnose/diagnosis.ts';
+import { diagnosisSteps } from '../../../../support/diagnose/steps.ts';
+import { formatDiagnosis } from '../../../../support/diagnose/text.ts';
 import { staticChecks } from '../../../../verify/static/checks.ts';
 import type { VerifyFacts } from '../../../../verify/static/facts.ts';
-import { aNode, aServer, facts, recorded } from '../pretend-nodes.ts';
+import { aNode, aServer, facts, recorded } from '../../verify/pretend-nodes.ts';
 
 const now = new Date('2026-12-24T12:00:00Z');
 

@@ -4,10 +4,14 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { readRegionFileWithoutPasswords } from '../region-file/file-without-passwords.ts';
-import { usesTls, type RegionSpec } from '../region-file/schema.ts';
-import { authorityFolderPath, issueCertificates, readIssuedCertificates } from './authority.ts';
-import { parseExpiryDate, type Certificates } from './certificate.ts';
+import { readRegionFileWithoutPasswords } from '../../bootstrap/region-file/file-without-passwords.ts';
+import { usesTls, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import {
+  authorityFolderPath,
+  issueCertificates,
+  readIssuedCertificates,
+} from '../../bootstrap/certificates/authority.ts';
+import { parseExpiryDate, type Certificates } from '../../bootstrap/certificates/certificate.ts';
 
 type CertificatesOptions = { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
 

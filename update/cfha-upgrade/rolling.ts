@@ -1,20 +1,26 @@
 // cfha upgrade: installs this cfha executable on one node after the other. After each node, the command checks for some seconds that the
 // region stays healthy.
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../apply/goal-loop.ts';
-import { findUnreachedGoals, printOffers, printPlan, reportUnfinished, type ExitCode } from '../apply/run-result.ts';
-import type { RegionContext } from '../context.ts';
-import type { Facts } from '../look/facts.ts';
-import { checkInstalledExecutables, tryNewExecutable } from '../look/installed-executable.ts';
-import { isNote, isPreflightWarningCode, type Message } from '../messages/messages.ts';
-import { listNodeNames } from '../plan/goals/nodes.ts';
-import { listGoals } from '../plan/plan.ts';
-import { classifyFindings, reportFailedPreflight } from '../preflight/classified-findings.ts';
-import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../preflight/findings/cluster.ts';
-import { lockIdleNodes } from '../procedure/guard.ts';
-import type { BootstrapRunContext } from '../request.ts';
+import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/apply/goal-loop.ts';
+import {
+  findUnreachedGoals,
+  printOffers,
+  printPlan,
+  reportUnfinished,
+  type ExitCode,
+} from '../../bootstrap/apply/run-result.ts';
+import type { RegionContext } from '../../bootstrap/context.ts';
+import type { Facts } from '../../bootstrap/look/facts.ts';
+import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/look/installed-executable.ts';
+import { isNote, isPreflightWarningCode, type Message } from '../../bootstrap/messages/messages.ts';
+import { listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { listGoals } from '../../bootstrap/plan/plan.ts';
+import { classifyFindings, reportFailedPreflight } from '../../bootstrap/preflight/classified-findings.ts';
+import { listHandBuiltClusterFindings, listWrongAgentFindings } from '../../bootstrap/preflight/findings/cluster.ts';
+import { lockIdleNodes } from '../../bootstrap/procedure/guard.ts';
+import type { BootstrapRunContext } from '../../bootstrap/request.ts';
 import { listNodesWithPrimaryLast, listUpgradeGoals, listUpgradeObstacles } from './goals.ts';
-import { separateOffers } from './defaults/offers.ts';
+import { separateOffers } from '../../bootstrap/defaults/offers.ts';
 
 /** Runs the preflight of an upgrade, then prints the plan or upgrades the nodes. `surveyed`: the findings about the hosts. */
 export async function upgradeRegion(run: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {

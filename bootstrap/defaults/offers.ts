@@ -1,8 +1,8 @@
 // Separates drift from offers. An offer is a default that is newer than the release that built the region. Bootstrap applies both.
-import { findUnreachedGoals, type UnreachedGoal } from '../../apply/run-result.ts';
-import type { RegionContext } from '../../context.ts';
-import type { Facts, HostFacts } from '../../look/facts.ts';
-import type { Goal } from '../../plan/goal.ts';
+import { findUnreachedGoals, type UnreachedGoal } from '../apply/run-result.ts';
+import type { RegionContext } from '../context.ts';
+import type { Facts, HostFacts } from '../look/facts.ts';
+import type { Goal } from '../plan/goal.ts';
 import { release010 } from './release-0.1.0.ts';
 import { release100 } from './release-1.0.0.ts';
 

@@ -2,15 +2,15 @@
 // functions here have no side effects.
 import { getOwn } from '../../lib/own-property.ts';
 import { sumFailCounts } from '../../lib/pacemaker/cib/operations.ts';
-import type { RegionContext } from '../context.ts';
-import { monitoringUnits } from '../files/monitoring.ts';
-import { findClusterFacts, getHostFacts, type Facts } from '../look/facts.ts';
-import type { Goal } from '../plan/goal.ts';
-import { buildJobsInstalledGoal } from '../plan/goals/jobs.ts';
-import { buildMonitoringRunningGoals } from '../plan/goals/monitoring.ts';
-import { buildExecutableInstalledGoal, listNodeNames } from '../plan/goals/nodes.ts';
-import { buildRegionHealthyGoal, findPrimary } from '../plan/goals/region.ts';
-import { listNodesWithOtherExecutable } from '../preflight/findings/executable.ts';
+import type { RegionContext } from '../../bootstrap/context.ts';
+import { monitoringUnits } from '../../bootstrap/files/monitoring.ts';
+import { findClusterFacts, getHostFacts, type Facts } from '../../bootstrap/look/facts.ts';
+import type { Goal } from '../../bootstrap/plan/goal.ts';
+import { buildJobsInstalledGoal } from '../../bootstrap/plan/goals/jobs.ts';
+import { buildMonitoringRunningGoals } from '../../bootstrap/plan/goals/monitoring.ts';
+import { buildExecutableInstalledGoal, listNodeNames } from '../../bootstrap/plan/goals/nodes.ts';
+import { buildRegionHealthyGoal, findPrimary } from '../../bootstrap/plan/goals/region.ts';
+import { listNodesWithOtherExecutable } from '../../bootstrap/preflight/findings/executable.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 
 export function listNodesWithPrimaryLast(context: RegionContext, facts: Facts): string[] {

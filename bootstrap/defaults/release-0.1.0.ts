@@ -1,11 +1,11 @@
 // The defaults that changed between the releases 0.1.0 and 1.0.0.
-import { getOwn } from '../../../lib/own-property.ts';
-import { healthHbaLine, healthRole } from '../../../lib/postgres/server/health-role.ts';
-import { listRegionRules } from '../../access/region-rules.ts';
-import { formatRegionMarkerLine } from '../../files/server-settings.ts';
-import { listCorosyncTimeouts } from '../../inventory/corosync-timeouts.ts';
-import { firewallScriptPath } from '../../inventory/paths.ts';
-import { listAgentParameters } from '../../region-file/schema.ts';
+import { getOwn } from '../../lib/own-property.ts';
+import { healthHbaLine, healthRole } from '../../lib/postgres/server/health-role.ts';
+import { listRegionRules } from '../access/region-rules.ts';
+import { formatRegionMarkerLine } from '../files/server-settings.ts';
+import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
+import { firewallScriptPath } from '../inventory/paths.ts';
+import { listAgentParameters } from '../region-file/schema.ts';
 import { formatFormerFirewallScript } from './firewall-0.1.0.ts';
 import { renewFiles, type ChangedDefault, type EarlierRelease } from './release.ts';
 import { formerHeader, toFormerText } from './texts-0.1.0.ts';

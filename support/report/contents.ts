@@ -2,8 +2,8 @@
 // does I/O.
 import type { HistoryEntry } from '../../operate/history/entries.ts';
 import { formatHistory } from '../../operate/history/report.ts';
-import type { Diagnosis } from '../diagnosis/diagnosis.ts';
-import { formatDiagnosis } from '../diagnosis/text.ts';
+import type { Diagnosis } from '../diagnose/diagnosis.ts';
+import { formatDiagnosis } from '../diagnose/text.ts';
 import type { LogSpans } from './node-script.ts';
 
 const minuteMs = 60_000;

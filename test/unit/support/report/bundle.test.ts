@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
 import { redactSecrets } from '../../../../lib/host/log.ts';
 import type { HistoryEntry } from '../../../../operate/history/entries.ts';
-import { selectLogSpans } from '../../../../verify/bundle/contents.ts';
-import { createBundleScript } from '../../../../verify/bundle/node-script.ts';
-import { listConfiguredSecrets, parseSecretFile } from '../../../../verify/bundle/secrets.ts';
-import { formatTar } from '../../../../verify/bundle/tar.ts';
-import { facts } from '../pretend-nodes.ts';
+import { selectLogSpans } from '../../../../support/report/contents.ts';
+import { createBundleScript } from '../../../../support/report/node-script.ts';
+import { listConfiguredSecrets, parseSecretFile } from '../../../../support/report/secrets.ts';
+import { formatTar } from '../../../../support/report/tar.ts';
+import { facts } from '../../verify/pretend-nodes.ts';
 
 /** Lines of files and logs with a secret, `canary`, whose value cfha does not know. */
 const planted = [

@@ -4,11 +4,11 @@ import { buildRegionContext } from '../../../../bootstrap/context.ts';
 import type { Facts, HostFacts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listExecutableFindings } from '../../../../bootstrap/preflight/findings/executable.ts';
-import { listUpgradeGoals, listUpgradeObstacles } from '../../../../bootstrap/upgrade/goals.ts';
-import { upgradeNodes } from '../../../../bootstrap/upgrade/rolling.ts';
+import { listUpgradeGoals, listUpgradeObstacles } from '../../../../update/cfha-upgrade/goals.ts';
+import { upgradeNodes } from '../../../../update/cfha-upgrade/rolling.ts';
 import { hashText } from '../../../../lib/host/files/transfer.ts';
 import { formatVersionLine, parseVersionLine } from '../../../../meta/program-version.ts';
-import { aContext, aSpec, PretendHosts, three } from '../pretend-hosts.ts';
+import { aContext, aSpec, PretendHosts, three } from '../../bootstrap/pretend-hosts.ts';
 
 const former = aContext(aSpec(three));
 const later = buildRegionContext({ ...former, executable: { path: '/later', bytes: 6, sha256: hashText('/later') } });

@@ -1,14 +1,14 @@
 // cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting step.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import type { ReachableHosts } from '../hosts.ts';
-import { collectFacts } from '../static/facts-collection.ts';
+import type { ReachableHosts } from '../../verify/hosts.ts';
+import { collectFacts } from '../../verify/static/facts-collection.ts';
 import { diagnoseRegion, type Diagnosis, type DiagnosedProblem } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
 import { predictNodeLosses } from './node-loss.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
-import type { JudgedCheck } from '../static/check.ts';
-import { judgeStaticChecks } from '../static/checks.ts';
+import type { JudgedCheck } from '../../verify/static/check.ts';
+import { judgeStaticChecks } from '../../verify/static/checks.ts';
 
 export type DiagnoseOptions = {
   /** The path of the region file; undefined if only the local node is examined. */

@@ -1,0 +1,28 @@
+// The top-level folders of the product, and the directions of their imports. docs/architecture.md shows them as a picture.
+
+/** Each folder with the features that it may import. */
+const features = {
+  agent: [],
+  backup: ['wal'],
+  bootstrap: [],
+  clients: ['bootstrap'],
+  feed: [],
+  health: [],
+  maintenance: [],
+  operate: ['agent'],
+  sites: ['backup', 'bootstrap', 'wal'],
+  support: ['bootstrap', 'operate', 'verify'],
+  update: ['bootstrap', 'operate'],
+  verify: ['bootstrap', 'operate', 'sites'],
+  wal: [],
+};
+
+export const allowedImports = new Map<string, readonly string[]>([
+  ['cli', [...Object.keys(features), 'lib', 'meta']],
+  ...Object.entries(features).map(([folder, others]) => [folder, [...others, 'lib', 'meta']] as const),
+  ['lib', ['meta']],
+  ['meta', []],
+]);
+
+/** The folders whose code is in the executable. */
+export const productFolders: readonly string[] = [...allowedImports.keys()].toSorted();
