@@ -1,7 +1,7 @@
 // The options of one run of `cfha bootstrap`, and the state that all steps of that run share.
+import type { Connections } from '../lib/host/connections.ts';
 import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
-import type { Hosts } from './hosts/connections.ts';
 import type { Printer } from './apply/printer.ts';
 import type { ExitCode } from './apply/run-result.ts';
 import type { Message } from './messages/messages.ts';
@@ -49,7 +49,7 @@ export type BootstrapRunContext = {
   readonly locateKey: RegionFile['locateKey'];
   readonly certificates: RegionFile['certificates'];
   readonly context: RegionContext;
-  readonly hosts: Hosts;
+  readonly hosts: Connections;
   /** The functions with which the run reads the nodes' state, runs commands and prints progress. */
   readonly sideEffects: SideEffects;
   readonly log: Log;

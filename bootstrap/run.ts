@@ -1,5 +1,6 @@
 // The steps of `cfha bootstrap`: read the region file, read the nodes' installed software, and run the preflight checks. Then print the
 // plan, or bring the nodes into each desired state (goal).
+import { connectHosts, type Connections } from '../lib/host/connections.ts';
 import type { BootstrapRequest, BootstrapRunContext } from './request.ts';
 import { selectUsableHosts, buildContextFromSurveys, listNodesWithReplacedLast } from './preflight/usable-hosts.ts';
 import { issueCertificates } from './certificates/authority.ts';
@@ -38,7 +39,6 @@ import { listSettingLineFindings } from './preflight/findings/settings/setting-l
 import { listSettingTooLowFindings } from './preflight/findings/settings/setting-use.ts';
 import { listSettingFindings } from './preflight/findings/settings/settings.ts';
 import { listSizingFindings } from './preflight/findings/sizing.ts';
-import { connectHosts, type Hosts } from './hosts/connections.ts';
 import { surveyAndInstall } from './apply/package-installation.ts';
 import { lockIdleNodes } from './procedure/guard.ts';
 import { selectServerVersion } from './inventory/node-layout.ts';
@@ -99,7 +99,7 @@ export function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest
 async function surveyAndBootstrap(
   request: BootstrapRequest,
   { spec, passwords, certificates, locateKey }: RegionFile,
-  hosts: Hosts,
+  hosts: Connections,
 ): Promise<ExitCode> {
   const accepted = [...request.acceptedCodes, ...spec.accept];
   const survey = await surveyAndInstall(

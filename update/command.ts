@@ -1,8 +1,8 @@
 // Runs `cfha update` and `cfha backup restore-region`: prints the plan, asks for confirmation, and runs the steps.
 import { dirname, resolve } from 'node:path';
-import { connectHosts } from '../bootstrap/hosts/connections.ts';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
+import { connectHosts } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';

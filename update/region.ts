@@ -1,9 +1,9 @@
 // Runs the commands of an update or a restore on the nodes of a region, from an administrator's host.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Hosts } from '../bootstrap/hosts/connections.ts';
 import type { RegionSpec } from '../bootstrap/region-file/schema.ts';
 import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { rootScriptArgv } from '../lib/host/files/owner-script.ts';
+import type { Hosts } from '../lib/host/hosts.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { maxProgramHours, formatLastOutputLines } from '../lib/jobs/programs.ts';
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';

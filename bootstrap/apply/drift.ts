@@ -1,12 +1,12 @@
 // Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as that of
 // `cfha bootstrap --check`: it checks each desired state (goal) that bootstrap establishes.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import { separateOffers } from '../defaults/offers.ts';
 import type { UnreachedGoal } from './run-result.ts';
 import type { CfhaExecutable } from '../context.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { listGoals } from '../plan/plan.ts';
 import { createPrinter } from './printer.ts';
 import type { Certificates } from '../certificates/certificate.ts';

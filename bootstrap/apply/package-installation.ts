@@ -1,5 +1,6 @@
 // Reads each node's distribution and installed programs (its survey), and installs missing packages. Both steps precede the preflight
 // (bootstrap's checks before any other change), which needs programs from these packages.
+import type { Connections } from '../../lib/host/connections.ts';
 import { selectUsableHosts } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -7,7 +8,6 @@ import { findUnreachedGoals, reportUnfinished, type ExitCode } from './run-resul
 import { listNodeDifferenceFindings } from '../preflight/findings/node-differences.ts';
 import { listHostFindings, type SurveyResult } from '../preflight/findings/hosts.ts';
 import { buildPackagesInstalledGoals, type SurveysByHost } from '../plan/goals/packages.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { findUnfinishedProcedure, lockIdleNodes } from '../procedure/guard.ts';
 import { reachGoals, type SideEffects } from './goal-loop.ts';
 import { listPasswords, type Passwords } from '../region-file/passwords.ts';
@@ -20,7 +20,7 @@ export type PackageInstallationInput = {
   readonly request: BootstrapRequest;
   readonly spec: RegionSpec;
   readonly passwords: Passwords;
-  readonly hosts: Hosts;
+  readonly hosts: Connections;
 };
 
 /** Each node's survey after the package installation, or the exit code if the run ends before the preflight. */

@@ -1,5 +1,6 @@
 // Prints the result of cfha bootstrap: the planned commands, the differences from the region file (drift), or how the run ended. Returns
 // the exit code.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { redactSecrets } from '../../lib/host/log.ts';
 import { formatUrlHost } from '../../lib/host/network/address.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
@@ -9,7 +10,6 @@ import { findClusterFacts, type Facts } from '../look/facts.ts';
 import { listCibDiffCommands } from '../plan/goals/configuration.ts';
 import { findPrimary } from '../plan/goals/region.ts';
 import type { Goal } from '../plan/goal.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';

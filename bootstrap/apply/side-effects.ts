@@ -1,4 +1,5 @@
 // Connects bootstrap's main loop (goal-loop.ts) to the real nodes: collects facts, runs commands, writes the log and prints the progress.
+import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { Log } from '../../lib/host/log.ts';
 import { hideSecretArguments, maskSecrets } from '../../lib/host/log.ts';
@@ -7,7 +8,6 @@ import { listSecrets } from '../secrets.ts';
 import type { HostFacts } from '../look/facts.ts';
 import { runScript } from '../look/preflight-scripts.ts';
 import type { Command } from '../plan/goal.ts';
-import { findConnectionError, type Hosts } from '../hosts/connections.ts';
 import { formatHostFactsScript } from '../look/look-script.ts';
 import type { Printer } from './printer.ts';
 import { reportWhileRunning, splitIntoLines } from './progress.ts';

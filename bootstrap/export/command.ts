@@ -1,9 +1,9 @@
 // cfha export --ha-cluster FILE: reads the versions and paths on the nodes, and prints the region's cluster as variables of the Ansible
 // role ha_cluster.
 import { dirname, resolve } from 'node:path';
+import { connectHosts } from '../../lib/host/connections.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { createPrinter } from '../apply/printer.ts';
-import { connectHosts } from '../hosts/connections.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import type { Message } from '../messages/messages.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';

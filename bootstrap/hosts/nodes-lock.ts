@@ -1,6 +1,6 @@
 // Locks all nodes, so that only one cfha bootstrap changes a region at a time. A program on each node holds the lock while the ssh
 // connection is open, so the lock is released even if cfha is killed.
-import type { Hosts } from './connections.ts';
+import type { Connections } from '../../lib/host/connections.ts';
 import type { Message } from '../messages/messages.ts';
 
 // Takes the lock and records the holder in a file. `cat` waits until cfha closes the connection. The lock file has mode 0600, because any
@@ -15,7 +15,7 @@ export type NodesLock = { readonly release: () => Promise<void> };
 
 /** Locks all nodes, in the order of their names. Returns the message HOST_LOCKED if another cfha bootstrap has locked one of them. */
 export async function lockNodes(
-  hosts: Pick<Hosts, 'hold'>,
+  hosts: Pick<Connections, 'hold'>,
   who: string,
   names: readonly string[],
 ): Promise<NodesLock | Message> {

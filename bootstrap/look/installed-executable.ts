@@ -1,9 +1,9 @@
 // Inspects the cfha executable that is installed on a node, and tests the new executable there before the replacement.
+import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { parseVersionLine } from '../../meta/program-version.ts';
 import type { RegionContext } from '../context.ts';
-import { findLastLine, type Hosts } from '../hosts/connections.ts';
 import { executablePath } from '../inventory/paths.ts';
 import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { Message } from '../messages/messages.ts';

@@ -2,6 +2,7 @@
 // ports.
 import { randomBytes } from 'node:crypto';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { findLastLine, findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { calculateClockOffset, type ClockOffset } from './clocks.ts';
 import { formatCapacityScript, parseCapacity, type Capacity } from '../inventory/capacity.ts';
@@ -9,7 +10,6 @@ import { listSecondRingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { listFenceAgents } from '../inventory/fence-devices.ts';
 import type { SurveyResult } from '../preflight/findings/hosts.ts';
-import { findLastLine, findConnectionError, type Hosts } from '../hosts/connections.ts';
 import {
   runPythonArgv,
   buildFirstRingTest,

@@ -1,7 +1,7 @@
 // Tests a fence device before a running region gets its new options, machines or password. A mistake would end the region's fencing.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { fencePasswordPath, listFenceDevices, type FenceDevice } from '../inventory/fence-devices.ts';
 import { parseScriptOutput } from '../inventory/script-output.ts';
 import { findClusterFacts, type Facts } from '../look/facts.ts';

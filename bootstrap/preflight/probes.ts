@@ -1,7 +1,7 @@
 // Decides which tests of the preflight run on the nodes, and runs them.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionContext } from '../context.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { getHostFacts, type Facts } from '../look/facts.ts';
 import { inspectSource, probeNodes, runScript, testPorts } from '../look/preflight-scripts.ts';
 import { formatVirtualIpScript, parseProbeOutput } from '../look/probe.ts';

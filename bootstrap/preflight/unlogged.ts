@@ -1,8 +1,8 @@
 // Names the unlogged tables before a run that would empty them.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import type { RegionContext } from '../context.ts';
 import { serviceUser } from '../files/data-directory.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import type { Facts } from '../look/facts.ts';
 import type { Message } from '../messages/messages.ts';
 import { postgresRestartText } from '../plan/cib/configuration-differences.ts';

@@ -1,7 +1,8 @@
 // Keeps bootstrap, adopt and upgrade from acting against an unfinished update or restore. The lock of the nodes cannot do that, because
 // the lock ends with the process that holds it.
+import type { Connections } from '../../lib/host/connections.ts';
+import { findConnectionError, findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { findConnectionError, findLastLine, type Hosts } from '../hosts/connections.ts';
 import { lockNodes, type NodesLock } from '../hosts/nodes-lock.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest } from '../request.ts';
@@ -58,7 +59,7 @@ export async function findUnfinishedProcedure(
 
 /** Locks all nodes for a run that changes them. Returns a message instead if another run or an unfinished procedure forbids that. */
 export async function lockIdleNodes(
-  hosts: Pick<Hosts, 'run' | 'hold'>,
+  hosts: Connections,
   request: GuardedRequest,
   names: readonly string[],
 ): Promise<NodesLock | Message> {

@@ -1,11 +1,11 @@
 // The places of a restored region's tablespaces. A tablespace keeps its location if that is free (backup/recovery/free-location.ts).
 // Any other goes beside the data directory. Root creates no directory, because the locations come from the archive.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import type { RegionContext } from '../context.ts';
 import { remarkFunction } from '../files/source/clients.ts';
 import { listDestinationWords, tablespaceFunctions, type Destination } from '../files/source/tablespaces.ts';
-import type { Hosts } from '../hosts/connections.ts';
 import { parseScriptOutput } from '../inventory/script-output.ts';
 import type { Facts } from '../look/facts.ts';
 import { parsePlaces } from '../look/source/placement-facts.ts';

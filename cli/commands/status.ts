@@ -3,7 +3,7 @@ import type { Output } from '../../lib/host/terminal.ts';
 import type { StatusSource } from '../../operate/watch/command.ts';
 import { declareCommand } from '../declaration.ts';
 import { resourceOption } from '../options/shared.ts';
-import { openRegionNodes, type RegionNodes } from '../region-nodes.ts';
+import { openRegionNodes } from '../region-nodes.ts';
 import { printFromReportArchive } from '../report-file.ts';
 import type { RemoteRegion } from '../../operate/observation/remote-status.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
@@ -85,7 +85,7 @@ async function showRemoteStatus(
 ): Promise<number> {
   const { createSshRegion } = await import('../../operate/observation/remote-status.ts');
   const opened = await Promise.all(files.map((file) => openRegionNodes(file, output)));
-  const regions = opened.filter((nodes): nodes is RegionNodes => nodes !== undefined);
+  const regions = opened.filter((nodes) => nodes !== undefined);
   try {
     if (regions.length < files.length) return 2;
     return await showRegions(regions.map(createSshRegion), { json, watch }, output);

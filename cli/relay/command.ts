@@ -1,9 +1,9 @@
 // Runs a command from the administrator's host on one node of the region. Only that node ever learns the command.
 import { dirname, resolve } from 'node:path';
-import { buildNodeArgv } from '../../bootstrap/hosts/connections.ts';
 import { executablePath } from '../../bootstrap/inventory/paths.ts';
 import { readRegionSpec } from '../../bootstrap/region-file/file-without-passwords.ts';
 import type { RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { buildNodeArgv } from '../../lib/host/connections.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { getLocalDialogue, surviveWriteErrors, type Output } from '../../lib/host/terminal.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';

@@ -1,7 +1,8 @@
 // cfha history: reads the logs of each node, converts their times to the clock of this host, and prints the events.
 import { describeProgramExit } from '../../agent/act/outcome.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import { OperationalError, type Command, type Result } from '../../lib/host/processes/exec.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib } from '../../lib/pacemaker/cib/sections.ts';
@@ -9,12 +10,6 @@ import { findHistoryEntries, type HistoryEntry } from './entries.ts';
 import { buildHistoryScript, parseNodeRecords, type NodeRecords } from './node-script.ts';
 import { formatHistory, formatHistoryJson } from './report.ts';
 import { parseLoggedEvents, type RegionResources } from './signs.ts';
-
-/** The nodes whose logs are read, and the function that runs a command on a node. */
-export type HistoryHosts = {
-  readonly names: readonly string[];
-  readonly run: (node: string, command: Command) => Promise<Result>;
-};
 
 export type HistoryOptions = {
   readonly resource: string | undefined;
@@ -32,11 +27,7 @@ const logReadTimeoutMs = 60_000;
  * Returns the exit code. 0: printed; 1: no node could be read. If only some nodes cannot be read, a message names them and the exit code is
  * 0.
  */
-export async function historyCommand(
-  options: HistoryOptions,
-  hosts: HistoryHosts,
-  { out, err }: Output,
-): Promise<0 | 1> {
+export async function historyCommand(options: HistoryOptions, hosts: Hosts, { out, err }: Output): Promise<0 | 1> {
   try {
     const { missing, entries } = await readRegionHistory(options, hosts);
     for (const { node, problem } of missing) err(`cfha: the logs of ${node} cannot be read: ${problem}\n`);
@@ -62,7 +53,7 @@ export type RegionHistory = {
 /** Builds the history from the logs of all nodes. Throws `OperationalError` if nodes answer, but none of them has a CIB file. */
 export async function readRegionHistory(
   options: Pick<HistoryOptions, 'resource' | 'sinceMs'>,
-  hosts: HistoryHosts,
+  hosts: Hosts,
 ): Promise<RegionHistory> {
   const answers = await Promise.all(hosts.names.map((node) => fetchNodeLogs(node, hosts, options)));
   const missing = answers.filter((answer) => 'problem' in answer);
@@ -81,7 +72,7 @@ type NodeWithLogs = {
 
 async function fetchNodeLogs(
   node: string,
-  { run }: HistoryHosts,
+  { run }: Hosts,
   { sinceMs }: Pick<HistoryOptions, 'sinceMs'>,
 ): Promise<NodeWithLogs | { readonly node: string; readonly problem: string }> {
   // The first command opens the ssh connection, so that the time to connect does not distort the clock offset that is measured next.

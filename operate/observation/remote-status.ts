@@ -2,7 +2,7 @@
 // nodes.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import type { Command, Result } from '../../lib/host/processes/exec.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
 import { describeVerdict } from './status-object.ts';
@@ -12,12 +12,6 @@ export type RemoteRegion = {
   readonly name: string;
   /** Returns the report of `cfha status`, as JSON or as text. */
   readonly query: (json: boolean) => Promise<RemoteAnswer>;
-};
-
-type SshNodes = {
-  readonly region: string;
-  readonly names: readonly string[];
-  readonly run: (node: string, command: Command) => Promise<Result>;
 };
 
 /** `cfha status` on a node answers within two seconds. This time limit adds a margin for ssh and for a slow node. */
@@ -60,7 +54,7 @@ export function findWorstExitCode(codes: readonly number[]): number {
   return [4, 1, 3].find((code) => codes.includes(code)) ?? 0;
 }
 
-export function createSshRegion(nodes: SshNodes): RemoteRegion {
+export function createSshRegion(nodes: Hosts & { readonly region: string }): RemoteRegion {
   return { name: nodes.region, query: (json) => queryNodes(nodes, json ? ['--json'] : []) };
 }
 
@@ -79,7 +73,7 @@ function selectExtraWaitMs(first: Report | undefined): number | undefined {
 }
 
 /** Queries all nodes at the same time, and returns the worst report. Among equals, the order of the answers does not matter. */
-async function queryNodes({ names, run }: SshNodes, options: readonly string[]): Promise<RemoteAnswer> {
+async function queryNodes({ names, run }: Hosts, options: readonly string[]): Promise<RemoteAnswer> {
   const problems: string[] = [];
   const ask = async (node: string): Promise<Report> => {
     const { code, stdout, stderr, failure } = await run(node, {

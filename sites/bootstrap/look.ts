@@ -3,7 +3,6 @@
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
-import { findConnectionError, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
@@ -13,6 +12,7 @@ import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/
 import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
+import { findConnectionError, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';

@@ -5,7 +5,6 @@ import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts'
 import { findUnreachedGoals, reportUnfinished, type ExitCode } from '../../bootstrap/apply/run-result.ts';
 import { createCommandSideEffects } from '../../bootstrap/apply/side-effects.ts';
 import { listSecrets } from '../../bootstrap/secrets.ts';
-import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';
 import { probeNodes, surveyNodes } from '../../bootstrap/look/preflight-scripts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -22,6 +21,8 @@ import {
   type RunSteps,
 } from '../../bootstrap/run.ts';
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
+import { connectHosts, type Connections } from '../../lib/host/connections.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { discardingLog, openLogFile } from '../../lib/host/log.ts';
 import { formatPairPromises, listPairPromises } from '../rules/pair-promises.ts';
 import { buildPairContext, listWitnessNodes, type PairContext } from './context.ts';
@@ -62,7 +63,7 @@ async function surveyWitnesses({ arch }: BootstrapRequest, spec: RegionSpec, hos
     .filter(showsUnusableHost);
 }
 
-async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, hosts: Hosts): Promise<ExitCode> {
+async function surveyAndBootstrap(request: BootstrapRequest, file: SitesFile, hosts: Connections): Promise<ExitCode> {
   const { spec, passwords, certificates, locateKey } = file;
   const ofWitnesses = await surveyWitnesses(request, spec, hosts);
   const accepted = [...request.acceptedCodes, ...spec.accept];

@@ -1,11 +1,12 @@
 // `cfha sites status`: the status that one site sees, or the report of both sites.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { readPairStatus } from '../commands/status.ts';
 import { siteNames } from '../config/site-name.ts';
 import type { PairHost } from '../config/site.ts';
 import { formatPairStatus } from '../rules/pair-status.ts';
 import { readPairHost, runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
 import { combineSiteReports, formatPairReport, type SiteReport } from './pair-report.ts';
-import { querySiteStatus, withBothSites, type SiteAccess } from './site-access.ts';
+import { querySiteStatus, withBothSites } from './site-access.ts';
 
 type StatusOptions = ConfigOption & {
   readonly json: boolean;
@@ -22,7 +23,7 @@ export async function statusCommand(options: StatusOptions, terminal: CommandTer
 }
 
 async function printPairReport(pair: PairHost, { json }: StatusOptions, { out }: CommandTerminal): Promise<number> {
-  const query = async (sites: SiteAccess, host: string): Promise<SiteReport> => {
+  const query = async (sites: Hosts, host: string): Promise<SiteReport> => {
     const region = siteNames
       .map((site) => pair.spec[site])
       .find(({ nodes }) => nodes?.some((node) => node.host === host));

@@ -1,7 +1,7 @@
 // cfha diagnose: collects the same facts as `cfha verify --static`, and prints the verdict of each troubleshooting step.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import type { ReachableHosts } from '../../verify/hosts.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { collectFacts } from '../../verify/static/facts-collection.ts';
 import { diagnoseRegion, type Diagnosis, type DiagnosedProblem } from './diagnosis.ts';
 import { formatDiagnosis } from './text.ts';
@@ -20,7 +20,7 @@ export type DiagnoseOptions = {
 /** Returns the exit code. 0: no step found a problem; 1: a step found a problem, or no node has a running cluster. */
 export async function diagnoseCommand(
   { file, resource, json }: DiagnoseOptions,
-  hosts: ReachableHosts,
+  hosts: Hosts,
   { out }: Pick<Output, 'out'>,
 ): Promise<0 | 1> {
   const { diagnosis } = await collectDiagnosis(hosts, file, resource);
@@ -30,7 +30,7 @@ export async function diagnoseCommand(
 
 /** Examines a region. If no node has a running cluster, the diagnosis consists of one failed step with that reason. */
 export async function collectDiagnosis(
-  hosts: ReachableHosts,
+  hosts: Hosts,
   file: string | undefined,
   resource: string | undefined,
 ): Promise<{ readonly diagnosis: Diagnosis; readonly checks: readonly JudgedCheck[] }> {
@@ -52,10 +52,7 @@ export async function collectDiagnosis(
 }
 
 /** Returns the problems and warnings of `cfha status` on all nodes. Some problems are visible only on the affected node. */
-async function collectStatusProblems(
-  { names, run }: ReachableHosts,
-  resource: string,
-): Promise<readonly DiagnosedProblem[]> {
+async function collectStatusProblems({ names, run }: Hosts, resource: string): Promise<readonly DiagnosedProblem[]> {
   const results = await Promise.all(
     names.map((name) => run(name, { argv: ['cfha', 'status', '--json', resource], timeoutMs: 20_000 })),
   );

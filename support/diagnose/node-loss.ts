@@ -1,13 +1,10 @@
 // Predicts what Pacemaker would do if a node were lost now. crm_simulate(8) runs the scheduler on a copy of the CIB, and changes nothing.
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import type { ReachableHosts } from '../../verify/hosts.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { NodeLossPrediction } from './diagnosis.ts';
 
 /** Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every host. */
-export async function predictNodeLosses(
-  { names, run }: ReachableHosts,
-  view: View,
-): Promise<readonly NodeLossPrediction[]> {
+export async function predictNodeLosses({ names, run }: Hosts, view: View): Promise<readonly NodeLossPrediction[]> {
   const predict = async (node: string): Promise<readonly NodeLossPrediction[]> => {
     for (const host of names) {
       const { code, stdout } = await run(host, {

@@ -12,7 +12,7 @@ import { formatSize } from '../../lib/units/size.ts';
 import { programVersion } from '../../meta/program-version.ts';
 import { readRegionHistory } from '../../operate/history/command.ts';
 import { collectDiagnosis } from '../diagnose/command.ts';
-import { runScript, type ReachableHosts } from '../../verify/hosts.ts';
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { writeNewReport } from '../../verify/report-files.ts';
 import { parseCibFacts } from '../../verify/static/cib-facts.ts';
 import { formatFirstPage, selectLogSpans } from './contents.ts';
@@ -35,7 +35,7 @@ const historyPeriodMs = 14 * 86_400_000;
 /** Returns the exit code. 0: the report was written; 1: no node answers, or the file cannot be written. */
 export async function reportCommand(
   { file, region, resource, output }: ReportOptions,
-  hosts: ReachableHosts,
+  hosts: Hosts,
   { out, err }: Output,
 ): Promise<0 | 1> {
   const now = new Date(timeOfDayMs());
@@ -86,7 +86,7 @@ export async function reportCommand(
 type CollectedNodeFiles = { readonly files: readonly BundleFile[]; readonly secrets: readonly string[] };
 
 /** Returns the files collected on a node, and the secrets found there. The caller must remove these secrets from all files. */
-async function collectNodeFiles(hosts: ReachableHosts, node: string, text: string): Promise<CollectedNodeFiles> {
+async function collectNodeFiles(hosts: Hosts, node: string, text: string): Promise<CollectedNodeFiles> {
   try {
     const answer = parseScriptOutput(await runScript(hosts, node, { text }));
     return {

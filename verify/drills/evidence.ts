@@ -1,7 +1,7 @@
 // Reads the hosts' journals after a drill, and measures the failover from these journals and the test client's writes. Journal times are
 // converted to the local clock.
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import { findFailoverPhases, parseJournal, type LogLine } from '../measure/phases.ts';
 import { summarizeWrites, countAcknowledgedPerSecond, type WriteHistory } from '../measure/writes.ts';
 import { queryClock } from '../static/facts-collection.ts';
@@ -11,7 +11,7 @@ import type { JournalSource } from './system.ts';
 /** Milliseconds by which each host's clock is ahead of this machine's. */
 export type ClockOffsets = Readonly<Record<string, number>>;
 
-export async function readClockOffsets(hosts: ReachableHosts): Promise<ClockOffsets> {
+export async function readClockOffsets(hosts: Hosts): Promise<ClockOffsets> {
   const readOffset = async (host: string) => {
     const clock = await queryClock(hosts, host);
     return [host, clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2] as const;
@@ -23,7 +23,7 @@ type JournalReadOptions = { readonly offsets: ClockOffsets; readonly services: s
 
 /** Returns the journal lines that the programs in `services` have logged since `sinceMs`, from each host that answers. */
 export async function readJournals(
-  hosts: ReachableHosts,
+  hosts: Hosts,
   sinceMs: number,
   { offsets, services }: JournalReadOptions,
 ): Promise<readonly LogLine[]> {

@@ -1,6 +1,6 @@
 // Performs one step of a drill. Throws `StepFailed` with the reason.
+import { runScript } from '../../lib/host/hosts.ts';
 import { startLoadClients } from '../client/writer.ts';
-import { runScript } from '../hosts.ts';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import { getOwn } from '../../lib/own-property.ts';

@@ -1,14 +1,14 @@
 // The interface between a drill and the system under test. A region and a pair of sites each implement this interface.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { WriteTargets } from '../client/writer.ts';
 import type { DatabaseTarget } from '../client/session.ts';
-import type { ReachableHosts } from '../hosts.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { DrillBaseline, DrillObservation, HostStates } from './drill.ts';
 import type { DrillResult } from './result.ts';
 
 /** A drill's access to the hosts, the database and the terminal. */
 export type DrillContext = {
-  readonly hosts: ReachableHosts;
+  readonly hosts: Hosts;
   /** Where the test client writes: the virtual IP of a region, or the addresses of both sites of a pair. */
   readonly writeTargets: WriteTargets;
   /** The connection parameters of each PostgreSQL server at its host's own address, by host name. */

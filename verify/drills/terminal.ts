@@ -1,6 +1,6 @@
 // Prints the progress of drills and asks for confirmation, for a region and for a pair of sites.
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
-import type { ReachableHosts } from '../hosts.ts';
 import type { Drill } from './drill.ts';
 import { runRecordedUndo } from './undo.ts';
 
@@ -39,7 +39,7 @@ export async function confirmDrills(
 }
 
 /** Runs on every host the stored script that undoes a drill's failure. Returns false if the script failed on any host. */
-export async function undoOnHosts(hosts: ReachableHosts, { out, err }: Output): Promise<boolean> {
+export async function undoOnHosts(hosts: Hosts, { out, err }: Output): Promise<boolean> {
   const results = await Promise.all(
     hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),
   );

@@ -1,9 +1,9 @@
 // An undo script repairs the failure that a drill causes, such as a blocked network. This file stores these scripts on the hosts before the
 // failure, and runs the scripts afterwards. In case cfha is killed or loses its connection, a systemd timer on each host runs the script 20
 // minutes after it was stored.
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import type { UndoScript } from './drill.ts';
 import { buildRepairScript } from './repairs.ts';
 
@@ -43,10 +43,7 @@ export function joinUndoScripts(undos: readonly UndoScript[]): ReadonlyMap<strin
 /**
  * Stores the undo script on each host. Returns an error message if that fails. After such an error the drill must not cause any failure.
  */
-export async function recordUndoScripts(
-  hosts: ReachableHosts,
-  undos: readonly UndoScript[],
-): Promise<string | undefined> {
+export async function recordUndoScripts(hosts: Hosts, undos: readonly UndoScript[]): Promise<string | undefined> {
   for (const [host, text] of joinUndoScripts(undos)) {
     const { code, stderr } = await runScript(hosts, host, {
       text: buildStoreUndoScript(text),
@@ -58,6 +55,6 @@ export async function recordUndoScripts(
 }
 
 /** Runs the recorded undo script of a host, if there is one. */
-export function runRecordedUndo(hosts: ReachableHosts, host: string): Promise<Result> {
+export function runRecordedUndo(hosts: Hosts, host: string): Promise<Result> {
   return runScript(hosts, host, { text: runAndDeleteUndoScript, seconds: undoSeconds });
 }

@@ -1,8 +1,9 @@
 // cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
 import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
-import { connectHosts, type Hosts } from '../../bootstrap/hosts/connections.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
+import { connectHosts } from '../../lib/host/connections.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
@@ -12,7 +13,6 @@ import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from './
 import type { RegionDrill } from './drill.ts';
 import type { GapAndLossLimits } from '../drills/result.ts';
 import type { DrillContext } from '../drills/system.ts';
-import { createLocalHosts, type ReachableHosts } from '../hosts.ts';
 import { createRegionPage } from '../report/html.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
@@ -20,7 +20,7 @@ import { verifyRegion } from './verify.ts';
 import type { DatabaseTarget } from '../client/session.ts';
 import { confirmDrills, createTimedLog, undoOnHosts, type DrillTerminal } from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
-import { readRegionFile, type VerifyExitCode } from '../static/command.ts';
+import { readRegionFile, type VerifyExitCode, requireOwnNode } from '../static/command.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
@@ -52,11 +52,7 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
   if (region === undefined) return 2;
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
   try {
-    return await verifyWithDrills(
-      options,
-      { ...region, drills: selected, hosts: selectRegionHosts(region.spec, hosts) },
-      terminal,
-    );
+    return await verifyWithDrills(options, { ...region, drills: selected, hosts }, terminal);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     terminal.err(`cfha: ${error.message}\n`);
@@ -66,7 +62,7 @@ export async function runDrillsCommand(options: DrillOptions, terminal: DrillTer
   }
 }
 
-type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: ReachableHosts };
+type RegionWithDrills = RegionFileContent & { readonly drills: readonly RegionDrill[]; readonly hosts: Hosts };
 
 async function verifyWithDrills(
   options: DrillOptions,
@@ -95,10 +91,6 @@ async function verifyWithDrills(
   if (!writeReports(findings, { ...options, page: createRegionPage(findings, spec.region) }, terminal.err)) return 2;
   terminal.out(options.json ? formatJsonReport(findings) : formatVerificationResult(findings));
   return terminal.stopping() ? 130 : judgeVerification(findings).code;
-}
-
-function selectRegionHosts(spec: RegionSpec, { run }: Hosts): ReachableHosts {
-  return { names: spec.nodes.map(({ name }) => name), run };
 }
 
 /**
@@ -134,7 +126,7 @@ function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileConten
   };
 }
 
-function createDrillContext(region: RegionFileContent, hosts: ReachableHosts, terminal: Terminal): DrillContext {
+function createDrillContext(region: RegionFileContent, hosts: Hosts, terminal: Terminal): DrillContext {
   return {
     ...{ hosts, isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
     writeTargets: buildDatabaseTarget(region, region.spec.vip.address),
@@ -151,12 +143,12 @@ function findOwnNode(spec: RegionSpec): string | undefined {
 
 /** Undoes the failures that an interrupted drill has left, on the nodes of the region file; without a file, on this node alone. */
 export async function undoDrillsCommand(file: string | undefined, output: Output): Promise<VerifyExitCode> {
-  if (file === undefined) return (await undoOnHosts(await createLocalHosts(), output)) ? 0 : 1;
+  if (file === undefined) return (await undoOnHosts(await requireOwnNode(), output)) ? 0 : 1;
   const region = readRegionFile(file, output.err);
   if (region === undefined) return 2;
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
   try {
-    const isUndone = await undoOnHosts(selectRegionHosts(region.spec, hosts), output);
+    const isUndone = await undoOnHosts(hosts, output);
     const isDropped = await dropDrillSchema(buildDatabaseTarget(region, region.spec.vip.address));
     if (!isDropped)
       output.err(

@@ -1,8 +1,8 @@
 // Reads the configuration, roles and files of a region as lines of text. The lines from before and after the drills are compared.
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { readParameter } from '../static/cib-queries.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { findPrimaryNode, getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import type { CibFacts } from '../static/facts.ts';
 
@@ -44,7 +44,7 @@ function describeCib(cib: CibFacts): readonly string[] {
  * Returns the configuration, roles and files of the region as lines of text. The cluster property `last-lrm-refresh` is left out, because
  * Pacemaker itself changes it.
  */
-export async function readRegionInventory(hosts: ReachableHosts, cib: CibFacts): Promise<readonly string[]> {
+export async function readRegionInventory(hosts: Hosts, cib: CibFacts): Promise<readonly string[]> {
   const [pgdata, tmpdir] = [readParameter(cib.postgres, 'pgdata'), readParameter(cib.postgres, 'tmpdir')];
   const { 'last-lrm-refresh': _, ...properties } = cib.properties;
   const readNode = async (name: string) => {

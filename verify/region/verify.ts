@@ -1,12 +1,12 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
 // drills.
+import { runScript } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
-import { runScript } from '../hosts.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { judgeStaticChecks } from '../static/checks.ts';
 import { collectFacts } from '../static/facts-collection.ts';

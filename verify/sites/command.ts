@@ -3,6 +3,7 @@
 // filter must block the test client.
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import type { PairHost } from '../../sites/config/site.ts';
 import { refusedCallText } from '../../sites/login/answer.ts';
 import { readPairHost } from '../../sites/site-command.ts';
@@ -23,7 +24,6 @@ import { readSiteStatuses } from './pair-facts.ts';
 import { createPairPage } from './report-page.ts';
 import { checkPair, verifyPair, type PairVerificationResult } from './verify.ts';
 import type { DrillContext } from '../drills/system.ts';
-import type { ReachableHosts } from '../hosts.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
 import type { DatabaseTarget } from '../client/session.ts';
@@ -42,7 +42,7 @@ export type VerifyPairCommandOptions = ReportPaths & {
   readonly maxGapSeconds: number | undefined;
 } & Readonly<Record<'static' | 'list' | 'undo' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
 
-type PairHosts = PairHost & { readonly hosts: ReachableHosts };
+type PairHosts = PairHost & { readonly hosts: Hosts };
 type DatabaseTargets = Readonly<Record<string, DatabaseTarget>>;
 
 /** Returns the exit code. 0: all checks and drills passed; 1: one failed; 2: could not run; 130: interrupted. */
@@ -103,7 +103,7 @@ async function runVerification(
 }
 
 /** Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to the checks. */
-async function requireFullLogins({ names, run }: ReachableHosts): Promise<void> {
+async function requireFullLogins({ names, run }: Hosts): Promise<void> {
   for (const host of names) {
     const { stderr } = await run(host, { argv: ['true'], timeoutMs: 20_000 });
     if (stderr.includes(refusedCallText))
@@ -160,7 +160,7 @@ function findDatabaseTargets(
   return { targets: Object.fromEntries(targets) };
 }
 
-function createDrillContext(hosts: ReachableHosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {
+function createDrillContext(hosts: Hosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {
   return {
     ...{ hosts, writeTargets: Object.values(targets), ownTargets: targets },
     ...{ isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
@@ -189,7 +189,7 @@ function printReport(
  * Runs the stored scripts that undo the failures of an interrupted drill. The scripts do not revert a failover, so this function also
  * prints the command that each site's status recommends.
  */
-async function undoDrills(hosts: ReachableHosts, targets: DatabaseTargets, { out, err }: Terminal): Promise<0 | 1> {
+async function undoDrills(hosts: Hosts, targets: DatabaseTargets, { out, err }: Terminal): Promise<0 | 1> {
   const isUndone = await undoOnHosts(hosts, { out, err });
   for (const [host, status] of Object.entries(await readSiteStatuses(hosts)))
     if (status !== undefined && status.todo !== 'nothing') out(`${host}: to do: ${status.todo}\n`);

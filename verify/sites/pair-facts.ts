@@ -1,9 +1,9 @@
 // Reads the facts and the states of both sites over ssh.
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { querySiteStatus } from '../../sites/status/site-access.ts';
 import { parseStatus } from '../../sites/status/status-json.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import type { HostStates } from '../drills/drill.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import type { PairHost } from '../../sites/config/site.ts';
@@ -23,7 +23,7 @@ export function listFactScripts({ spec, site }: PairHost): readonly string[] {
   return site === undefined ? [] : [clockScript, createSiteScript(spec, site)];
 }
 
-async function readSiteFacts(hosts: ReachableHosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
+async function readSiteFacts(hosts: Hosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
   try {
     // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
     await queryClock(hosts, host);
@@ -48,7 +48,7 @@ function requireSiteStatus(answer: ScriptOutput): PairStatus {
   return status;
 }
 
-export async function readPairFacts(hosts: ReachableHosts, spec: PairSpec): Promise<PairFacts> {
+export async function readPairFacts(hosts: Hosts, spec: PairSpec): Promise<PairFacts> {
   const { first, second, witnesses, archive } = spec;
   const answers = await Promise.all([readSiteFacts(hosts, first.host, spec), readSiteFacts(hosts, second.host, spec)]);
   const [one, other] = answers;
@@ -56,7 +56,7 @@ export async function readPairFacts(hosts: ReachableHosts, spec: PairSpec): Prom
 }
 
 /** Returns each site's own status; undefined for a site that does not answer. */
-export async function readSiteStatuses(hosts: ReachableHosts): Promise<HostStates<ObservedSite>> {
+export async function readSiteStatuses(hosts: Hosts): Promise<HostStates<ObservedSite>> {
   const readStatus = async (host: string): Promise<readonly [string, ObservedSite | undefined]> => {
     const report = await querySiteStatus(hosts, host);
     if ('silent' in report) return [host, undefined];

@@ -1,4 +1,5 @@
 // Lets the drills observe a pair of sites, judge whether it is healthy, and make the first site the primary again (failback).
+import { runScript } from '../../lib/host/hosts.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { listFenceSecrets } from '../../lib/pacemaker/fencing/device.ts';
 import { remoteCommand } from '../../sites/paths.ts';
@@ -6,7 +7,6 @@ import type { HostStates } from '../drills/drill.ts';
 import { pollUntilGood } from '../drills/polling.ts';
 import type { DrillResult } from '../drills/result.ts';
 import type { DrillContext, SystemUnderTest } from '../drills/system.ts';
-import { runScript } from '../hosts.ts';
 import type { PhaseLogPatterns } from '../measure/phases.ts';
 import type { PairStatus } from '../../sites/rules/pair-status.ts';
 import type { PairBaseline } from './drill-parts.ts';

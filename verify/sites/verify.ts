@@ -1,11 +1,11 @@
 // Verifies a pair of sites: checks, then the drills, then a comparison of the state before and after the drills.
+import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
 import { runDrills } from '../drills/series.ts';
 import { listStateDifferences } from '../drills/state-differences.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { describeCriticalProblem, type VerificationResult } from '../verification-result.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { judgePairChecks } from './checks.ts';
@@ -28,7 +28,7 @@ export type VerifyPairOptions = Pick<PairBaseline, 'fencing' | 'runsOnSite'> & {
 export type PairVerificationResult = VerificationResult & { readonly facts: PairFacts };
 
 /** Runs only the read-only checks, without drills. */
-export async function checkPair(hosts: ReachableHosts, spec: PairSpec): Promise<PairVerificationResult> {
+export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerificationResult> {
   const beganMs = timeOfDayMs();
   const facts = await readPairFacts(hosts, spec);
   const checks = judgePairChecks(facts);
@@ -81,7 +81,7 @@ function buildPairBaseline({ spec, fencing, runsOnSite }: VerifyPairOptions): Pa
   };
 }
 
-async function readPairInventory(hosts: ReachableHosts): Promise<readonly string[]> {
+async function readPairInventory(hosts: Hosts): Promise<readonly string[]> {
   const readSite = async (host: string) => {
     const { stdout } = await runScript(hosts, host, { text: siteInventoryScript, seconds: 30 });
     return stdout

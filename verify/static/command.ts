@@ -1,18 +1,20 @@
 // cfha verify --static: runs the read-only checks of a region.
 import { findDrift } from '../../bootstrap/apply/drift.ts';
 import { dirname, resolve } from 'node:path';
-import { connectHosts } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
+import { connectHosts, useThisHost } from '../../lib/host/connections.ts';
 import { fingerprintFile, readSmallFile } from '../../lib/host/files/transfer.ts';
+import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { localExec } from '../../lib/host/processes/local.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { limits } from '../../lib/limits.ts';
+import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
 import type { VerifyFacts } from './facts.ts';
 import { collectFacts } from './facts-collection.ts';
-import { createLocalHosts } from '../hosts.ts';
 import { parseCibFacts } from './cib-facts.ts';
 import { formatChecks } from '../report/static-text.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
@@ -71,19 +73,27 @@ async function readStaticFacts(
     err(`cfha: ${cib} ${read.problem}\n`);
     return undefined;
   }
-  if (file === undefined) return { ...(await collectFacts(await createLocalHosts(), resource)), drift: undefined };
+  if (file === undefined) return { ...(await collectFacts(await requireOwnNode(), resource)), drift: undefined };
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder);
   const path = findOwnExecutable();
   try {
-    const places = { names: region.spec.nodes.map(({ name }) => name), run: hosts.run };
-    const facts = await collectFacts(places, resource);
+    const facts = await collectFacts(hosts, resource);
     const executable = path === undefined ? undefined : await fingerprintFile(path);
     return { ...facts, ...(await findDrift({ ...region, hosts, executable })) };
   } finally {
     await hosts.close();
   }
+}
+
+/** Returns this host alone. Throws `OperationalError` if this host is not a node of a running cluster. */
+export async function requireOwnNode(): Promise<Hosts> {
+  const name = await readLocalName(localExec);
+  if (name !== '') return useThisHost(name);
+  throw new OperationalError(
+    'no cluster runs on this machine, or this user cannot query it: pass the region file as an argument, or run cfha as root on a node',
+  );
 }
 
 /** Returns the parsed region file with its passwords. If the file has errors, prints them and returns undefined. */

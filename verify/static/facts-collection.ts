@@ -1,6 +1,6 @@
 // Collects the facts for the static checks from all nodes. Nothing is changed on the nodes.
-import { findConnectionError } from '../../bootstrap/hosts/connections.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { findConnectionError, runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { maskSecrets } from '../../lib/host/log.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { maskSecretForms } from '../../lib/host/secrets/forms.ts';
@@ -16,7 +16,6 @@ import {
   createWalRestoreTestScript,
   createTablespacesScript,
 } from './node-script.ts';
-import { runScript, type ReachableHosts } from '../hosts.ts';
 import { parseTablespaces } from './platform-facts.ts';
 import { listFenceDevices, readParameter } from './cib-queries.ts';
 import { parseCibFacts } from './cib-facts.ts';
@@ -29,7 +28,7 @@ import {
 } from '../../bootstrap/files/configuration-test.ts';
 
 /** Returns the CIB from the first node on which the CIB can be queried. Throws `OperationalError` if the query fails on all nodes. */
-export async function readCibFromAnyNode(hosts: ReachableHosts, resource: string | undefined): Promise<CibFacts> {
+export async function readCibFromAnyNode(hosts: Hosts, resource: string | undefined): Promise<CibFacts> {
   const why: string[] = [];
   for (const node of hosts.names) {
     const result = await hosts.run(node, { argv: queryCibArgv, timeoutMs: 15_000 });
@@ -39,7 +38,7 @@ export async function readCibFromAnyNode(hosts: ReachableHosts, resource: string
   throw new OperationalError(why.join('; '));
 }
 
-export async function queryClock(hosts: ReachableHosts, node: string): Promise<ClockReading> {
+export async function queryClock(hosts: Hosts, node: string): Promise<ClockReading> {
   const sentMs = timeOfDayMs();
   const result = await runScript(hosts, node, { text: clockScript, seconds: 20 });
   return parseClock(result, { sentMs, receivedMs: timeOfDayMs() });
@@ -48,14 +47,14 @@ export async function queryClock(hosts: ReachableHosts, node: string): Promise<C
 type NodeAnswer = { readonly node: NodeFacts } | { readonly name: string; readonly silent: string };
 
 /** Lets PostgreSQL test the configuration files of a node, whether its server runs or not. */
-async function testConfiguration(hosts: ReachableHosts, name: string, cib: CibFacts): Promise<ConfigurationVerdict> {
+async function testConfiguration(hosts: Hosts, name: string, cib: CibFacts): Promise<ConfigurationVerdict> {
   const { bindir = '', user = '', pgdata: data = '', config = '' } = createScriptVariables(cib);
   const startOptions = readParameter(cib.postgres, 'start_opt');
   const command = buildConfigurationTest({ bindir, user, instance: { data, config }, startOptions });
   return parseConfigurationVerdict(await hosts.run(name, { ...command, timeoutMs: 70_000 }));
 }
 
-async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts): Promise<NodeAnswer> {
+async function readNodeFacts(hosts: Hosts, name: string, cib: CibFacts): Promise<NodeAnswer> {
   try {
     // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
     await queryClock(hosts, name);
@@ -76,7 +75,7 @@ async function readNodeFacts(hosts: ReachableHosts, name: string, cib: CibFacts)
  * facts with the result.
  */
 async function testRestoreCommand(
-  hosts: ReachableHosts,
+  hosts: Hosts,
   cib: CibFacts,
   nodes: readonly NodeFacts[],
 ): Promise<readonly NodeFacts[]> {
@@ -96,7 +95,7 @@ async function testRestoreCommand(
 
 /** Checks on each node the directories that the primary uses as tablespaces. Returns the nodes' facts with the result. */
 async function addTablespaceFacts(
-  hosts: ReachableHosts,
+  hosts: Hosts,
   cib: CibFacts,
   nodes: readonly NodeFacts[],
 ): Promise<readonly NodeFacts[]> {
@@ -113,10 +112,7 @@ async function addTablespaceFacts(
 }
 
 /** Returns the facts of the CIB and of all nodes. The result lacks the differences from the region file; `findDrift` returns those. */
-export async function collectFacts(
-  hosts: ReachableHosts,
-  resource: string | undefined,
-): Promise<Omit<VerifyFacts, 'drift'>> {
+export async function collectFacts(hosts: Hosts, resource: string | undefined): Promise<Omit<VerifyFacts, 'drift'>> {
   const cib = await readCibFromAnyNode(hosts, resource);
   const asked = await Promise.all(hosts.names.map((name) => readNodeFacts(hosts, name, cib)));
   const nodes = asked.flatMap((one) => ('node' in one ? [one.node] : []));

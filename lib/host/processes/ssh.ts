@@ -25,6 +25,8 @@ export type SshTarget = {
   readonly aliveCount?: number;
 };
 
+export type KeepAlive = Pick<SshTarget, 'aliveSeconds' | 'aliveCount'>;
+
 /** The exit code of ssh if ssh itself failed, and not the command on the host. */
 export const sshFailureCode = 255;
 
@@ -150,7 +152,7 @@ function selectControlParent(): string {
 }
 
 /** Returns a function that opens connections to hosts, and one that closes all of them. */
-export function openSshConnections(alive: Pick<SshTarget, 'aliveSeconds' | 'aliveCount'> = {}): {
+export function openSshConnections(alive: KeepAlive): {
   to: (target: SshTarget) => SshConnection;
   close: () => Promise<void>;
 } {

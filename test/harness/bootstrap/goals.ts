@@ -1,11 +1,11 @@
 // The parts of cfha bootstrap that bring a database, played on this host.
-import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
 import { inspectSource } from '../../../bootstrap/look/preflight-scripts.ts';
 import { formatProbeScript, parseProbeOutput } from '../../../bootstrap/look/probe.ts';
 import type { Command } from '../../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
 import { listSourceContentFindings } from '../../../bootstrap/preflight/findings/source/source.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { isSentence } from './findings.ts';
 import { contextOf, describeMessage, drift, must, reach } from './server.ts';

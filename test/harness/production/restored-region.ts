@@ -2,12 +2,12 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
-import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
 import { executablePath } from '../../../bootstrap/inventory/paths.ts';
 import type { Command, Goal } from '../../../bootstrap/plan/goal.ts';
 import { buildInstanceInitialisedGoal } from '../../../bootstrap/plan/goals/data/first-instance.ts';
 import { startServerArgv } from '../../../bootstrap/plan/goals/data/standby-data.ts';
 import { collectArchiveFindings } from '../../../bootstrap/restore/preflight.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import { addServer, type World } from '../backup/servers.ts';
 import { contextOf, describeMessage, look, must, reach } from '../bootstrap/server.ts';

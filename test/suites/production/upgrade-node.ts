@@ -1,5 +1,5 @@
 // A server of the production suite as the only node of a major upgrade. The steps' commands run on this host, without Pacemaker.
-import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import { localExec } from '../../../lib/host/processes/local.ts';
 import type { Procedure } from '../../../update/procedure.ts';
 import type { ConnectedRegion } from '../../../update/region.ts';

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import type { Hosts } from '../../../bootstrap/hosts/connections.ts';
 import { findUnfinishedProcedure, lockIdleNodes } from '../../../bootstrap/procedure/guard.ts';
 import { procedureFileScripts } from '../../../bootstrap/procedure/record.ts';
+import type { Connections } from '../../../lib/host/connections.ts';
 import { planProcedure, type ProcedureRequest } from '../../../update/plan.ts';
 import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure.ts';
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
@@ -37,7 +37,8 @@ function aRegion(files: Record<string, string>) {
     return outputs.find(([word]) => argv.some((one) => one.endsWith(word)))?.[1] ?? '';
   };
   const locks = new Set<string>();
-  const hosts: Hosts = {
+  const hosts: Connections = {
+    names: ['db1', 'db2'],
     run: (node, { argv }) => Promise.resolve({ code: 0, stdout: answer(node, argv), stderr: '' }),
     hold: (node) => {
       locks.add(node);

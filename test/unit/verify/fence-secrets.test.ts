@@ -1,9 +1,9 @@
 // A fence agent may repeat its options in an error. `cfha verify` prints that error, and writes it into its report.
 import { expect, test } from '@jest/globals';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { DrillRun } from '../../../verify/drills/drill-run.ts';
 import { performDrillStep } from '../../../verify/drills/steps.ts';
 import type { DrillContext } from '../../../verify/drills/system.ts';
-import type { ReachableHosts } from '../../../verify/hosts.ts';
 import type { NodeState, RegionBaseline } from '../../../verify/region/drill.ts';
 import { createRegionSystem } from '../../../verify/region/system.ts';
 import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
@@ -16,7 +16,7 @@ const agentError = "Failed: ipmitool -U cfha -P 'canary 7'";
 const maskedError = "Failed: ipmitool -U cfha -P '***'";
 
 /** Returns hosts on which each script prints `stdout` and exits with `code`. */
-const createHosts = (code: number, stdout: string): ReachableHosts => ({
+const createHosts = (code: number, stdout: string): Hosts => ({
   names: ['db1'],
   run: (_, { argv }) => Promise.resolve({ code, stdout: argv[0] === 'sh' ? stdout : cibWithPassword, stderr: '' }),
 });

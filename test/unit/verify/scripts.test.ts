@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
 import { serveUnitName } from '../../../health/systemd-unit.ts';
+import type { Hosts } from '../../../lib/host/hosts.ts';
 import type { Result } from '../../../lib/host/processes/exec.ts';
 import { listStateDifferences } from '../../../verify/drills/state-differences.ts';
 import {
@@ -11,16 +12,15 @@ import {
   createWalRestoreTestScript,
 } from '../../../verify/static/node-script.ts';
 import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node-facts.ts';
-import type { ReachableHosts } from '../../../verify/hosts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
 import { facts } from './pretend-nodes.ts';
 
 const { cib } = facts();
 
 /** Hosts that check the syntax of each script and do not run it. */
-function syntaxCheckers(): { hosts: ReachableHosts; scripts: string[] } {
+function syntaxCheckers(): { hosts: Hosts; scripts: string[] } {
   const scripts: string[] = [];
-  const run: ReachableHosts['run'] = (node, { input = '' }) => {
+  const run: Hosts['run'] = (node, { input = '' }) => {
     scripts.push(`${node}: ${input}`);
     const { status, stderr } = spawnSync('sh', ['-n'], { input, encoding: 'utf8' });
     return Promise.resolve({ code: status ?? undefined, stdout: '', stderr } satisfies Result);
@@ -68,7 +68,7 @@ test('each node has one undo script before the first failure', async () => {
 });
 
 test('a failed recording is reported, so that the drill causes no failure', async () => {
-  const hosts: ReachableHosts = {
+  const hosts: Hosts = {
     names: ['db1'],
     run: (_, { input = '' }) => {
       const fullDisk = "PATH=/nonexistent; mkdir() { echo 'no space left' >&2; return 1; }\n";
@@ -88,7 +88,7 @@ test.each([
   const folder = mkdtempSync(`${tmpdir()}/cfha-undo-`);
   writeFileSync(`${folder}/undo.sh`, earlier);
   const programs = "sync() { :; }; systemctl() { :; }; systemd-run() { echo 'no bus' >&2; return 1; }\n";
-  const run: ReachableHosts['run'] = (_node, { input = '' }) => {
+  const run: Hosts['run'] = (_node, { input = '' }) => {
     const { status, stderr } = spawnSync('bash', {
       input: programs + input.replaceAll('/var/lib/cfha/verify', folder),
       encoding: 'utf8',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { connectHosts } from '../../../../bootstrap/hosts/connections.ts';
+import { connectHosts } from '../../../../lib/host/connections.ts';
 import { makeDirectory } from '../../../../lib/host/files/disk.ts';
 import { withUmask } from '../../../../lib/host/files/umask.ts';
 import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';

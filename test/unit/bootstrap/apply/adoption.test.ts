@@ -2,12 +2,12 @@ import { describe, expect, it } from '@jest/globals';
 import { findUnreachedGoals } from '../../../../bootstrap/apply/run-result.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
-import type { Hosts } from '../../../../bootstrap/hosts/connections.ts';
 import { findClusterFacts, type Facts } from '../../../../bootstrap/look/facts.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listAdoptionFindings } from '../../../../bootstrap/preflight/findings/adoption.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
+import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 

@@ -13,8 +13,8 @@ import {
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { runLockedScript } from '../../../../../bootstrap/hosts/connections.ts';
 import { holdLockScript } from '../../../../../bootstrap/hosts/nodes-lock.ts';
+import { runLockedScript } from '../../../../../lib/host/connections.ts';
 import { takeFileLock } from '../../../../../lib/host/files/file-lock.ts';
 import { isRoot } from '../../../service-user.ts';
 import { asRoot } from '../../../skipping.ts';

@@ -1,0 +1,107 @@
+// Connects to hosts over ssh. Commands for the host that runs cfha run locally.
+import type { Hosts } from './hosts.ts';
+import type { Argv } from './processes/exec.ts';
+import { startLockHolder, type LockHolderStartResult } from './processes/long-running.ts';
+import { resolveConfiguredPath } from './files/transfer.ts';
+import { isOwnAddress } from './network/own-addresses.ts';
+import { localExec } from './processes/local.ts';
+import {
+  openSshConnections,
+  buildSshTarget,
+  remoteArgv,
+  sshArgv,
+  type SshSettings,
+  type KeepAlive,
+  type SshConnection,
+  type SshTarget,
+} from './processes/ssh.ts';
+import { regionVariable } from '../region-variable.ts';
+
+/** Hosts as their opener sees them, who locks and closes them. */
+export type Connections = Hosts & {
+  /** Starts a command that keeps running on a node, such as one that holds a lock, until `release` is called. */
+  readonly hold: (name: string, argv: Argv) => Promise<LockHolderStartResult>;
+  readonly close: () => Promise<void>;
+};
+
+type Route = readonly [name: string, target: SshTarget | 'this host'];
+
+const localConnection: SshConnection = { exec: localExec, argv: (argv) => argv };
+
+/** Returns connections that run each command as it is given. A host is first contacted by its first command. */
+export function openConnections(routes: readonly Route[], alive: KeepAlive): Connections {
+  const ssh = openSshConnections(alive);
+  const connections = new Map(
+    routes.map(([name, target]) => [name, target === 'this host' ? localConnection : ssh.to(target)]),
+  );
+  const names = [...connections.keys()];
+  const to = (name: string): SshConnection => {
+    const found = connections.get(name);
+    if (found === undefined) throw new Error(`${name} is none of the hosts ${names.join(', ')}`);
+    return found;
+  };
+  return {
+    names,
+    run: (name, command) => to(name).exec(command),
+    hold: (name, argv) => startLockHolder(to(name).argv(argv)),
+    close: ssh.close,
+  };
+}
+
+/** Returns this host alone, under the given name. */
+export function useThisHost(name: string): Hosts {
+  return { names: [name], run: (_, command) => localExec(command) };
+}
+
+// Runs a command while holding the lock file /run/cfha.lock. If cfha was killed, its last command may still run on the node: the next run
+// waits until that command has ended. flock gets --close, so that a server started by the command does not inherit the lock. Only root can
+// open the lock file, so no other user can hold the lock.
+export const runLockedScript = `(umask 077; : >>/run/cfha.lock; chmod 0600 /run/cfha.lock)
+exec flock --close --wait 600 /run/cfha.lock "$@"`;
+const runLockedArgv = ['sh', '-euc', runLockedScript, 'locked'] as const;
+
+// A hardened host gives root the umask 077 or 027, also through sudo. The user postgres could not pass a directory that is created with it.
+// A script that writes a secret sets a stricter umask itself.
+// With a region file from the login's environment, cfha on a node would pass its command on to the nodes, without end.
+const usualSettingsArgv = ['sh', '-c', `unset ${regionVariable}; umask 022; exec "$@"`, 'cfha'] as const;
+
+/**
+ * How long cfha waits for a node. `patient` is for runs that change the nodes. `impatient` is for commands that only read, and for
+ * `cfha verify`, which breaks nodes on purpose. With `impatient`, commands do not wait for the lock /run/cfha.lock, and ssh disconnects
+ * early from a node that does not answer.
+ */
+type ConnectionMode = 'patient' | 'impatient';
+
+type NodeLogins = Readonly<{ nodes: readonly Readonly<{ name: string; address: string }>[]; ssh: SshSettings }>;
+
+/** Returns the connections to the nodes of a region file or a sites file. Relative paths of ssh files start at `folder`. */
+export function connectHosts(
+  { nodes, ssh }: NodeLogins,
+  folder: string,
+  mode: ConnectionMode = 'patient',
+): Connections {
+  const login = resolveSshFiles(ssh, folder);
+  const connections = openConnections(
+    nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : buildSshTarget(address, login)]),
+    mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 },
+  );
+  const prefix: Argv = [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : [])];
+  return {
+    ...connections,
+    run: (name, command) => connections.run(name, { ...command, argv: [...prefix, ...command.argv] }),
+  };
+}
+
+function resolveSshFiles(ssh: SshSettings, folder: string): SshSettings {
+  const path = (file: string | undefined) => (file === undefined ? undefined : resolveConfiguredPath(folder, file));
+  return { ...ssh, identity: path(ssh.identity), known_hosts: path(ssh.known_hosts) };
+}
+
+type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string }>;
+
+/** Returns the command line that runs a program on a node, over a connection that ends with the program, or after 30 s of silence. */
+export function buildNodeArgv({ address, ssh, folder }: NodeLogin, argv: Argv): Argv {
+  if (isOwnAddress(address)) return argv;
+  const target = { ...buildSshTarget(address, resolveSshFiles(ssh, folder)), aliveSeconds: 5, aliveCount: 5 };
+  return sshArgv(target, 'none', remoteArgv(ssh.user, { argv }));
+}

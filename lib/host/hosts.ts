@@ -1,0 +1,29 @@
+// The hosts on which a command of cfha runs programs: the nodes of a region, the hosts of a pair, or this host alone.
+import type { Result } from './processes/exec.ts';
+import type { CommandWithInputFile } from './processes/local.ts';
+import { sshFailureCode } from './processes/ssh.ts';
+
+export type Hosts = {
+  readonly names: readonly string[];
+  /** Runs a command on the host with this name. */
+  readonly run: (name: string, command: CommandWithInputFile) => Promise<Result>;
+};
+
+/** Runs a shell script on a node. The script is passed on standard input, so it can be long and ps does not show it. */
+export function runScript({ run }: Hosts, node: string, { text, seconds = 120 }: ScriptInput): Promise<Result> {
+  return run(node, { argv: ['sh', '-s'], input: text, timeoutMs: seconds * 1000 });
+}
+
+type ScriptInput = { readonly text: string; readonly seconds?: number };
+
+/** Returns why the ssh connection failed; undefined if the command itself has ended, with any exit code. */
+export function findConnectionError({ code, stderr, failure }: Result): string | undefined {
+  if (code !== sshFailureCode && code !== undefined) return undefined;
+  return findLastLine(stderr) ?? failure ?? 'the connection was closed';
+}
+
+/** Returns the last line of a text; undefined if the text is empty. */
+export function findLastLine(text: string): string | undefined {
+  const last = text.trim().split('\n').at(-1)?.trim() ?? '';
+  return last === '' ? undefined : last;
+}
