@@ -2,13 +2,23 @@ import tseslint from 'typescript-eslint';
 import { noDroppedError } from './scripts/lint/no-dropped-error.ts';
 import { noNameAsKey } from './scripts/lint/no-name-as-key.ts';
 import { productFolders } from './scripts/folders.ts';
+import { noLiteralSpread } from './scripts/lint/no-literal-spread.ts';
 
 const programs = productFolders.map((folder) => `${folder}/**`);
 
 /** The code that copies, moves, removes or vouches for data. */
 const dataPaths = [
-  ...['backup', 'wal', 'maintenance', 'update', 'lib/jobs', 'bootstrap/files/source', 'bootstrap/plan/goals/data'],
-  ...['lib/postgres/data', 'lib/postgres/second-server', 'lib/postgres/wal', 'sites/archive'],
+  'backup',
+  'wal',
+  'maintenance',
+  'update',
+  'lib/jobs',
+  'bootstrap/files/source',
+  'bootstrap/plan/goals/data',
+  'lib/postgres/data',
+  'lib/postgres/second-server',
+  'lib/postgres/wal',
+  'sites/archive',
 ].map((folder) => `${folder}/**`);
 
 const names = ['utils', 'helpers', 'common', 'manager'];
@@ -41,22 +51,28 @@ const exits = [
 
 /** docs/decisions/0019: what changes files stands behind one door. */
 const changing = [
-  ...[
-    'appendFile',
-    'chmod',
-    'chown',
-    'copyFile',
-    'cp',
-    'lchown',
-    'link',
-    'mkdir',
-    'mkdtemp',
-    'open',
-    'rename',
-    'rm',
-    'rmdir',
-  ],
-  ...['symlink', 'truncate', 'unlink', 'utimes', 'write', 'writeFile', 'fchmod', 'fchown', 'ftruncate'],
+  'appendFile',
+  'chmod',
+  'chown',
+  'copyFile',
+  'cp',
+  'lchown',
+  'link',
+  'mkdir',
+  'mkdtemp',
+  'open',
+  'rename',
+  'rm',
+  'rmdir',
+  'symlink',
+  'truncate',
+  'unlink',
+  'utimes',
+  'write',
+  'writeFile',
+  'fchmod',
+  'fchown',
+  'ftruncate',
 ].map((name) => `${name}Sync`);
 
 /** docs/decisions/0019: a name that everybody knows, in a directory that everybody can write, is another user's. */
@@ -191,29 +207,29 @@ export default tseslint.config(
     files: programs,
     ignores: [
       // The door itself, and those that open for reading alone.
-      ...[
-        'lib/host/files/disk.ts',
-        'lib/host/files/directories.ts',
-        'lib/host/files/named-pipe.ts',
-        'lib/host/files/bounded-read.ts',
-        'lib/host/storage/*.ts',
-        'lib/pacemaker/failure-log.ts',
-        'wal/disk.ts',
-      ],
+      'lib/host/files/disk.ts',
+      'lib/host/files/directories.ts',
+      'lib/host/files/named-pipe.ts',
+      'lib/host/files/bounded-read.ts',
+      'lib/host/storage/*.ts',
+      'lib/pacemaker/failure-log.ts',
+      'wal/disk.ts',
       // /run and /var/log, which are root's alone; a terminal; a directory for one call of ssh.
-      ...['lib/host/files/file-lock.ts', 'lib/host/log.ts', 'lib/host/secret-input.ts', 'lib/host/processes/ssh.ts'],
+      'lib/host/files/file-lock.ts',
+      'lib/host/log.ts',
+      'lib/host/secret-input.ts',
+      'lib/host/processes/ssh.ts',
       // Where an administrator names the file, with that administrator's rights.
-      ...['bootstrap/region-file/init/command.ts', 'verify/report-files.ts'],
+      'bootstrap/region-file/init/command.ts',
+      'verify/report-files.ts',
       // cfha wal and cfha backup have become the server's user before.
       'wal/archive-changes.ts',
       'backup/work-directory.ts',
       // The pair of sites: root's own folders and names in /usr/sbin, and folders by asPathOwner.
-      ...[
-        'sites/commands/failback-folder.ts',
-        'sites/commands/installation.ts',
-        'sites/commands/data-folders.ts',
-        'lib/host/files/open-file.ts',
-      ],
+      'sites/commands/failback-folder.ts',
+      'sites/commands/installation.ts',
+      'sites/commands/data-folders.ts',
+      'lib/host/files/open-file.ts',
     ],
     rules: {
       'no-restricted-imports': [
@@ -231,7 +247,18 @@ export default tseslint.config(
       ],
     },
   },
-  { plugins: { cfha: { rules: { 'no-dropped-error': noDroppedError, 'no-name-as-key': noNameAsKey } } } },
+  {
+    plugins: {
+      cfha: {
+        rules: {
+          'no-dropped-error': noDroppedError,
+          'no-name-as-key': noNameAsKey,
+          'no-literal-spread': noLiteralSpread,
+        },
+      },
+    },
+    rules: { 'cfha/no-literal-spread': 'error' },
+  },
   { files: programs, ignores: ['lib/own-property.ts'], rules: { 'cfha/no-name-as-key': 'error' } },
   {
     files: [...dataPaths, 'agent/act/rejoin.ts'],

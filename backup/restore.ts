@@ -114,13 +114,11 @@ async function examineRestoredData(job: Job, plan: RecoveryPlan, end: RecoveryEn
   const { read, problems } = await examineDatabases(job, locateRestoredData(plan), findLostRelations);
   const lost = end.lost.map((what) => `${what} was being dropped at that point. Name an earlier one with --to`);
   return {
-    ...{
-      backup: id,
-      lsn,
-      last_commit: at || null,
-      databases: read,
-      problems: [...lost, ...end.loggedLosses, ...problems],
-    },
+    backup: id,
+    lsn,
+    last_commit: at || null,
+    databases: read,
+    problems: [...lost, ...end.loggedLosses, ...problems],
     says: `the data up to LSN ${lsn}; the last commit is ${at === '' ? `in the backup ${id}` : `from ${at}`}`,
   };
 }

@@ -83,18 +83,21 @@ function listLocalMembers(state: HealthState | undefined, endpoint: EndpointAddr
   const { host } = endpoint;
   const { timeline } = state.server;
   const own = {
-    ...{ name: host, role: state.inRecovery ? 'replica' : 'leader' },
-    ...{
-      state: state.lagBytes === undefined ? 'running' : 'streaming',
-      api_url: formatApiUrl(endpoint),
-      host,
-      timeline,
-    },
+    name: host,
+    role: state.inRecovery ? 'replica' : 'leader',
+    state: state.lagBytes === undefined ? 'running' : 'streaming',
+    api_url: formatApiUrl(endpoint),
+    host,
+    timeline,
     ...(state.inRecovery && { lag: state.lagBytes ?? 'unknown' }),
   };
   const standbys = state.standbys.map(({ name, address, state: sending, sync, lagBytes }) => ({
-    ...{ name: name ?? '', role: sync === 'sync' || sync === 'quorum' ? `${sync}_standby` : 'replica' },
-    ...{ state: sending ?? 'unknown', host: address, timeline, lag: lagBytes ?? 'unknown' },
+    name: name ?? '',
+    role: sync === 'sync' || sync === 'quorum' ? `${sync}_standby` : 'replica',
+    state: sending ?? 'unknown',
+    host: address,
+    timeline,
+    lag: lagBytes ?? 'unknown',
   }));
   return [own, ...standbys];
 }

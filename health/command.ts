@@ -218,9 +218,19 @@ async function findTlsProblem(files: TlsFiles, name: string): Promise<string | u
 async function installEndpoint(executable: string, options: InstallOptions, output: Output): Promise<number> {
   const { user, address, port, socket, serverPort, database, allow } = options;
   const argv = [
-    ...[executable, 'serve', '--port', `${port}`, '--user', user],
+    executable,
+    'serve',
+    '--port',
+    `${port}`,
+    '--user',
+    user,
     ...(address === '' ? [] : ['--address', address]),
-    ...['--socket', socket, '--server-port', `${serverPort}`, '--database', database],
+    '--socket',
+    socket,
+    '--server-port',
+    `${serverPort}`,
+    '--database',
+    database,
     ...(allow === '' ? [] : ['--allow', allow]),
     ...listTlsOptions(options).flat(),
   ];

@@ -44,7 +44,8 @@ const primaryRequest: RoleRequest = { asks: 'role', primary: true, standby: unde
 const standbyRequest: RoleRequest = { asks: 'role', primary: false, standby: {} };
 
 const buildSyncStateRequest = (acceptsPrimary: boolean, sync: SyncState): RoleRequest => ({
-  ...{ asks: 'role', primary: acceptsPrimary },
+  asks: 'role',
+  primary: acceptsPrimary,
   standby: { sync },
 });
 

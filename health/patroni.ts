@@ -29,8 +29,11 @@ export function buildPatroniServerFields({ state, record }: ClusterFacts, failur
 
 function buildRunningServerFields({ server, wal, inRecovery, standbys, lagBytes }: HealthState) {
   return {
-    ...{ state: 'running', role: inRecovery ? 'replica' : 'primary' },
-    ...{ postmaster_start_time: server.started, server_version: server.version, timeline: server.timeline },
+    state: 'running',
+    role: inRecovery ? 'replica' : 'primary',
+    postmaster_start_time: server.started,
+    server_version: server.version,
+    timeline: server.timeline,
     xlog: buildXlogFields(wal, inRecovery),
     ...(lagBytes !== undefined && { replication_state: 'streaming' }),
     ...(standbys.length > 0 && { replication: standbys.map(buildReplicationEntry) }),

@@ -53,7 +53,9 @@ export function prepareSources(release: Release, architecture: Architecture, wor
   });
   const folders = { build: findBuildFolder(architecture), generated: work, share, listFiles };
   return {
-    ...{ release, architecture, licence: combineLicences(components) },
+    release,
+    architecture,
+    licence: combineLicences(components),
     files: { deb: listPackagedFiles('deb', folders), rpm: listPackagedFiles('rpm', folders) },
   };
 }

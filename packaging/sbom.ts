@@ -12,12 +12,15 @@ export type SbomValues = Readonly<{ version: string; committed: Date; record: Bu
 export function formatSbom({ version, committed, record, components }: SbomValues): string {
   const contained = [describeNode(components), ...components.packages.map(describePackage)];
   const bundles = Object.entries(record.bundles).map(([name, content]) => ({
-    ...{ type: 'file', name },
+    type: 'file',
+    name,
     hashes: [{ alg: 'SHA-256', content }],
   }));
   const own = { type: 'application', 'bom-ref': 'cfha', name: 'cfha', version };
   const sbom = {
-    ...{ bomFormat: 'CycloneDX', specVersion: '1.6', version: 1 },
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    version: 1,
     metadata: {
       timestamp: committed.toISOString(),
       component: { ...own, licenses: [{ expression: ownLicence }], components: bundles },
@@ -37,11 +40,18 @@ function describePackage({ name, version, licence }: Component) {
 function describeNode({ node: { name, version, licence }, nodeLibraries }: Components) {
   const formatCpe = (product: string, release: string) => `cpe:2.3:a:${product}:${release}:*:*:*:*:*:*:*`;
   const libraries = Object.entries(nodeLibraries).map(([library, release]) => ({
-    ...{ type: 'library', name: library, version: release },
+    type: 'library',
+    name: library,
+    version: release,
     ...(library === 'openssl' ? { cpe: formatCpe('openssl:openssl', release) } : {}),
   }));
   return {
-    ...{ type: 'platform', 'bom-ref': 'node', name, version, cpe: formatCpe('nodejs:node.js', version) },
-    ...{ licenses: [{ expression: licence }], components: libraries },
+    type: 'platform',
+    'bom-ref': 'node',
+    name,
+    version,
+    cpe: formatCpe('nodejs:node.js', version),
+    licenses: [{ expression: licence }],
+    components: libraries,
   };
 }

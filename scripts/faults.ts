@@ -19,7 +19,9 @@ const check = (code: string): FaultCoverage => ({ check: code });
 const test = (file: string, says: string): FaultCoverage => ({ test: `test/${file}`, says });
 type CoverageArguments = readonly [answers: readonly FaultCoverage[], without?: string];
 const fault = (n: number, title: string, ...[answers, without]: CoverageArguments): Fault => ({
-  ...{ n, fault: title, answers },
+  n,
+  fault: title,
+  answers,
   ...(without === undefined ? {} : { without }),
 });
 

@@ -19,30 +19,34 @@ type ServerRow = Readonly<Record<string, string | boolean | number | null>>;
 /** The simulated PostgreSQL's answers to the agent's monitors: first a primary's row, then a standby's row. */
 const serverRows: readonly ServerRow[] = [
   {
-    ...{ in_recovery: false, written: '0/3000060', received: null, replayed: null, wal_receiver: false },
-    ...{ senders: '[["standby", "STREAMING", "ASYNC", "0/3000060"]]' },
-    ...{
-      slots: '[]',
-      lost_slots: '[]',
-      stray_slots: '[]',
-      sync_names: '',
-      timeline: 1,
-      system_identifier: '7',
-      checkpointer_idle: false,
-    },
+    in_recovery: false,
+    written: '0/3000060',
+    received: null,
+    replayed: null,
+    wal_receiver: false,
+    senders: '[["standby", "STREAMING", "ASYNC", "0/3000060"]]',
+    slots: '[]',
+    lost_slots: '[]',
+    stray_slots: '[]',
+    sync_names: '',
+    timeline: 1,
+    system_identifier: '7',
+    checkpointer_idle: false,
   },
   {
-    ...{ in_recovery: true, written: null, received: '0/3000060', replayed: '0/3000060', wal_receiver: true },
-    ...{ senders: '[]' },
-    ...{
-      slots: '[]',
-      lost_slots: '[]',
-      stray_slots: '[]',
-      sync_names: '',
-      timeline: 1,
-      system_identifier: '7',
-      checkpointer_idle: false,
-    },
+    in_recovery: true,
+    written: null,
+    received: '0/3000060',
+    replayed: '0/3000060',
+    wal_receiver: true,
+    senders: '[]',
+    slots: '[]',
+    lost_slots: '[]',
+    stray_slots: '[]',
+    sync_names: '',
+    timeline: 1,
+    system_identifier: '7',
+    checkpointer_idle: false,
   },
 ];
 
@@ -168,9 +172,18 @@ export async function setUpRehearsal(folder: string): Promise<Rehearsal> {
 
 function buildAgentEnvironment(folder: string): Record<string, string> {
   const parameters = {
-    ...{ pgdata: folder, pgdba: userInfo().username, pgctl: process.execPath, psql: process.execPath, tmpdir: folder },
-    ...{ rep_mode: 'async', node_list: Object.keys(rehearsedNodes).join(' '), master_ip: '192.0.2.1' },
-    ...{ CRM_meta_interval: '1000', CRM_meta_timeout: '60000', CRM_meta_promotable: 'true', CRM_meta_master_max: '1' },
+    pgdata: folder,
+    pgdba: userInfo().username,
+    pgctl: process.execPath,
+    psql: process.execPath,
+    tmpdir: folder,
+    rep_mode: 'async',
+    node_list: Object.keys(rehearsedNodes).join(' '),
+    master_ip: '192.0.2.1',
+    CRM_meta_interval: '1000',
+    CRM_meta_timeout: '60000',
+    CRM_meta_promotable: 'true',
+    CRM_meta_master_max: '1',
   };
   const given = Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]);
   const own = { PATH: '/usr/bin:/bin', HA_SBIN_DIR: folder, OCF_RESOURCE_INSTANCE: 'pgsql:0' };

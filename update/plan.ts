@@ -212,7 +212,8 @@ async function planForward(
   );
   const isRestore = procedure.kind === 'restore';
   return {
-    ...{ procedure, steps: listDataReplacementSteps(region, procedure) },
+    procedure,
+    steps: listDataReplacementSteps(region, procedure),
     losses: [
       ...(isRestore ? await describeRestoreLosses(region, procedure) : []),
       ...(procedure.finished.length === 0

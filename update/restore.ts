@@ -29,8 +29,12 @@ export const restoreScripts = {
 } as const;
 
 const restoreArgv = ({ target, settings }: Procedure, ...options: readonly string[]): Argv => [
-  ...(['cfha', 'backup', 'restore'] as const),
-  ...[...target, ...settings.map((setting) => `--set=${setting}`), ...options],
+  'cfha',
+  'backup',
+  'restore',
+  ...target,
+  ...settings.map((setting) => `--set=${setting}`),
+  ...options,
 ];
 
 const exists = async (region: ConnectedRegion, node: string, path: string): Promise<boolean> =>

@@ -93,7 +93,10 @@ export function walStatusCommand(options: ReportOptions, output: Output): Promis
     const listing = listArchive(directory);
     const { bavail, bsize } = statfsSync(directory);
     const status = buildWalStatus({
-      ...{ directory, listing, segmentBytes: findSegmentBytes(directory, listing), freeBytes: bavail * bsize },
+      directory,
+      listing,
+      segmentBytes: findSegmentBytes(directory, listing),
+      freeBytes: bavail * bsize,
       catalog: readBackupCatalog(directory),
       history: readArchivedHistory(
         nodeFileSystem,

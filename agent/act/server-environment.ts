@@ -6,24 +6,20 @@ import type { Environment } from '../invocation.ts';
 
 /** Variables that are meant for the agent's process alone: those of its systemd unit and of its start script (meta/launcher.ts). */
 const agentOnlyVariables = new Set([
-  ...[
-    'INVOCATION_ID',
-    'JOURNAL_STREAM',
-    'NOTIFY_SOCKET',
-    'SYSTEMD_EXEC_PID',
-    'MAINPID',
-    'MANAGERPID',
-    'CREDENTIALS_DIRECTORY',
-  ],
-  ...[
-    'LISTEN_FDS',
-    'LISTEN_PID',
-    'LISTEN_FDNAMES',
-    'WATCHDOG_PID',
-    'WATCHDOG_USEC',
-    'GLIBC_TUNABLES',
-    prefetchVariableName,
-  ],
+  'INVOCATION_ID',
+  'JOURNAL_STREAM',
+  'NOTIFY_SOCKET',
+  'SYSTEMD_EXEC_PID',
+  'MAINPID',
+  'MANAGERPID',
+  'CREDENTIALS_DIRECTORY',
+  'LISTEN_FDS',
+  'LISTEN_PID',
+  'LISTEN_FDNAMES',
+  'WATCHDOG_PID',
+  'WATCHDOG_USEC',
+  'GLIBC_TUNABLES',
+  prefetchVariableName,
 ]);
 
 /** Removes the variables that are meant for the agent's process alone. */
@@ -57,9 +53,11 @@ export function buildServerEnvironment(
   return {
     // Only the postmaster is protected from the OOM killer. The postmaster's children return to the normal score:
     // https://www.postgresql.org/docs/current/kernel-resources.html
-    ...{ PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj', PG_OOM_ADJUST_VALUE: '0' },
+    PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj',
+    PG_OOM_ADJUST_VALUE: '0',
     ...Object.fromEntries(inherited),
-    ...{ PGPORT: `${server.port}`, HOME: server.home },
+    PGPORT: `${server.port}`,
+    HOME: server.home,
     ...(libraries === '' ? {} : { LD_LIBRARY_PATH: libraries }),
   };
 }

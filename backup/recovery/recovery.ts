@@ -105,7 +105,11 @@ async function copyBackup(job: Job, plan: RecoveryPlan, tablespaces: PrivateTabl
   const wal = { segments: names.filter(isSegmentName), segmentBytes: parseControlData(control).segmentBytes };
   expectTimelineStartsArchived(plan, wal);
   return {
-    ...{ plan, tablespaces, configured, wal, limits: parsePrimaryLimits(control) },
+    plan,
+    tablespaces,
+    configured,
+    wal,
+    limits: parsePrimaryLimits(control),
     loggedLosses: new Set(),
     requests: { delivered: new Map(), furthest: '0'.repeat(16) },
     highestTimeline: Math.max(lineage.timeline, store.primaryTimeline ?? 0, ...listTimelines(names)),

@@ -159,8 +159,16 @@ async function runOnce<T>(
  */
 function listFixedSettings(folder: string): ServerSettings {
   return {
-    ...{ listen_addresses: '', port: restoredServerPort, unix_socket_directories: folder },
-    ...{ hba_file: join(folder, 'pg_hba.conf'), ident_file: '/dev/null', hot_standby: 'off' },
-    ...{ archive_mode: 'on', archive_command: '', log_line_prefix: '', log_timezone: 'UTC', lc_messages: 'C' },
+    listen_addresses: '',
+    port: restoredServerPort,
+    unix_socket_directories: folder,
+    hba_file: join(folder, 'pg_hba.conf'),
+    ident_file: '/dev/null',
+    hot_standby: 'off',
+    archive_mode: 'on',
+    archive_command: '',
+    log_line_prefix: '',
+    log_timezone: 'UTC',
+    lc_messages: 'C',
   };
 }

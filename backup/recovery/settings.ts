@@ -18,9 +18,16 @@ export const restoredServerPort = 5439;
  * even if an administrator starts it with the region's configuration files. Without worker processes, no extension runs a background job.
  */
 const isolationSettings = {
-  ...{ listen_addresses: '', port: restoredServerPort, external_pid_file: '' },
-  ...{ archive_mode: 'off', synchronous_standby_names: '', primary_conninfo: '' },
-  ...{ max_logical_replication_workers: 0, max_worker_processes: 0, shared_buffers: '128MB', huge_pages: 'off' },
+  listen_addresses: '',
+  port: restoredServerPort,
+  external_pid_file: '',
+  archive_mode: 'off',
+  synchronous_standby_names: '',
+  primary_conninfo: '',
+  max_logical_replication_workers: 0,
+  max_worker_processes: 0,
+  shared_buffers: '128MB',
+  huge_pages: 'off',
 };
 
 const autoName = 'postgresql.auto.conf';

@@ -83,7 +83,12 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
   const { backup, maintenance, scan, postgres } = spec;
   const archive = findWalArchive(spec);
   return {
-    ...{ data, programs, standbys: spec.nodes.length - 1, resource: spec.cluster.resources.postgresql, backup, scan },
+    data,
+    programs,
+    standbys: spec.nodes.length - 1,
+    resource: spec.cluster.resources.postgresql,
+    backup,
+    scan,
     archive: archive?.by === 'cfha' ? { directory: archive.directory, keepDays: archive.keepDays } : undefined,
     maintenance: maintenance && {
       ...maintenance,

@@ -10,12 +10,10 @@ export const monitoringUnits = ['cfha-serve.service', 'cfha-status.service'];
 export function installEndpointArgv(spec: RegionSpec): Argv {
   const { port, allow, tls } = spec.monitoring ?? {};
   const options = {
-    ...{
-      port,
-      allow: allow?.join(),
-      'server-port': spec.postgres.port,
-      socket: listAgentParameters(spec)['socketdir'],
-    },
+    port,
+    allow: allow?.join(),
+    'server-port': spec.postgres.port,
+    socket: listAgentParameters(spec)['socketdir'],
     ...(tls && { 'tls-cert': tls.cert, 'tls-key': tls.key, 'tls-client-ca': tls.client_ca }),
   };
   const words = Object.entries(options).flatMap(([name, value]) =>

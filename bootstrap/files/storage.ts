@@ -32,9 +32,18 @@ export function deriveNodeStorage(
   const { device, filesystem, lvm } = storage;
   const uuid = deriveUuid(`cfha storage of ${region} on ${node.toLowerCase()}`);
   return {
-    ...{ device, filesystem, uuid, group: lvm?.group ?? '', volume: lvm?.volume ?? '', tag: `cfha-${region}` },
+    device,
+    filesystem,
+    uuid,
+    group: lvm?.group ?? '',
+    volume: lvm?.volume ?? '',
+    tag: `cfha-${region}`,
     mount: {
-      ...{ at: storage.mount ?? home, from: `UUID=${uuid}`, type: filesystem, options: 'defaults', mode: '0755' },
+      at: storage.mount ?? home,
+      from: `UUID=${uuid}`,
+      type: filesystem,
+      options: 'defaults',
+      mode: '0755',
       pass: filesystem === 'ext4' ? '2' : '0',
     },
   };

@@ -76,7 +76,10 @@ export function listArchiveConfigFiles(spec: RegionSpec, layout: NodeLayout): re
   const archive = findWalArchive(spec);
   if (archive?.by !== 'cfha') return [];
   const file = (path: string, content: string, description: string): ArchiveConfigFile => ({
-    ...{ path, mode: '0644', owner: 'root', description },
+    path,
+    mode: '0644',
+    owner: 'root',
+    description,
     content: `# Written by cfha bootstrap: change the region file, not this one.\n${content}`,
   });
   return [

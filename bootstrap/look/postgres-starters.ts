@@ -54,7 +54,7 @@ export function parseStarters(answer: ScriptOutput): readonly PostgresStarter[] 
     .flatMap((text) => parseUnitStarter(text, clusters));
   const auto = clusters.filter(({ start }) => start === 'auto');
   return [
-    ...[...new Map(units.map((one) => [one.what, one])).values()],
+    ...new Map(units.map((one) => [one.what, one])).values(),
     ...auto.map(({ name, data }) => ({ what: `/etc/postgresql/${name}/start.conf`, command: 'auto', data })),
     ...answer.all('reboot').map((line) => {
       const [what = '', ...rest] = line.split(':');

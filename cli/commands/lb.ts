@@ -65,7 +65,11 @@ async function printConfiguration(options: BalancerArguments, output: Output): P
   if (read === undefined) return 2;
   const { region: name, nodes, vip, postgres } = read.spec;
   const region: LoadBalancerRegion = {
-    ...{ name, nodes, vip: vip.address, port: postgres.port, ...getHealthCheckSettings(read.spec, options.healthPort) },
+    name,
+    nodes,
+    vip: vip.address,
+    port: postgres.port,
+    ...getHealthCheckSettings(read.spec, options.healthPort),
     databases: [postgres.database.name, ...postgres.databases.map((database) => database.name)],
     appliances: options.appliance,
   };

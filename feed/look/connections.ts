@@ -47,7 +47,14 @@ async function buildConnectionTarget({
   const { host, port, database, ca } = server;
   const local = host.startsWith('/') ? await findUser(user, createSpawnExec()) : undefined;
   return {
-    ...{ host, port, database, user, timeoutMs, maxBytes, connectMs: connectTimeoutMs, keepsAlive: true },
+    host,
+    port,
+    database,
+    user,
+    timeoutMs,
+    maxBytes,
+    connectMs: connectTimeoutMs,
+    keepsAlive: true,
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ca: ca === undefined ? undefined : requireCa(ca, readSmallFile(ca)),

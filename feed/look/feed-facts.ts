@@ -49,7 +49,10 @@ export function buildSubscriptionConninfo(
   const password = findServerPassword(passwords, region, user) ?? '';
   const { host, port, database: dbname, ca } = region;
   return formatConninfo({
-    ...{ host, port: String(port), dbname, user },
+    host,
+    port: String(port),
+    dbname,
+    user,
     ...(passfile === undefined ? { password } : { passfile }),
     ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
     // libpq has require_auth since PostgreSQL 16. md5 stays allowed, because a role that ManageIQ has created may have an md5 password.
@@ -128,7 +131,10 @@ async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionF
   const present = (await readSubscriptionConninfo(sources.session, name)) ?? wanted;
   const isNew = !global.subscriptions.some((one) => one.name === name);
   return {
-    ...{ number: region.number, name, facts, tables },
+    number: region.number,
+    name,
+    facts,
+    tables,
     publication: spec.publication,
     user: region.user,
     login: spec.login.user,

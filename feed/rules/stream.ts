@@ -128,7 +128,11 @@ export function computeFeedStatus(facts: StreamFacts): FeedStatus {
   const { region, subscription, subscriber, publisher } = facts;
   const { state, reason, todo } = judgeState(facts);
   return {
-    ...{ region, subscription, state, reason, todo },
+    region,
+    subscription,
+    state,
+    reason,
+    todo,
     ...('readError' in publisher ? unknownPublisherStatus : judgePublisher(publisher)),
     errors: subscriber?.errors,
     conflicts: subscriber?.conflicts ?? {},
@@ -148,7 +152,10 @@ type PublisherStatus = Pick<
 >;
 
 const unknownPublisherStatus: PublisherStatus = {
-  ...{ backlogBytes: undefined, backlogSeconds: undefined, retainedBytes: undefined, walLimitBytes: undefined },
+  backlogBytes: undefined,
+  backlogSeconds: undefined,
+  retainedBytes: undefined,
+  walLimitBytes: undefined,
   backlogTransactions: undefined,
   secondsToLimit: undefined,
   failover: { isReady: false, reason: 'the region does not answer' },

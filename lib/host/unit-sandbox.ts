@@ -153,8 +153,15 @@ export function buildJobSandbox(confines: boolean): string {
  * user's files, signal processes and change the packet filter.
  */
 const siteServiceCapabilities = [
-  ...['CAP_SETUID', 'CAP_SETGID', 'CAP_CHOWN', 'CAP_DAC_OVERRIDE', 'CAP_FOWNER'],
-  ...['CAP_KILL', 'CAP_SYS_PTRACE', 'CAP_NET_ADMIN', 'CAP_NET_RAW'],
+  'CAP_SETUID',
+  'CAP_SETGID',
+  'CAP_CHOWN',
+  'CAP_DAC_OVERRIDE',
+  'CAP_FOWNER',
+  'CAP_KILL',
+  'CAP_SYS_PTRACE',
+  'CAP_NET_ADMIN',
+  'CAP_NET_RAW',
 ];
 
 /** Returns the directives for a service that manages one site of a pair: as root, it controls PostgreSQL and changes the packet filter. */

@@ -88,7 +88,11 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
   const launcher = call.confines === true ? startConfinedLauncher(user.name) : undefined;
   becomeUser(user);
   const job: Job = {
-    ...{ settings, cluster, signal, home: user.home, startConfined: launcher?.start },
+    settings,
+    cluster,
+    signal,
+    home: user.home,
+    startConfined: launcher?.start,
     progress: (line) => err(`${line}\n`),
     print: (text, object) => out(`${call.json ? JSON.stringify(object) : text}\n`),
     publish: (name, problem) => publisher?.write(formatAttributeLine(name, problem, cluster?.node)),

@@ -45,8 +45,15 @@ export async function withSession<T>(
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await openSession({
-    ...{ ...findSocket(data), user: 'postgres', as: getOwnIdentity(), owner: true, connectMs: 10_000 },
-    ...{ database: 'postgres', application: 'cfha job', timeoutMs: 60_000, ...request },
+    ...findSocket(data),
+    user: 'postgres',
+    as: getOwnIdentity(),
+    owner: true,
+    connectMs: 10_000,
+    database: 'postgres',
+    application: 'cfha job',
+    timeoutMs: 60_000,
+    ...request,
   });
   try {
     if (request.replication === undefined) await session.query(prepareSessionSql);

@@ -28,8 +28,15 @@ const packagings = {
 
 /** The programs without which a region cannot start, or cannot rejoin a former primary. */
 export const requiredServerPrograms = [
-  ...['initdb', 'pg_ctl', 'psql', 'pg_controldata', 'pg_basebackup', 'pg_verifybackup'],
-  ...['pg_rewind', 'pg_waldump', 'pg_receivewal'],
+  'initdb',
+  'pg_ctl',
+  'psql',
+  'pg_controldata',
+  'pg_basebackup',
+  'pg_verifybackup',
+  'pg_rewind',
+  'pg_waldump',
+  'pg_receivewal',
 ];
 
 /** Returns the packagings of a major version. The packagings with the version in their paths come first. */

@@ -37,12 +37,12 @@ export function createLoadMeter({ query }: Session, expectedStandbys: number): (
       commitsMs = [...commitsMs.slice(-2), monotonicMs() - beganMs];
     }
     return {
-      ...{ failoverProblem, commitsMs, time: new Date(timeOfDayMs()).toTimeString().slice(0, 5) },
-      ...{
-        lagBytes: readCount(row, 'lag'),
-        archiveFiles: readCount(row, 'archive'),
-        safeBytes: readOptionalNumber(row, 'safe'),
-      },
+      failoverProblem,
+      commitsMs,
+      time: new Date(timeOfDayMs()).toTimeString().slice(0, 5),
+      lagBytes: readCount(row, 'lag'),
+      archiveFiles: readCount(row, 'archive'),
+      safeBytes: readOptionalNumber(row, 'safe'),
       blocksSession: readBoolean(row, 'blocks'),
     };
   };

@@ -67,7 +67,8 @@ export async function measureRelations(
       found.push({
         tables: tables.map(({ share, ...table }) => ({ ...table, database, autovacuumShare: share ?? Infinity })),
         indexes: indexes.map(({ estimate, ...index }) => ({
-          ...{ ...index, database },
+          ...index,
+          database,
           freshBytesPerRow: findRebuiltBytesPerRow({ ...index, database }) ?? estimate,
         })),
       });

@@ -54,7 +54,9 @@ type DiscardedBackup = { readonly messages: string; readonly failure: string | u
 async function runBaseBackupProgram(job: Job, rateMb: number, hasBlackhole: boolean): Promise<DiscardedBackup> {
   const result = await tryProgram(job, [
     'sh',
-    ...['-c', 'PGOPTIONS=--lc-messages=C exec "$0" "$@" >/dev/null', locateProgram(job, 'pg_basebackup')],
+    '-c',
+    'PGOPTIONS=--lc-messages=C exec "$0" "$@" >/dev/null',
+    locateProgram(job, 'pg_basebackup'),
     ...listConnectionOptions(job.settings.data),
     ...(hasBlackhole ? ['--target=blackhole'] : ['--pgdata=-', '--format=tar']),
     ...baseBackupOptions.scan(rateMb),

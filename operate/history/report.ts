@@ -45,7 +45,13 @@ export function formatHistoryJson(entries: readonly HistoryEntry[]): string {
 export function buildEntryJson(entry: HistoryEntry) {
   const { kind, atMs, node, from = null, cause, code = null, by, phases, loss } = entry;
   return {
-    ...{ event: kind, at: new Date(atMs).toISOString(), node, from, code, cause, by },
+    event: kind,
+    at: new Date(atMs).toISOString(),
+    node,
+    from,
+    code,
+    cause,
+    by,
     duration_ms: calculateDurationMs(entry) ?? null,
     phases: phases.map(({ phase, atMs: at, tookMs }) => ({ phase, at: new Date(at).toISOString(), took_ms: tookMs })),
     lost_bytes: loss?.bytes ?? null,

@@ -91,7 +91,11 @@ async function replaceAgent(
   err(describeNewBehaviour(first, resource));
   const files = configuration === undefined ? undefined : buildAdoptionCibPaths(configuration);
   let progress: MigrationProgress = {
-    ...{ resource, target, done: [], before: listMonitorExitCodes(first), firstAgent: first.agent },
+    resource,
+    target,
+    done: [],
+    before: listMonitorExitCodes(first),
+    firstAgent: first.agent,
     replacesParameters: files !== undefined,
   };
   for (let running = first; ; running = await readResourceState(resource, exec)) {

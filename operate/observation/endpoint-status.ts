@@ -74,7 +74,9 @@ function selectExitCodeAndAdvice({
 }
 
 const createProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({
-  ...{ code, node, says },
+  code,
+  node,
+  says,
   todo: `${command}, on ${node}`,
 });
 
@@ -93,7 +95,9 @@ function detectOutage(
   if (!hasAnswered && !isUnreachable) return {};
   const says = `the primary on ${node} does not answer, or does not accept writes; Pacemaker has not reacted yet`;
   return {
-    ...{ writable: false, not_writable: 'SERVER_SILENT', change: { phase: 'detection', node } },
+    writable: false,
+    not_writable: 'SERVER_SILENT',
+    change: { phase: 'detection', node },
     problems: [{ code: 'SERVER_SILENT', node, says, todo: adviseOnSilentServer(node) }],
   };
 }
@@ -153,15 +157,26 @@ function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeS
       ? ['PRIMARY_MISSING', 'no server accepts writes']
       : ['STANDBY_DISCONNECTED', 'no standby streams'];
   return {
-    ...{ code: 0, address: null, change: null, warnings: [], todo: 'nothing' },
+    code: 0,
+    address: null,
+    change: null,
+    warnings: [],
+    todo: 'nothing',
     ...(writer === undefined
       ? { writable: false, not_writable: code, primary: null }
       : { writable: true, not_writable: null, primary: writer.node }),
     loss_bytes: lags.length === 0 ? null : Math.min(...lags),
     problems: writer !== undefined && lags.length > 0 ? [] : [{ code, node: null, says, todo }],
     nodes: answers.map(({ node, server }) => ({
-      ...{ name: node, online: true, answers: server.failure === null, role: server.role, lag_bytes: server.lag_bytes },
-      ...{ in_standby: false, status: null, data_status: null, failures: 0 },
+      name: node,
+      online: true,
+      answers: server.failure === null,
+      role: server.role,
+      lag_bytes: server.lag_bytes,
+      in_standby: false,
+      status: null,
+      data_status: null,
+      failures: 0,
     })),
   };
 }

@@ -50,7 +50,9 @@ export async function readOwnServer(context: ActionContext): Promise<OwnServer> 
   const state = await addStall(context, parseFirstRow(answers[1], readHealthState));
   const drift = parseFirstRow(answers[2], (row) => String(row?.['names']).split(' ').filter(Boolean));
   return {
-    ...{ local: parseFirstRow(answers[0], parseLocalReplication), state, drift },
+    local: parseFirstRow(answers[0], parseLocalReplication),
+    state,
+    drift,
     warnings: [
       ...(state === undefined ? [] : findServerWarnings(state, node)),
       ...findDriftWarnings(node, drift),

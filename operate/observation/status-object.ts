@@ -13,12 +13,23 @@ export const problemSchema = z.object({
 });
 
 const nodeSchema = z.looseObject({
-  ...{ name: z.string(), online: z.boolean(), answers: z.boolean(), role: text, in_standby: z.boolean() },
-  ...{ status: text, data_status: text, lag_bytes: z.number().nullable(), failures: z.number().or(z.string()) },
+  name: z.string(),
+  online: z.boolean(),
+  answers: z.boolean(),
+  role: text,
+  in_standby: z.boolean(),
+  status: text,
+  data_status: text,
+  lag_bytes: z.number().nullable(),
+  failures: z.number().or(z.string()),
 });
 
 export const statusSchema = z.looseObject({
-  ...{ code: z.literal([0, 3, 4]), writable: z.boolean(), not_writable: text, primary: text, address: text },
+  code: z.literal([0, 3, 4]),
+  writable: z.boolean(),
+  not_writable: text,
+  primary: text,
+  address: text,
   loss_bytes: z.number().nullable(),
   change: z.object({ phase: z.string(), node: z.string() }).nullable(),
   problems: z.array(problemSchema),

@@ -32,13 +32,18 @@ export function buildRegionRecord(view: View, facts: FactsOutsideCib, { node, co
   const { code, todo, problems, notWritable, write, rejoins } = status;
   const addresses = Object.fromEntries((corosync?.nodes ?? []).map(({ name, address }) => [name, address]));
   return {
-    ...{ name: corosync?.name ?? '', node, port: readAgentParameters(view).pgport },
+    name: corosync?.name ?? '',
+    node,
+    port: readAgentParameters(view).pgport,
     writable: code !== 4,
     lossBytes: measurePossibleLoss(view, facts.lags),
     problems: notWritable === undefined ? problems : [{ code: notWritable, says: write, todo }, ...problems],
     todo: selectExitCode(status) === 0 ? null : todo,
-    ...{ rejoins, status: parseJson(formatStatusJson(view, facts, status)), ...buildOwnNodeFields(facts) },
-    ...{ quorate: view.quorate, maintenance: view.maintenance },
+    rejoins,
+    status: parseJson(formatStatusJson(view, facts, status)),
+    ...buildOwnNodeFields(facts),
+    quorate: view.quorate,
+    maintenance: view.maintenance,
     fencing: {
       enabled: view.stonith,
       devices: view.devices.map(({ id }) => ({ id, failed: !doesDeviceAnswer(view, id, facts) })),
@@ -75,7 +80,9 @@ function buildFencingRecord({ fencing }: FactsOutsideCib): RegionRecord['fencing
 
 function buildNodeRecord(view: View, node: NodeView, address: string | undefined): NodeRecord {
   return {
-    ...{ name: node.name, address: address ?? null, online: node.online },
+    name: node.name,
+    address: address ?? null,
+    online: node.online,
     role: node.role === undefined ? null : node.role === 'Promoted' ? 'primary' : 'standby',
     sync: readSyncState(view, node),
     failures: Math.min(node.failures, 1_000_000),

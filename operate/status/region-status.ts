@@ -72,7 +72,11 @@ export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatu
   const doubts = [...problems, ...untested];
   const code = write.yes || untested.length > 0 ? (doubts.length === 0 ? 0 : 3) : 4;
   return {
-    ...{ code, change, problems, warnings, notWritable: write.code },
+    code,
+    change,
+    problems,
+    warnings,
+    notWritable: write.code,
     feeds: describeLogicalSlots(facts),
     backups: describeBackups(view),
     pause: describePause(view, facts.now),

@@ -69,6 +69,11 @@ export function formatManualPage(
   const body = Object.entries(chapters).flatMap(([heading, text]) => (text === '' ? [] : [`.SH ${heading}`, text]));
   return [
     `.TH ${name.toUpperCase()} ${section} ${date} "cfha ${version}" "cfha manual"`,
-    ...['.nh', '.ad l', '.SH NAME', `${escapeText(name)} \\- ${escapeText(summary)}`, ...body, ''],
+    '.nh',
+    '.ad l',
+    '.SH NAME',
+    `${escapeText(name)} \\- ${escapeText(summary)}`,
+    ...body,
+    '',
   ].join('\n');
 }

@@ -16,7 +16,10 @@ export function readBackupJobSettings(): JobSettings {
   if (archive === undefined)
     throw new OperationalError(`${configFile} has no key archive, which backups need: see docs/sites-archive.md`);
   return {
-    ...{ data: postgres.data, programs: postgres.programs, standbys: 1, backup: backupSchema.parse({}) },
+    data: postgres.data,
+    programs: postgres.programs,
+    standbys: 1,
+    backup: backupSchema.parse({}),
     archive: { directory: archive.write, mirror: archive.read, keepDays: archive.days },
   };
 }

@@ -48,8 +48,13 @@ export function buildArchiveReport(facts: ArchiveFacts): ArchiveReport {
   const { own, mirror, systemId, history, former, freeBytes } = facts;
   const { gaps, isNewestBackupCut } = findHistoryGaps(facts);
   return {
-    ...{ systemId, timeline: history.timeline, former, freeBytes, gaps },
-    ...{ own: summarizeArchive(own), mirror: summarizeArchive(mirror) },
+    systemId,
+    timeline: history.timeline,
+    former,
+    freeBytes,
+    gaps,
+    own: summarizeArchive(own),
+    mirror: summarizeArchive(mirror),
     todo: [
       ...listOwnRemedies(facts),
       ...listMirrorRemedies(facts),
@@ -64,7 +69,9 @@ function summarizeArchive(archive: ArchiveContents | UnreadableArchive): Archive
   const segments = listing.files.filter(isSegmentFile).toSorted((a, b) => a.at - b.at);
   const newest = segments.at(-1);
   return {
-    ...{ directory, systemId, backups: catalog.backups.length },
+    directory,
+    systemId,
+    backups: catalog.backups.length,
     timelines: [...new Set(segments.map(({ wal }) => wal.timeline))].sort((a, b) => a - b),
     bytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
     newest: newest && { name: newest.name, at: new Date(newest.at).toISOString() },

@@ -29,7 +29,11 @@ export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): P
     wal.kind === 'backup' && purpose !== 'backup' && nowMs - at > 2 * days * dayMs;
   const pruning = selectFilesToPrune(
     {
-      ...{ nowMs, history, notes: [], node: '', server: { ...found.server, timeline: history.timeline } },
+      nowMs,
+      history,
+      notes: [],
+      node: '',
+      server: { ...found.server, timeline: history.timeline },
       listing: { ...listing, files: listing.files.filter((file) => !isStale(file)) },
       catalog: { ...catalog, backups },
     },

@@ -102,9 +102,14 @@ export function inspectArchives(site: SiteArchive, server: SiteServer | undefine
     const space = isWritable ? statfsSync(archive.write) : undefined;
     const former = listDirectory(archive.write).filter((name) => name.startsWith(formerFolderPrefix));
     return buildArchiveReport({
-      ...{ site: site.site, server, nowMs: timeOfDayMs(), freeBytes: space && space.bavail * space.bsize },
-      ...{ own: readArchiveContents(archive.write), mirror: readArchiveContents(archive.read) },
-      ...{ systemId: readSystemIdentifier(nodeFileSystem, data), history: readServerHistory(nodeFileSystem, data) },
+      site: site.site,
+      server,
+      nowMs: timeOfDayMs(),
+      freeBytes: space && space.bavail * space.bsize,
+      own: readArchiveContents(archive.write),
+      mirror: readArchiveContents(archive.read),
+      systemId: readSystemIdentifier(nodeFileSystem, data),
+      history: readServerHistory(nodeFileSystem, data),
       former: former.map((name) => join(archive.write, name)),
     });
   });

@@ -54,7 +54,8 @@ export function buildPairContext(
   const config = parsed.spec;
   const hasWitnesses = config.witnesses !== undefined;
   const install = (inputs: readonly WantedFile[], units: readonly HostFile[]): Installation => ({
-    ...{ inputs, units },
+    inputs,
+    units,
     record: buildInstallationRecord([region.executable, ...inputs]),
   });
   const siteFiles = [
@@ -74,8 +75,12 @@ export function buildPairContext(
       return [witness.address, install([file], [unit])] as const;
     });
   return {
-    ...{ ...region, agentFiles: [], secretFiles: [buildPassfile(region)] },
-    ...{ keys: spec.keys, config, installations: Object.fromEntries([...sites, ...witnesses]) },
+    ...region,
+    agentFiles: [],
+    secretFiles: [buildPassfile(region)],
+    keys: spec.keys,
+    config,
+    installations: Object.fromEntries([...sites, ...witnesses]),
   };
 }
 
@@ -94,7 +99,10 @@ function buildPassfile({ spec: { postgres }, passwords, layout }: RegionContext)
     { user: postgres.database.owner, password: passwords.owner },
   ];
   return withSizeAndHash({
-    ...{ path: passfilePath(layout), mode: '0600', owner: 'postgres', folderMode: '0700' },
+    path: passfilePath(layout),
+    mode: '0600',
+    owner: 'postgres',
+    folderMode: '0700',
     content: logins.map((login) => formatPassfileLine({ ...login, port: String(postgres.port) })).join(''),
     description: 'the passwords for the other site',
   });

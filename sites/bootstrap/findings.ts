@@ -22,8 +22,14 @@ import { formatConfigHeader } from './sites-file.ts';
  * SITE_DATA_MISSING instead.
  */
 const regionOnlyCodes: readonly Message['code'][] = [
-  ...(['SYSTEM_TOO_OLD', 'VERSIONS_DIFFER', 'UNIT_MASKED', 'WATCHDOG_NONE', 'SUPPORT_AGENT'] as const),
-  ...(['NAME_ELSEWHERE', 'NAME_IS_LOOPBACK', 'HOST_DATA_MISSING'] as const),
+  'SYSTEM_TOO_OLD',
+  'VERSIONS_DIFFER',
+  'UNIT_MASKED',
+  'WATCHDOG_NONE',
+  'SUPPORT_AGENT',
+  'NAME_ELSEWHERE',
+  'NAME_IS_LOOPBACK',
+  'HOST_DATA_MISSING',
 ];
 
 /**

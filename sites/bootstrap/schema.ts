@@ -18,7 +18,9 @@ const mountsSchema = mapping({
 });
 
 const siteSchema = mapping({
-  ...{ ...serverSection.shape, routes, tls: ownCertificate },
+  ...serverSection.shape,
+  routes,
+  tls: ownCertificate,
   mounts: key(mountsSchema.optional(), 'the file systems of the WAL archives on this site', 'cfha mounts nothing'),
 });
 
@@ -34,8 +36,18 @@ export const sitesFileSchema = mapping({
     'present: each site can log in to the other site already; create: cfha creates and authorises a key on each site',
     'present',
   ),
-  ...{ witnesses, failover, archive, gate, failback },
-  ...{ ssh, packages, tls, firewall, storage, postgres, accept },
+  witnesses,
+  failover,
+  archive,
+  gate,
+  failback,
+  ssh,
+  packages,
+  tls,
+  firewall,
+  storage,
+  postgres,
+  accept,
 });
 
 /** The content of a valid sites file, with the defaults of missing keys. */

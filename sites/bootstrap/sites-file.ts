@@ -91,7 +91,13 @@ function deriveRegionSpec(keys: SitesFileKeys): PairRegionSpec {
     nodes: sites.map(({ host, ...site }) => ({ name: host, ...site })),
     fencing: { ...fencingSchema.parse({}), devices: [] },
     postgres: { ...postgres, settings: { ...postgres.settings, ...archiving } },
-    ...{ ssh, packages, tls, firewall, storage, accept, keys },
+    ssh,
+    packages,
+    tls,
+    firewall,
+    storage,
+    accept,
+    keys,
   };
 }
 
@@ -118,7 +124,10 @@ export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): stri
     postgres: { programs: layout.bindir, data: layout.data, port: postgres.port, service: serviceName },
     ssh: { user: ssh.user, port: ssh.port, identity: login === 'create' ? siteKeyPath : undefined },
     witnesses: witnesses && { ...witnesses, secret: { file: voterSecretPath } },
-    ...{ failover, archive, gate, failback },
+    failover,
+    archive,
+    gate,
+    failback,
   };
   return formatConfigHeader(spec.keys) + formatYaml(config);
 }

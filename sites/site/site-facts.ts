@@ -81,10 +81,15 @@ export function queryHostServer(site: Site, { address: host, host: name }: SiteH
   const wanted = { port: String(postgres.port), database: database.name, user: database.user };
   const password = findPassword(passwords, { host, ...wanted }) ?? findPassword(passwords, { host: name, ...wanted });
   const target = {
-    ...{ host, port: postgres.port, user: database.user, database: database.name, password },
+    host,
+    port: postgres.port,
+    user: database.user,
+    database: database.name,
+    password,
     passwords: database.password_auth,
     ...selectHealthCheckTls(site.spec, site.user),
-    ...{ as: { uid: 0, gid: 0 }, timeoutMs: calculateQueryTimeoutMs(site.spec) },
+    as: { uid: 0, gid: 0 },
+    timeoutMs: calculateQueryTimeoutMs(site.spec),
   };
   return queryServerStatus(target);
 }

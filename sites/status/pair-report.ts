@@ -33,7 +33,9 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
   const isHealthy = serving.length === 1 && sites.every((site) => 'status' in site && site.status.code === 0);
   const twoGates = `${serving.join(' and ')} both accept clients: run cfha sites status again; if that stays so, stop PostgreSQL on one site`;
   return {
-    ...{ code: selectExitCode(writable, isHealthy), writable, serving },
+    code: selectExitCode(writable, isHealthy),
+    writable,
+    serving,
     problems: statuses.flatMap(listSiteProblems),
     todo: [...(serving.length > 1 ? [twoGates] : []), ...sites.flatMap(listActions)],
     sites,

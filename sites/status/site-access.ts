@@ -36,8 +36,10 @@ const statusTimeoutMs = 35_000;
 /** Returns the status that a site reports, or why there is none. */
 export async function querySiteStatus({ run }: Pick<Hosts, 'run'>, host: string): Promise<SiteReport> {
   const result = await run(host, {
-    ...{ argv: [...remoteCommand, 'status', '--json'], env: { [ownStatusVariable]: '1' } },
-    ...{ timeoutMs: statusTimeoutMs, maxOutputChars: limits.siteStatus.max },
+    argv: [...remoteCommand, 'status', '--json'],
+    env: { [ownStatusVariable]: '1' },
+    timeoutMs: statusTimeoutMs,
+    maxOutputChars: limits.siteStatus.max,
   });
   const status = parseStatus(result.stdout);
   if (status === undefined) return { host, silent: describeMissingStatus(result) };

@@ -88,7 +88,9 @@ function summarizeVoters({ here, witnesses, lease }: PairStatus, addresses: read
   if (witnesses === undefined) return null;
   const { epoch, needed, silent = [] } = witnesses;
   return {
-    ...{ holdsLease: lease?.holder === (here.region?.name ?? here.host), epoch, needed },
+    holdsLease: lease?.holder === (here.region?.name ?? here.host),
+    epoch,
+    needed,
     witnesses: addresses.map((address) => ({ address, answers: !silent.includes(address) })),
   };
 }

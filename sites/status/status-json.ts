@@ -13,7 +13,10 @@ const walPositionFields = { timeline: count.exactOptional(), position: line.exac
 
 const statusSchema = z.object({
   here: z.object({
-    ...{ host: line, site: z.enum(['first', 'second']), epoch: count, ...walPositionFields },
+    host: line,
+    site: z.enum(['first', 'second']),
+    epoch: count,
+    ...walPositionFields,
     region: z.object({ name: line, role: z.enum(['leading', 'waiting', 'following']).exactOptional() }).exactOptional(),
     server: z.enum(['stopped', 'starting', 'standby', 'primary', 'hung']),
     gate: z.enum(['open', 'closed', 'absent']),

@@ -35,9 +35,14 @@ export function buildWitnessSpec(spec: PairSpec, secret: string, address: string
   const { first, second, postgres, failover, witnesses } = spec;
   if (witnesses?.hosts.includes(address) !== true) return undefined;
   return {
-    ...{ address, port: witnesses.port, first: first.address, second: second.address, postgres_port: postgres.port },
+    address,
+    port: witnesses.port,
+    first: first.address,
+    second: second.address,
+    postgres_port: postgres.port,
     ...(hasRegion(spec) ? { nodes: [...listNodeAddresses(spec)] } : {}),
-    ...{ lease_ms: calculateLeaseMs(failover), secret: createWitnessSecret(secret, address) },
+    lease_ms: calculateLeaseMs(failover),
+    secret: createWitnessSecret(secret, address),
   };
 }
 

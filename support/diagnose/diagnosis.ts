@@ -60,7 +60,9 @@ export function diagnoseRegion(facts: DiagnosisFacts, file: string | undefined, 
       const isJudged = codes.some((code) => judged.includes(code));
       const placeholders = { REGION: file, CLONE: facts.cib.view.clone, NODE: found.find(({ node }) => node)?.node };
       return {
-        ...{ section, says, found },
+        section,
+        says,
+        found,
         verdict: found.length > 0 ? 'broken' : isJudged ? 'held' : 'unknown',
         command:
           found.length === 0 ? undefined : (findRecommendedCommand(found) ?? fillPlaceholders(command, placeholders)),

@@ -97,7 +97,12 @@ export function createBundleScript(cib: CibFacts, spans: LogSpans): string {
   const { passfile = '' } = parseConninfoOrEmpty(cib.postgres.attributes['primary_conninfo_opt']);
   const seconds = (ms: number) => Math.floor(ms / 1000);
   return `${formatAssignments({
-    ...{ bindir, user, pgdata, config, passfile, logfile },
+    bindir,
+    user,
+    pgdata,
+    config,
+    passfile,
+    logfile,
     select: selectLogLinesAwk,
     processes: omitForeignArgumentsAwk,
     log: tailServerLogScript,

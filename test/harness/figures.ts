@@ -34,8 +34,12 @@ export function figure(
 ): Compared {
   const [a, b] = [median(ours), median(upstream)];
   const plain = {
-    ...{ name: what.name, unit: what.unit, ours: rounded(a), upstream: rounded(b) },
-    ...{ ratio: rounded(a / b), n: Math.min(ours.length, upstream.length) },
+    name: what.name,
+    unit: what.unit,
+    ours: rounded(a),
+    upstream: rounded(b),
+    ratio: rounded(a / b),
+    n: Math.min(ours.length, upstream.length),
   };
   return what.goal === undefined ? plain : { ...plain, goal: what.goal.text, met: what.goal.met(plain) };
 }

@@ -34,8 +34,16 @@ export async function runDrill<S extends DrillBaseline, State>(
   const writer = startWriter(context.writeTargets);
   const first = await system.observe();
   const run: DrillRun<S, State> = {
-    ...{ drill, baseline, system, writer, before: first },
-    ...{ steps: [], writesBeforeStep: 0, breaksMs: [], interrupted: false, stopLoad: undefined },
+    drill,
+    baseline,
+    system,
+    writer,
+    before: first,
+    steps: [],
+    writesBeforeStep: 0,
+    breaksMs: [],
+    interrupted: false,
+    stopLoad: undefined,
   };
   await performDrillSteps(run);
   await run.stopLoad?.();
@@ -48,15 +56,18 @@ export async function runDrill<S extends DrillBaseline, State>(
   const lines = await readJournals(context.hosts, beganMs, { offsets, services: journal.services });
   const { steps, breaksMs, interrupted } = run;
   return {
-    ...{ beganMs, steps, brokenMs: breaksMs[0], interrupted, healthyMs, lacks },
+    beganMs,
+    steps,
+    brokenMs: breaksMs[0],
+    interrupted,
+    healthyMs,
+    lacks,
     primaryAfter: failedOver ? failedOver.primary : system.primaryIn(states),
     rebooted: system.rebooted(states, first),
     ...measureDrill(written, { lines, breaksMs, journal, untilMs: failedOver?.untilMs }),
-    ...{
-      overlap: findWriteOverlap(answers),
-      spans: listWritableSpans(answers),
-      lines: selectPhaseLines(lines, journal.signs),
-    },
+    overlap: findWriteOverlap(answers),
+    spans: listWritableSpans(answers),
+    lines: selectPhaseLines(lines, journal.signs),
   };
 }
 

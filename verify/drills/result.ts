@@ -65,7 +65,11 @@ export function judgeDrill<S extends DrillBaseline>(
     ...findRecoveryProblems(drill, played, conditions.baseline),
   ];
   return {
-    ...{ name: drill.name, says: drill.says, because, played, primaryBefore: conditions.baseline.primary },
+    name: drill.name,
+    says: drill.says,
+    because,
+    played,
+    primaryBefore: conditions.baseline.primary,
     verdict: because.length === 0 ? 'held' : 'broken',
     notes: listDrillNotes(played, mayLoseCommits(drill, conditions)),
   };

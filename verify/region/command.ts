@@ -72,7 +72,8 @@ async function verifyWithDrills(
   const { spec, drills: selected, hosts } = region;
   const findings = await verifyRegion({
     drills: selected.map((drill) => ({ ...drill, seconds: spec.verify.max_recovery ?? drill.seconds })),
-    ...{ resource: options.resource, database: spec.postgres.database.name },
+    resource: options.resource,
+    database: spec.postgres.database.name,
     differences: await readDrift(region),
     context: createDrillContext(region, hosts, terminal),
     limits: selectGapAndLossLimits(options, spec),
@@ -121,14 +122,21 @@ function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileConten
     passwordMethods.find((method) => method === listAgentParameters(spec)['password_auth']) ?? 'scram-sha-256';
   const ca = Object.values(certificates)[0]?.ca;
   return {
-    ...{ host, port, database: database.name, user: database.owner, password: passwords.owner, passwords: weakest },
+    host,
+    port,
+    database: database.name,
+    user: database.owner,
+    password: passwords.owner,
+    passwords: weakest,
     ...(ca === undefined ? {} : { ca }),
   };
 }
 
 function createDrillContext(region: RegionFileContent, hosts: Hosts, terminal: Terminal): DrillContext {
   return {
-    ...{ hosts, isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
+    hosts,
+    isInterrupted: terminal.stopping,
+    log: createTimedLog(terminal),
     writeTargets: buildDatabaseTarget(region, region.spec.vip.address),
     ownTargets: Object.fromEntries(
       region.spec.nodes.map(({ name, address }) => [name, buildDatabaseTarget(region, address)]),

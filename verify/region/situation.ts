@@ -28,7 +28,13 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
   const each = <T>(of: (node: NodeFacts) => T) => Object.fromEntries(nodes.map((node) => [node.node, of(node)]));
   const settings = (name: string) => nodes.find(({ node }) => node === name)?.server?.settings ?? {};
   return {
-    ...{ primary, standbys, standby, nodes: names, cib, database, onNode },
+    primary,
+    standbys,
+    standby,
+    nodes: names,
+    cib,
+    database,
+    onNode,
     place: readServerLocation(cib),
     mode: cib.postgres.attributes['rep_mode'] === 'sync' ? 'sync' : 'async',
     gapLimits: calculateGapLimits(cib, nodes),

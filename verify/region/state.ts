@@ -29,7 +29,10 @@ function describeCib(cib: CibFacts): readonly string[] {
   const sections = { properties, defaults, cloneMeta, constraints, postgres, primitives };
   const states = view.nodes.map((node) =>
     [
-      ...[node.name, node.role ?? 'stopped', `standby=${String(node.standby)}`, `failures=${String(node.failures)}`],
+      node.name,
+      node.role ?? 'stopped',
+      `standby=${String(node.standby)}`,
+      `failures=${String(node.failures)}`,
       getAttribute(view, node, 'dataStatus') ?? '',
     ].join(' '),
   );

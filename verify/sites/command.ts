@@ -86,7 +86,11 @@ async function runVerification(
   const { host } = spec.first;
   const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again:`;
   const findings = await verifyPair({
-    ...{ spec, drills, fencing, runsOnSite, context: createDrillContext(hosts, targets, terminal) },
+    spec,
+    drills,
+    fencing,
+    runsOnSite,
+    context: createDrillContext(hosts, targets, terminal),
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
     confirm: async () => {
       const { data, programs: bindir, user } = spec.postgres;
@@ -162,8 +166,11 @@ function findDatabaseTargets(
 
 function createDrillContext(hosts: Hosts, targets: DatabaseTargets, terminal: Terminal): DrillContext {
   return {
-    ...{ hosts, writeTargets: Object.values(targets), ownTargets: targets },
-    ...{ isInterrupted: terminal.stopping, log: createTimedLog(terminal) },
+    hosts,
+    writeTargets: Object.values(targets),
+    ownTargets: targets,
+    isInterrupted: terminal.stopping,
+    log: createTimedLog(terminal),
   };
 }
 

@@ -34,23 +34,32 @@ export const usesFenceDevice = ({ refuse }: PairDrill): boolean => refuse === re
 
 /** Returns the step that tests, before any site is off, that the second site can use the fence device. */
 const buildFenceDeviceTestStep = (s: PairBaseline): PairStep => ({
-  ...{ do: 'run', on: s.standby, seconds: 150 },
+  do: 'run',
+  on: s.standby,
+  seconds: 150,
   says: `${s.standby} reaches the fence device, which reports both machines as on`,
   script: [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, 'status')} 2>&1`).join(' && '),
 });
 
 const buildPrimaryDownWaitStep = ({ primary }: PairBaseline): PairStep => ({
-  ...{ do: 'wait', says: `${primary} does not answer`, seconds: 180 },
+  do: 'wait',
+  says: `${primary} does not answer`,
+  seconds: 180,
   until: ({ states }) => getOwn(states, primary) === undefined,
 });
 
 const buildPowerOnSteps = (s: PairBaseline): readonly PairStep[] => [
   {
-    ...{ do: 'run', on: s.standby, says: `the fence device switches ${s.primary} on`, seconds: 240 },
+    do: 'run',
+    on: s.standby,
+    says: `the fence device switches ${s.primary} on`,
+    seconds: 240,
     script: buildPowerOnScript(buildFenceCommand(s, s.primary, 'on'), buildFenceCommand(s, s.primary, 'status')),
   },
   {
-    ...{ do: 'wait', says: `${s.primary} has booted`, seconds: bootTimeoutSeconds },
+    do: 'wait',
+    says: `${s.primary} has booted`,
+    seconds: bootTimeoutSeconds,
     until: ({ states }) => getOwn(states, s.primary) !== undefined,
   },
 ];

@@ -72,9 +72,16 @@ async function confirmAndPrepareDrills({ confirm, context, spec }: VerifyPairOpt
 function buildPairBaseline({ spec, fencing, runsOnSite }: VerifyPairOptions): PairBaseline {
   const { first, second, witnesses, postgres, failover, ssh } = spec;
   return {
-    ...{ fencing, runsOnSite, sshPort: ssh.port },
-    ...{ primary: first.host, standby: second.host, hasWitnesses: witnesses !== undefined, mode: 'async' },
-    ...{ service: postgres.service, user: postgres.user, data: postgres.data },
+    fencing,
+    runsOnSite,
+    sshPort: ssh.port,
+    primary: first.host,
+    standby: second.host,
+    hasWitnesses: witnesses !== undefined,
+    mode: 'async',
+    service: postgres.service,
+    user: postgres.user,
+    data: postgres.data,
     addresses: { [first.host]: first.address, [second.host]: second.address },
     needsConfirmation: failover.automatic === false,
     failoverSeconds: failover.failures * failover.interval,

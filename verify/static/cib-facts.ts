@@ -17,7 +17,9 @@ export function parseCibFacts(text: string, resource: string | undefined, now = 
   const postgres = primitives.find(({ id }) => id === view.resource);
   if (postgres === undefined) throw new OperationalError(`the CIB has no primitive ${view.resource}`);
   return {
-    ...{ view, primitives, postgres },
+    view,
+    primitives,
+    postgres,
     hasStatus: children(cib.status, 'node_state').length > 0,
     properties: cib.properties,
     defaults: cib.resourceDefaults,

@@ -11,8 +11,8 @@ export const settingsEqualOnAllNodes = [
 // prettier-ignore
 export const checkedSettings: readonly string[] = [
   ...settingsEqualOnAllNodes,
-  ...['restore_command', 'max_wal_size', 'wal_segment_size', 'wal_sender_timeout', 'restart_after_crash', 'recovery_min_apply_delay', 'default_transaction_read_only'],
-  ...['synchronous_standby_names', 'primary_slot_name', 'ssl_cert_file', 'data_checksums', 'listen_addresses', 'wal_receiver_timeout', 'archive_timeout'],
+  'restore_command', 'max_wal_size', 'wal_segment_size', 'wal_sender_timeout', 'restart_after_crash', 'recovery_min_apply_delay', 'default_transaction_read_only',
+  'synchronous_standby_names', 'primary_slot_name', 'ssl_cert_file', 'data_checksums', 'listen_addresses', 'wal_receiver_timeout', 'archive_timeout',
 ];
 
 /**
@@ -21,6 +21,6 @@ export const checkedSettings: readonly string[] = [
  */
 // prettier-ignore
 export const agentSettings: readonly string[] = [
-  ...['recovery_target', 'recovery_target_lsn', 'recovery_target_name', 'recovery_target_time', 'recovery_target_xid', 'promote_trigger_file'],
-  ...['primary_conninfo', 'primary_slot_name', 'restore_command', 'recovery_min_apply_delay', 'synchronous_standby_names'],
+  'recovery_target', 'recovery_target_lsn', 'recovery_target_name', 'recovery_target_time', 'recovery_target_xid', 'promote_trigger_file',
+  'primary_conninfo', 'primary_slot_name', 'restore_command', 'recovery_min_apply_delay', 'synchronous_standby_names',
 ];

@@ -55,7 +55,10 @@ export function listRecordedBackups({ listing, catalog, segmentBytes }: ReachFac
   return [
     ...files.map((file) => ({ ...file, timeline: file.wal.timeline, place: getWalPosition(file) })),
     ...(catalog?.backups ?? []).map(({ id, endedMs, timeline, end }) => ({
-      ...{ name: id, at: endedMs, timeline, end },
+      name: id,
+      at: endedMs,
+      timeline,
+      end,
       place: buildSegmentName(0, end, segmentBytes).slice(8),
     })),
   ].sort((a, b) => a.at - b.at);

@@ -57,21 +57,17 @@ function buildRequiredSettings(call: AgentCall): readonly RequiredSetting[] {
 
 /** The settings that the agent reads from the configuration files. */
 export const relevantSettingNames: readonly string[] = [
-  ...[
-    ...recoveryTargetNames,
-    'promote_trigger_file',
-    'recovery_target_timeline',
-    'primary_conninfo',
-    'restore_command',
-  ],
-  ...[
-    'primary_slot_name',
-    'recovery_min_apply_delay',
-    'hot_standby',
-    'synchronous_standby_names',
-    'data_directory',
-    'synchronized_standby_slots',
-  ],
+  ...recoveryTargetNames,
+  'promote_trigger_file',
+  'recovery_target_timeline',
+  'primary_conninfo',
+  'restore_command',
+  'primary_slot_name',
+  'recovery_min_apply_delay',
+  'hot_standby',
+  'synchronous_standby_names',
+  'data_directory',
+  'synchronized_standby_slots',
   ...standbyLimitNames,
 ];
 

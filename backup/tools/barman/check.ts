@@ -14,8 +14,13 @@ import { describeObstacle, restoreBackup } from './restore.ts';
 
 /** The checks that concern what is stored. The others, such as the connection to PostgreSQL, concern the next backup. */
 const storeChecks = new Set([
-  ...['archiver_errors', 'systemid_coherence', 'minimum_redundancy_requirements'],
-  ...['backup_maximum_age', 'backup_minimum_size', 'wal_maximum_age', 'wal_size'],
+  'archiver_errors',
+  'systemid_coherence',
+  'minimum_redundancy_requirements',
+  'backup_maximum_age',
+  'backup_minimum_size',
+  'wal_maximum_age',
+  'wal_size',
 ]);
 
 type Selection = { readonly catalog: Catalog; readonly only: readonly Backup[] | undefined };

@@ -51,7 +51,11 @@ async function describeBackup(program: Pgbackrest, listed: ListedBackup): Promis
   const place = { id: label, repository: database['repo-key'] };
   const { start, stop } = listed.lsn ?? (await readManifest(program, place)).lsn;
   return {
-    ...{ ...place, parent: prior ?? undefined, bytes: info.size, start, end: stop },
+    ...place,
+    parent: prior ?? undefined,
+    bytes: info.size,
+    start,
+    end: stop,
     timeline: parseInt(archive.stop.slice(0, 8), 16),
     endedMs: (timestamp.stop + 1) * 1000, // plus 1 s, because pgBackRest rounds the time down
   };

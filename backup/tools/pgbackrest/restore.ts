@@ -23,7 +23,10 @@ export async function restoreBackup(
   makePrivateDirectory(directory); // version 2.33 does not create it
   await withTemporaryDirectory((spool) =>
     program.run(
-      ...['restore', `--repo=${backup.repository}`, `--set=${backup.id}`, `--pg1-path=${directory}`],
+      'restore',
+      `--repo=${backup.repository}`,
+      `--set=${backup.id}`,
+      `--pg1-path=${directory}`,
       ...overridingOptions,
       ...(mapping.length === 0 ? ['--reset-tablespace-map'] : mapping),
       // Both options exist from 2.34 on. From then on, a restore also empties the spool, so it must not get that of the live server.

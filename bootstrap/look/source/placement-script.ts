@@ -123,7 +123,11 @@ export function formatPlacementScript(context: RegionContext): string {
     file: tar,
     bindir: context.layout.bindir,
     user: serviceUser,
-    ...{ surveying, listing, choosing, ...tarVariables, ...tarInspectionVariables },
+    surveying,
+    listing,
+    choosing,
+    ...tarVariables,
+    ...tarInspectionVariables,
   };
   return (
     '# shellcheck disable=SC1003\n' +

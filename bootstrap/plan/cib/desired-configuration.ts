@@ -70,8 +70,11 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
       id: clone,
       of: postgresql,
       meta: {
-        ...{ 'promoted-max': '1', 'promoted-node-max': '1', 'clone-max': String(spec.nodes.length) },
-        ...{ 'clone-node-max': '1', notify: 'true' },
+        'promoted-max': '1',
+        'promoted-node-max': '1',
+        'clone-max': String(spec.nodes.length),
+        'clone-node-max': '1',
+        notify: 'true',
       },
     },
     constraints: listVirtualIps(spec).flatMap(({ id }) => listVirtualIpConstraints(id, clone)),

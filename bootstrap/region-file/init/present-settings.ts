@@ -15,8 +15,15 @@ type Settings = Readonly<Record<string, string>>;
  * settings, which are the same for all regions.
  */
 const exampleAnswers: Answers = {
-  ...{ region: 'any', nodes: 'a=192.0.2.1 b=192.0.2.2', vip: '192.0.2.3/24', agent: 'fence_any', options: '' },
-  ...{ machines: 'a=a b=b', database: 'any', owner: 'any', clients: '192.0.2.0/24' },
+  region: 'any',
+  nodes: 'a=192.0.2.1 b=192.0.2.2',
+  vip: '192.0.2.3/24',
+  agent: 'fence_any',
+  options: '',
+  machines: 'a=a b=b',
+  database: 'any',
+  owner: 'any',
+  clients: '192.0.2.0/24',
 };
 
 /**

@@ -33,7 +33,9 @@ export function planSlotRemoval(region: InspectedRegion, global: GlobalFacts, co
   // database.
   const hasOwnSlot = (exists === true || isInterrupted === true) && facts.slots.some((one) => one.name === slot);
   return {
-    ...{ on: 'global', region: number, summary: `stop the feed of region ${number}, and drop its slot` },
+    on: 'global',
+    region: number,
+    summary: `stop the feed of region ${number}, and drop its slot`,
     statements: [
       ...(exists === true ? stop : []),
       ...(isInterrupted === true ? listDropWithoutSlotSql(temporary) : []),
@@ -51,7 +53,9 @@ export function planSlotCreation(region: InspectedRegion, global: GlobalFacts, c
   const temporary = getTemporarySubscriptionName(region);
   const options = ['copy_data = false', 'enabled = false', `slot_name = ${quoteLiteral(getSlotName(region, global))}`];
   return {
-    ...{ on: 'global', region: number, summary: `continue the feed of region ${number} with a new slot` },
+    on: 'global',
+    region: number,
+    summary: `continue the feed of region ${number} with a new slot`,
     statements: [
       disableStatementLoggingSql,
       formatSubscriptionSql({ ...region, name: temporary }, global, { conninfo, options }),

@@ -4,18 +4,21 @@ import { basename } from 'node:path';
 import type { Command } from './exec.ts';
 
 const serverProgramNames = new Set([
-  ...[
-    'postgres',
-    'postmaster',
-    'initdb',
-    'pg_ctl',
-    'pg_controldata',
-    'pg_resetwal',
-    'pg_waldump',
-    'pg_rewind',
-    'pg_checksums',
-  ],
-  ...['pg_basebackup', 'pg_receivewal', 'pg_verifybackup', 'pg_isready', 'pg_config', 'psql'],
+  'postgres',
+  'postmaster',
+  'initdb',
+  'pg_ctl',
+  'pg_controldata',
+  'pg_resetwal',
+  'pg_waldump',
+  'pg_rewind',
+  'pg_checksums',
+  'pg_basebackup',
+  'pg_receivewal',
+  'pg_verifybackup',
+  'pg_isready',
+  'pg_config',
+  'psql',
 ]);
 
 /** The name ($0) of the shell program that changes to the service user in a private root (lib/postgres/second-server/confinement.ts). */

@@ -92,7 +92,9 @@ function normalizeOrderKind({ score, kind, ...rest }: Values): Values {
 function readConfiguredResource(element: Element): ConfiguredResource {
   const { agent, attributes, meta, operations } = readPrimitive(element);
   return {
-    ...{ agent, attributes, meta },
+    agent,
+    attributes,
+    meta,
     operations: operations.map((operation) => ({ name: '', interval: '0s', ...normalizeRoleNames(operation) })),
   };
 }

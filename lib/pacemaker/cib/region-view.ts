@@ -127,7 +127,9 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
   const { master_ip: masterIp = '' } = parameters;
   const vip = findClientVip({ resources, constraints, database: [resource, cloneId], masterIp });
   return {
-    ...{ resource, clone: cloneId, parameters },
+    resource,
+    clone: cloneId,
+    parameters,
     meta: { ...resourceDefaults, ...readNvpairs(children(clone, 'meta_attributes')), ...own.meta },
     nodes,
     featureSet: cib.attributes['crm_feature_set'],
@@ -187,7 +189,10 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
   const all = { ...of.forever, ...of.reboot };
   const reason = findLastExitReason(state, resource);
   return {
-    ...{ name, online, role, attributes: all },
+    name,
+    online,
+    role,
+    attributes: all,
     ...(state === undefined ? {} : { corosyncId: getElementId(state) }),
     ...(online ? {} : { member: { lost: true }, unknown: { unseen: true }, down: {} }[node.expected ?? 'unknown']),
     standby: isTrue(all['standby']),

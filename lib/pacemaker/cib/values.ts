@@ -40,7 +40,12 @@ function parseIsoSeconds(value: string): number | undefined {
 const infiniteScore = 1_000_000;
 /** The words that Pacemaker accepts as scores. The colours are node health values, here with their default scores. */
 const scoreWords: Readonly<Record<string, number>> = {
-  ...{ infinity: Infinity, '+infinity': Infinity, '-infinity': -Infinity, red: -Infinity, yellow: 0, green: 0 },
+  infinity: Infinity,
+  '+infinity': Infinity,
+  '-infinity': -Infinity,
+  red: -Infinity,
+  yellow: 0,
+  green: 0,
 };
 
 /** Returns a score; undefined if the text is not a score. A score of a million or more is infinite. */
@@ -56,8 +61,12 @@ export function parseScore(value: string | undefined): number | undefined {
 type Role = 'Stopped' | 'Started' | 'Unpromoted' | 'Promoted';
 
 const rolesByName: Readonly<Record<string, Role>> = {
-  ...{ stopped: 'Stopped', started: 'Started', slave: 'Unpromoted', unpromoted: 'Unpromoted' },
-  ...{ master: 'Promoted', promoted: 'Promoted' },
+  stopped: 'Stopped',
+  started: 'Started',
+  slave: 'Unpromoted',
+  unpromoted: 'Unpromoted',
+  master: 'Promoted',
+  promoted: 'Promoted',
 };
 
 /** Returns the name of a role in current Pacemaker, such as Promoted for Master; undefined if the text is not a role. */

@@ -57,7 +57,10 @@ function readFenceEvent(values: Values): FenceEvent {
   const text = (name: string): string => getOwn(values, name) ?? '';
   const [status, ended] = [text('status'), Date.parse(text('completed'))];
   return {
-    ...{ action: text('action'), target: text('target'), client: text('client'), origin: text('origin') },
+    action: text('action'),
+    target: text('target'),
+    client: text('client'),
+    origin: text('origin'),
     delegate: values['delegate'],
     reason: values['exit-reason'],
     status: status === 'success' || status === 'failed' ? status : 'pending',

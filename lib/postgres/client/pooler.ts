@@ -31,8 +31,17 @@ export async function withPoolerConsole<T>(
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await openSession({
-    ...{ host, port, user, password, database: 'pgbouncer', application: 'cfha', as: getOwnIdentity() },
-    ...{ settings: 'none', prefersTls: true, connectMs: 3000, timeoutMs: wait * 1000 },
+    host,
+    port,
+    user,
+    password,
+    database: 'pgbouncer',
+    application: 'cfha',
+    as: getOwnIdentity(),
+    settings: 'none',
+    prefersTls: true,
+    connectMs: 3000,
+    timeoutMs: wait * 1000,
   });
   return work(session).finally(session.destroy);
 }

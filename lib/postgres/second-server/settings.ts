@@ -56,8 +56,14 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
     track_commit_timestamp: readControlSetting(control, 'track_commit_timestamp') ?? 'off',
     wal_level: readControlSetting(control, 'wal_level') === 'logical' ? 'logical' : 'replica',
     wal_log_hints: 'on',
-    ...{ max_worker_processes: 0, max_logical_replication_workers: 0, autovacuum: 'off', hot_standby: 'off' },
-    ...{ shared_buffers: '128MB', huge_pages: 'off', listen_addresses: '', ssl: 'off' },
+    max_worker_processes: 0,
+    max_logical_replication_workers: 0,
+    autovacuum: 'off',
+    hot_standby: 'off',
+    shared_buffers: '128MB',
+    huge_pages: 'off',
+    listen_addresses: '',
+    ssl: 'off',
   };
 }
 

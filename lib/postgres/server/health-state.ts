@@ -192,8 +192,15 @@ function createElementReaders(entry: unknown) {
 function readConnectedStandby(entry: unknown): ConnectedStandby {
   const { text, number } = createElementReaders(entry);
   return {
-    ...{ user: text(0), name: text(1), address: text(2), state: text(3), sync: text(4), priority: number(5) },
-    ...{ missingBytes: number(6), lagBytes: number(7), lagSeconds: number(8) },
+    user: text(0),
+    name: text(1),
+    address: text(2),
+    state: text(3),
+    sync: text(4),
+    priority: number(5),
+    missingBytes: number(6),
+    lagBytes: number(7),
+    lagSeconds: number(8),
   };
 }
 

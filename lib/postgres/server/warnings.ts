@@ -8,7 +8,9 @@ import type { HealthState, SlotState } from './health-state.ts';
 /** Returns the warnings about archiving, replication slots and lag. `node`: the name of the server's node. */
 export function findServerWarnings(state: HealthState, node: string): readonly Warning[] {
   const archive: Warning = {
-    ...{ code: 'ARCHIVE_FAILING', node, says: `${node} cannot archive WAL, so pg_wal grows until the disk is full` },
+    code: 'ARCHIVE_FAILING',
+    node,
+    says: `${node} cannot archive WAL, so pg_wal grows until the disk is full`,
     todo: `read the error in the PostgreSQL log on ${node}`,
   };
   return [

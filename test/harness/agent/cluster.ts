@@ -70,7 +70,10 @@ function clusterOn(side: Side): Cluster {
     }
   };
   return {
-    ...{ side, does, must, printed },
+    side,
+    does,
+    must,
+    printed,
     begins: (...steps) => must(0, ...quick(), ...steps, ...transition('start', 'n2'), monitor('n1', { exit: 8 })),
     replicates: () => must(0, ...quick('n2')),
     ask: async (node, sql) => {

@@ -18,13 +18,25 @@ export function configure(world: World, { data, folder }: Instance, { tool, line
   const store = locateStore(world);
   const configurations = {
     pgbackrest: [
-      ...['[global]', `log-path=${world.root}`, `lock-path=${world.root}`, '[dc1]', `repo1-path=${store}`],
-      ...['repo1-retention-full=2', `pg1-path=${data}`, `pg1-socket-path=${folder}`],
+      '[global]',
+      `log-path=${world.root}`,
+      `lock-path=${world.root}`,
+      '[dc1]',
+      `repo1-path=${store}`,
+      'repo1-retention-full=2',
+      `pg1-path=${data}`,
+      `pg1-socket-path=${folder}`,
     ],
     barman: [
-      ...['[barman]', 'barman_user = postgres', `barman_home = ${store}`, `log_file = ${world.root}/barman.log`],
-      ...[`barman_lock_directory = ${world.root}`, '[dc1]'],
-      ...[`conninfo = host=${folder} dbname=postgres`, 'backup_method = postgres', 'archiver = on'],
+      '[barman]',
+      'barman_user = postgres',
+      `barman_home = ${store}`,
+      `log_file = ${world.root}/barman.log`,
+      `barman_lock_directory = ${world.root}`,
+      '[dc1]',
+      `conninfo = host=${folder} dbname=postgres`,
+      'backup_method = postgres',
+      'archiver = on',
       `path_prefix = ${world.rig.programs}`,
     ],
   };

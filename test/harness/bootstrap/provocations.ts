@@ -275,29 +275,35 @@ export const ofUpgrade = [
 
 /** Findings about the content of `postgres.source`: provoked in test/suites/bring/findings.ts and test/suites/production/source-cases.ts. */
 export const ofSources = [
-  ...['SOURCE_EXTENSION_MISSING', 'SOURCE_LOCALE_MISSING', 'SOURCE_LIBRARY_MISSING', 'SOURCE_UNREAD'],
-  ...['SOURCE_SETTINGS', 'SOURCE_SETTINGS_REFUSED', 'SOURCE_SETTINGS_OWNED', 'SOURCE_COLLATION'],
-  ...['SOURCE_LEFT_BEHIND', 'SOURCE_TO_CHECK', 'SOURCE_TABLESPACE_MISSING', 'SOURCE_SPACE_SHORT', 'SOURCE_LOCKS_SHORT'],
+  'SOURCE_EXTENSION_MISSING',
+  'SOURCE_LOCALE_MISSING',
+  'SOURCE_LIBRARY_MISSING',
+  'SOURCE_UNREAD',
+  'SOURCE_SETTINGS',
+  'SOURCE_SETTINGS_REFUSED',
+  'SOURCE_SETTINGS_OWNED',
+  'SOURCE_COLLATION',
+  'SOURCE_LEFT_BEHIND',
+  'SOURCE_TO_CHECK',
+  'SOURCE_TABLESPACE_MISSING',
+  'SOURCE_SPACE_SHORT',
+  'SOURCE_LOCKS_SHORT',
 ] as const;
 
 /** Findings about `postgres.source.backup`: provoked in test/suites/production/backup-source-cases.ts. */
 export const ofBackups = [
-  ...[
-    'BACKUP_MISSING',
-    'BACKUP_OUT_OF_REACH',
-    'BACKUP_VERSION',
-    'ARCHIVE_UID',
-    'ARCHIVE_OF_OTHER',
-    'COPY_SHARES_ARCHIVE',
-  ],
-  ...[
-    'ORIGINAL_RUNS',
-    'BACKUP_PLANNED',
-    'BACKUP_UNREAD',
-    'BACKUP_RESTORED',
-    'BACKUP_TABLESPACE_MOVES',
-    'REGION_IS_COPY',
-  ],
+  'BACKUP_MISSING',
+  'BACKUP_OUT_OF_REACH',
+  'BACKUP_VERSION',
+  'ARCHIVE_UID',
+  'ARCHIVE_OF_OTHER',
+  'COPY_SHARES_ARCHIVE',
+  'ORIGINAL_RUNS',
+  'BACKUP_PLANNED',
+  'BACKUP_UNREAD',
+  'BACKUP_RESTORED',
+  'BACKUP_TABLESPACE_MOVES',
+  'REGION_IS_COPY',
 ] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

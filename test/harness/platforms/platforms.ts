@@ -24,7 +24,10 @@ export type Platform = Readonly<{
 }>;
 
 const defineDebian = (name: string, suite: Suite, nodes = 2): Platform => ({
-  ...{ name, suite, nodes, tool: packageTools.dpkg },
+  name,
+  suite,
+  nodes,
+  tool: packageTools.dpkg,
   adapt: (stage) => stage,
   beginBare: ({ testbed }) => testbed.load('bare'),
   installServer: () => Promise.resolve(),
@@ -42,7 +45,10 @@ const defineLaterVersion = (name: string, suite: Suite, major: MajorVersion): Pl
 });
 
 const defineEl = (shape: Shape): Platform => ({
-  ...{ name: shape.name, suite: shape.release.suite, nodes: 2, tool: packageTools.dnf },
+  name: shape.name,
+  suite: shape.release.suite,
+  nodes: 2,
+  tool: packageTools.dnf,
   adapt: (stage) => withPackageInstallation(withShape(stage, shape)),
   beginBare: (stage) => beginShaped(stage, shape),
   installServer: async (stage) => {

@@ -76,7 +76,12 @@ export function stageOn(testbed: Testbed, say: Say, kind: Kind = {}): Stage {
     return stdout;
   };
   return {
-    ...{ testbed, region, cfha, say, on, must: mustOn },
+    testbed,
+    region,
+    cfha,
+    say,
+    on,
+    must: mustOn,
     paths: findDebianPaths(postgresVersions[testbed.definition()?.suite ?? 'bookworm']),
     nodes: [first, second, ...more],
     look: () => look(testbed),

@@ -97,20 +97,21 @@ function aNode(place: Place, schedule: Schedule, variant: Variant): Node {
   const not = { leaving: false, vip: false, powerToo: false, attributesLost: false, attributesLate: false };
   const rogue = { promotionFails: false, startsServer: false };
   return {
-    ...{ name: place.name, index: place.index, bit: 1 << place.index, call: callFor(place, schedule, variant) },
-    ...{
-      power: true,
-      boot: 1,
-      held: [],
-      members: 0,
-      view: 0,
-      inbox: [],
-      lrm: aLrm(),
-      server: aServer(),
-      ...off,
-      ...not,
-      ...rogue,
-    },
+    name: place.name,
+    index: place.index,
+    bit: 1 << place.index,
+    call: callFor(place, schedule, variant),
+    power: true,
+    boot: 1,
+    held: [],
+    members: 0,
+    view: 0,
+    inbox: [],
+    lrm: aLrm(),
+    server: aServer(),
+    ...off,
+    ...not,
+    ...rogue,
     copy: firstCopy(place.names),
     files: {
       standbySignal: true,
@@ -123,7 +124,11 @@ function aNode(place: Place, schedule: Schedule, variant: Variant): Node {
       names: undefined,
       included: false,
     },
-    ...{ killAgentAfter: 0, clockSkew: 0, transition: false, evaluating: false, fencing: 0 },
+    killAgentAfter: 0,
+    clockSkew: 0,
+    transition: false,
+    evaluating: false,
+    fencing: 0,
   };
 }
 

@@ -143,7 +143,11 @@ async function runClient(folder: string, options: Request['options']): Promise<n
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
   // A region built by hand, as the reference has it, takes md5.
   const target = {
-    ...{ host, port, database, user, passwords: 'md5' as const },
+    host,
+    port,
+    database,
+    user,
+    passwords: 'md5' as const,
     ...(password !== undefined && { password }),
     ...(ca !== undefined && { ca: readFileSync(ca, 'utf8') }),
   };

@@ -41,7 +41,10 @@ export async function powerOn(layout: Layout, node: string, firmwareSeconds = 0)
     GROUPS_OF_NODE: createGroups(layout, node).join(' '),
     MONITOR: files.monitor,
     SHARED_DISK: layout.sharedDisk,
-    ...{ MACHINE: files.machine, SOCKET: files.socket, KEY: layout.key, KNOWN_HOSTS: layout.knownHosts },
+    MACHINE: files.machine,
+    SOCKET: files.socket,
+    KEY: layout.key,
+    KNOWN_HOSTS: layout.knownHosts,
   };
   const supervisor = isMachine(layout, node) ? 'machine/supervise-machine.sh' : 'supervise-node.sh';
   const console = openSync(files.console, 'w');

@@ -38,7 +38,9 @@ function addSite(world: World, name: 'first' | 'second', shared: string | undefi
     address: `198.51.100.${n}`,
   });
   const file = {
-    ...{ first: entry('first', 1), second: entry('second', 2), archive },
+    first: entry('first', 1),
+    second: entry('second', 2),
+    archive,
     database: { name: 'postgres', user: 'postgres', passfile: '/nowhere' },
     postgres: { programs: world.rig.programs, data: server.data, service: 'none' },
   };

@@ -94,12 +94,11 @@ const delaySql = `select round(extract(epoch from min(at) - ready), 2) from writ
 
 async function measureClients(region: Monitored): Promise<void> {
   installPackages({
-    ...{
-      pgbouncer: '/usr/sbin/pgbouncer',
-      'default-jdk-headless': '/usr/bin/javac',
-      'libpostgresql-jdbc-java': jdbcDriver,
-    },
-    ...{ 'ruby-activerecord': '/usr/share/doc/ruby-activerecord', 'ruby-pg': '/usr/share/doc/ruby-pg' },
+    pgbouncer: '/usr/sbin/pgbouncer',
+    'default-jdk-headless': '/usr/bin/javac',
+    'libpostgresql-jdbc-java': jdbcDriver,
+    'ruby-activerecord': '/usr/share/doc/ruby-activerecord',
+    'ruby-pg': '/usr/share/doc/ruby-pg',
   });
   const { primary, standby } = region;
   await sqlOn(

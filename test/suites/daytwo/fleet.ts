@@ -62,11 +62,9 @@ async function watchPlug(stage: Stage, status: readonly string[]): Promise<void>
 }
 
 export const fleetCase: RegionCase = {
-  ...{
-    name: 'fleet: one status of three regions and a pair while a region is dark; --watch names the phases',
-    level: 'full',
-    nodes: 8,
-  },
+  name: 'fleet: one status of three regions and a pair while a region is dark; --watch names the phases',
+  level: 'full',
+  nodes: 8,
   play: async (stage) => {
     installPackages({ tmux: '/usr/bin/tmux' });
     const status = [stage.cfha, 'status', '--fleet', await buildFleet(stage)];

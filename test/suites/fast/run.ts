@@ -248,7 +248,9 @@ const cases: readonly RegionCase[] = [
   { level: 'full', name: 'maintenance: the watcher reports nothing', play: leaveMaintenanceAlone },
   { level: 'full', name: 'absent: systemd restarts the watcher, and a failover needs none', play: surviveDeadWatcher },
   ...(['normal', 'fast'] as const).map((failover): RegionCase => ({
-    ...{ level: 'full', failover, name: `saturation, ${failover}: only the crashes are answered, and no row is lost` },
+    level: 'full',
+    failover,
+    name: `saturation, ${failover}: only the crashes are answered, and no row is lost`,
     play: (stage, { flags, seed = Date.now() % 100_000 }) =>
       saturate(stage, {
         seed,

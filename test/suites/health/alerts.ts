@@ -116,7 +116,9 @@ function buildTest(name: string, findings: Findings): RuleTest {
   const exp_samples = [{ labels: `{alertname="${name}"}`, value: 1 }];
   const early = seconds < 15 ? [] : [{ expr: firing, eval_time: `${seconds - 2 * interval}s`, exp_samples: [] }];
   return {
-    ...{ name, interval: `${interval}s`, input_series: listSeries(findings) },
+    name,
+    interval: `${interval}s`,
+    input_series: listSeries(findings),
     promql_expr_test: [...early, { expr: firing, eval_time: `${seconds + 3 * interval}s`, exp_samples }],
   };
 }
@@ -127,7 +129,9 @@ export const alerting: Case<Site> = {
   play: ({ root }) => {
     const missing = Object.keys(alerts).filter((name) => !Object.hasOwn(states, name));
     const healthy = {
-      ...{ name: 'health', interval: '60s', input_series: listSeries([db1, db2]) },
+      name: 'health',
+      interval: '60s',
+      input_series: listSeries([db1, db2]),
       promql_expr_test: [{ expr: firing, eval_time: '3700s', exp_samples: [] }],
     };
     const ofPair = [
@@ -143,8 +147,10 @@ export const alerting: Case<Site> = {
     };
     const metrics = spawnSync('promtool', ['check', 'metrics'], { input: formatMetrics(db1), encoding: 'utf8' });
     const found = [
-      ...[spawnSync('promtool', ['check', 'rules', rules], { encoding: 'utf8' }), metrics],
-      ...[evaluate('5s'), evaluate('60s')],
+      spawnSync('promtool', ['check', 'rules', rules], { encoding: 'utf8' }),
+      metrics,
+      evaluate('5s'),
+      evaluate('60s'),
     ];
     return Promise.resolve([
       ...missing.map((name) => `no state provokes ${name}`),

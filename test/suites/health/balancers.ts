@@ -11,7 +11,10 @@ import type { Case } from '../../harness/suite/case.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 
 const region = {
-  ...{ name: 'dc1', vip: '10.77.0.100', port: 5432, healthPort: 8008 },
+  name: 'dc1',
+  vip: '10.77.0.100',
+  port: 5432,
+  healthPort: 8008,
   nodes: [
     { name: 'db1', address: '10.77.0.11' },
     { name: 'db2', address: 'fd00::12' },

@@ -273,7 +273,7 @@ const dying: Scene = {
     configure('n1', "shared_preload_libraries = 'no_such_library'"),
     configure('n1', 'logging_collector = on'),
     file('n1', 'data/log/postgresql.log', 'FATAL:  could not access file "no_such_library"\n'),
-    ...[fault('the log is the server’s', (side) => giveLog(side))],
+    fault('the log is the server’s', (side) => giveLog(side)),
   ],
   action: 'start',
   node: 'n1',

@@ -87,11 +87,9 @@ async function restoreRegion(stage: Stage, primary: string): Promise<void> {
 }
 
 export const backupCase: RegionCase = {
-  ...{
-    level: 'full',
-    from: 'bootstrapped',
-    name: 'the units back up, prove, rebuild and scan; the region is set back to a time, and returns',
-  },
+  level: 'full',
+  from: 'bootstrapped',
+  name: 'the units back up, prove, rebuild and scan; the region is set back to a time, and returns',
   play: (plain) =>
     withArchive(plain, plain.region.text + keys, async (stage) => {
       const primary = await untilPrimary(stage);

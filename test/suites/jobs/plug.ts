@@ -7,11 +7,9 @@ import type { RegionCase } from '../../harness/suite/on-testbed.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 
 export const plugCase: RegionCase = {
-  ...{
-    level: 'full',
-    from: 'bootstrapped',
-    name: 'plug: the new primary drops the invalid index of a rebuild, and repeats the rebuild',
-  },
+  level: 'full',
+  from: 'bootstrapped',
+  name: 'plug: the new primary drops the invalid index of a rebuild, and repeats the rebuild',
   play: async (plain) => {
     const stage = await applyRegionFile(
       plain,

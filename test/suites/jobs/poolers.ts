@@ -84,11 +84,9 @@ async function switchBehindPooler(stage: Stage, start: (argv: readonly string[])
 }
 
 export const poolerCase: RegionCase = {
-  ...{
-    level: 'full',
-    from: 'bootstrapped',
-    name: 'poolers: no client sees an error in ten switchovers, a cancelled one, and a killed one',
-  },
+  level: 'full',
+  from: 'bootstrapped',
+  name: 'poolers: no client sees an error in ten switchovers, a cancelled one, and a killed one',
   play: async (plain) => {
     installPackages({ pgbouncer: '/usr/sbin/pgbouncer' });
     const stage = await applyRegionFile(

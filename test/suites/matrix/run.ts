@@ -32,7 +32,11 @@ function defineCell(platform: Platform, step: Step, chain: readonly Step[]): Cel
   const before = chain[chain.indexOf(step) - 1];
   const name = nameCell(platform, step);
   return {
-    ...{ name, platform, level: 'full', suite: platform.suite, nodes: platform.nodes },
+    name,
+    platform,
+    level: 'full',
+    suite: platform.suite,
+    nodes: platform.nodes,
     chain: nameCell(platform, chain[0] ?? step),
     mode: platform.nodes === 2 ? 'sync' : 'quorum',
     play: async (stage) => {

@@ -26,8 +26,13 @@ export const reachMountGoal = (stage: Stage) => reachGoals(stage, archiveGoals);
 export async function runAgent(stage: Stage, action: string, more: object = {}): Promise<string> {
   const { programs, data, home } = stage.paths;
   const parameters = {
-    ...{ pgctl: `${programs}/pg_ctl`, psql: `${programs}/psql`, pgdata: data, tmpdir: `${home}/tmp` },
-    ...{ logfile: serverLog, CRM_meta_timeout: 120_000, ...more },
+    pgctl: `${programs}/pg_ctl`,
+    psql: `${programs}/psql`,
+    pgdata: data,
+    tmpdir: `${home}/tmp`,
+    logfile: serverLog,
+    CRM_meta_timeout: 120_000,
+    ...more,
   };
   const variables = Object.entries(parameters).map(([name, value]) => `--setenv=OCF_RESKEY_${name}=${String(value)}`);
   const service = ['systemd-run', '--wait', '--quiet', '--collect', '--property=KillMode=process', ...variables];

@@ -23,18 +23,18 @@ const coreChanges: readonly Change[] = [reload('work_mem', '8MB'), ...ordered.sl
 /** The values are written as PostgreSQL 15 prints them. Each list is played on a region of its own. */
 const allChanges: readonly (readonly Change[])[] = [
   [
-    ...[reload('work_mem', '8MB'), reload('maintenance_work_mem', '128MB'), reload('effective_cache_size', '1GB')],
-    ...[reload('random_page_cost', '1.1'), reload('log_min_duration_statement', '500ms'), reload('log_lock_waits', 'on')],
-    ...[reload('checkpoint_timeout', '10min'), reload('max_wal_size', '2GB'), reload('deadlock_timeout', '2s')],
+    reload('work_mem', '8MB'), reload('maintenance_work_mem', '128MB'), reload('effective_cache_size', '1GB'),
+    reload('random_page_cost', '1.1'), reload('log_min_duration_statement', '500ms'), reload('log_lock_waits', 'on'),
+    reload('checkpoint_timeout', '10min'), reload('max_wal_size', '2GB'), reload('deadlock_timeout', '2s'),
     ...ordered,
-    ...[restart('max_worker_processes', '8'), reload('autovacuum_naptime', '30s'), reload('default_statistics_target', '200')],
+    restart('max_worker_processes', '8'), reload('autovacuum_naptime', '30s'), reload('default_statistics_target', '200'),
   ],
   [
-    ...[reload('log_temp_files', '0'), reload('checkpoint_completion_target', '0.8'), reload('wal_compression', 'pglz')],
-    ...[restart('shared_buffers', '160MB'), restart('wal_buffers', '8MB'), restart('track_activity_query_size', '2kB')],
-    ...[restart('max_locks_per_transaction', '128'), restart('max_prepared_transactions', '5'), restart('huge_pages', 'off')],
-    ...[reload('idle_in_transaction_session_timeout', '10min'), reload('temp_file_limit', '1GB'), reload('work_mem', '16MB')],
-    ...[reload('bgwriter_delay', '100ms'), reload('log_autovacuum_min_duration', '1s'), reload('log_checkpoints', 'off')],
+    reload('log_temp_files', '0'), reload('checkpoint_completion_target', '0.8'), reload('wal_compression', 'pglz'),
+    restart('shared_buffers', '160MB'), restart('wal_buffers', '8MB'), restart('track_activity_query_size', '2kB'),
+    restart('max_locks_per_transaction', '128'), restart('max_prepared_transactions', '5'), restart('huge_pages', 'off'),
+    reload('idle_in_transaction_session_timeout', '10min'), reload('temp_file_limit', '1GB'), reload('work_mem', '16MB'),
+    reload('bgwriter_delay', '100ms'), reload('log_autovacuum_min_duration', '1s'), reload('log_checkpoints', 'off'),
   ],
 ]; // prettier-ignore
 

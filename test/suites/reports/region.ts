@@ -118,7 +118,9 @@ function regionOn(stage: Stage, roles: Roles): Region {
     waitUntil('one primary, and all others stream', () => streamingFrom(stage, now), seconds);
   return {
     ...roles,
-    ...{ stage, look, untilStreaming },
+    stage,
+    look,
+    untilStreaming,
     sql: async (node, statement) => (await stage.must(node, psql(statement))).trim(),
     sh: (node, script) => stage.must(node, ['sh', '-ec', script]),
     cfha: async (node, ...words) => {

@@ -38,7 +38,11 @@ export type Case = Readonly<{
 }>;
 
 const aWreck = (name: string, check: Check): Case => ({
-  ...{ name, check, level: 'full', lossless: false, manualSteps: 'rejoin, switchover' },
+  name,
+  check,
+  level: 'full',
+  lossless: false,
+  manualSteps: 'rejoin, switchover',
   play: async (pair) => {
     await freeze(pair, 'db1');
     await untilServing(pair, 'db2');
@@ -167,7 +171,9 @@ export const cases: readonly Case[] = [
     play: thereAndBack,
   },
   {
-    ...{ name: 'second site lost while the first is its standby', level: 'full', lossless: false },
+    name: 'second site lost while the first is its standby',
+    level: 'full',
+    lossless: false,
     manualSteps: 'rejoin, failover, rejoin',
     play: async (pair) => {
       await stopServer(pair, 'db1');
@@ -190,8 +196,12 @@ export const cases: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'switchover there and back, looking every 60 s', level: 'full', gap: 10, lossless: true },
-    ...{ openings: { db1: 2, db2: 1 }, manualSteps: 'switchover twice' },
+    name: 'switchover there and back, looking every 60 s',
+    level: 'full',
+    gap: 10,
+    lossless: true,
+    openings: { db1: 2, db2: 1 },
+    manualSteps: 'switchover twice',
     setting: {
       apply: (pair) => lookEvery(pair, 60),
       undo: async (pair) => {

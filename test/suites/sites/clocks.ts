@@ -66,12 +66,10 @@ async function jump(pair: Pair, node: string, hours: number): Promise<void> {
 const settleMs = 8000;
 
 export const clockJumps: Case = {
-  ...{
-    name: 'clocks jump an hour ahead, then two hours back, then a takeover',
-    level: 'full',
-    gap: 20,
-    lossless: true,
-  },
+  name: 'clocks jump an hour ahead, then two hours back, then a takeover',
+  level: 'full',
+  gap: 20,
+  lossless: true,
   manualSteps: 'switchover twice; rejoin, switchover',
   play: async (pair) => {
     const all = [...sites, witness];

@@ -63,7 +63,7 @@ async function reached(pair: Pair): Promise<number | undefined> {
 /** Connected clients notice nothing; new clients are rejected until cfha has opened the port there. */
 function behind(firewall: 'iptables' | 'firewalld'): Case {
   return {
-    ...{ name: `behind ${firewall} that drops all but ssh`, level: 'full', gap: 20, lossless: true, manualSteps: 'install' },
+    name: `behind ${firewall} that drops all but ssh`, level: 'full', gap: 20, lossless: true, manualSteps: 'install',
     play: async (pair) => {
       if (firewall === 'firewalld') await offerPackages(pair.testbed.layout, 'db1', { suite: 'bookworm', names: ['firewalld'], beside: pair.testbed.definition()?.rootfs });
       await pair.sh('db1', strict[firewall], { timeoutMs: 300_000 });
@@ -194,7 +194,10 @@ export const faults: readonly Case[] = [
     play: (pair) => servesWhileCut(pair, { node: 'db2', to: addressOf('db1') }, 8000),
   },
   {
-    ...{ name: 'both sites down, the first returns before the second', level: 'full', lossless: true, manualSteps: '' },
+    name: 'both sites down, the first returns before the second',
+    level: 'full',
+    lossless: true,
+    manualSteps: '',
     play: async (pair) => {
       for (const node of ['db2', 'db1']) await pair.testbed.power('off', node);
       await pair.testbed.power('on', 'db1');
@@ -204,7 +207,9 @@ export const faults: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'both sites down, the second returns before the first', level: 'full', lossless: false },
+    name: 'both sites down, the second returns before the first',
+    level: 'full',
+    lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       for (const node of ['db1', 'db2']) await pair.testbed.power('off', node);
@@ -217,7 +222,9 @@ export const faults: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'the first site away while 300 MB are written, and parted', level: 'full', lossless: false },
+    name: 'the first site away while 300 MB are written, and parted',
+    level: 'full',
+    lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       const sql = async (text: string) => (await pair.sh('db2', `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 180_000 })).trim(); // prettier-ignore
@@ -265,7 +272,9 @@ export const faults: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'the two-step copy with ssh refused at first', level: 'full', lossless: true },
+    name: 'the two-step copy with ssh refused at first',
+    level: 'full',
+    lossless: true,
     manualSteps: 'release twice, initialize twice',
     play: async (pair) => {
       await stopServer(pair, 'db1');
@@ -300,13 +309,11 @@ export const faults: readonly Case[] = [
 
 /** Kept apart: it is long, and measured. */
 export const large: Case = {
-  ...{
-    name: 'failback of 5 GB with 10 MB written meanwhile',
-    level: 'full',
-    lossless: true,
-    lastGap: 10,
-    openings: { db1: 2, db2: 1 },
-  },
+  name: 'failback of 5 GB with 10 MB written meanwhile',
+  level: 'full',
+  lossless: true,
+  lastGap: 10,
+  openings: { db1: 2, db2: 1 },
   manualSteps: 'rejoin, switchover',
   play: async (pair) => {
     const sql = (node: 'db1' | 'db2', text: string) => pair.sh(node, `su -c "psql -XAtq vmdb_production" postgres <<'E'\n${text}\nE`, { timeoutMs: 1_800_000 }); // prettier-ignore

@@ -15,7 +15,9 @@ async function untilLogged(pair: Pair, [node, file]: readonly [SiteNode, string]
 }
 
 export const referenceLogs: Case = {
-  ...{ name: 'the reference’s logs, and their rotation (5.1.3.4, 5.1.3.7)', level: 'full', lossless: true },
+  name: 'the reference’s logs, and their rotation (5.1.3.4, 5.1.3.7)',
+  level: 'full',
+  lossless: true,
   manualSteps: 'rejoin, switchover',
   play: async (pair) => {
     for (const node of sites)

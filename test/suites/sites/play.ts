@@ -100,7 +100,8 @@ export function tableText(rows: readonly Row[]): string {
   const cells = rows.map(({ case: { name, manualSteps }, report, bothMs, wrong }) => [
     name,
     gapOf(report),
-    ...[String(report?.acknowledged ?? '?'), String(report?.missing ?? '?')],
+    String(report?.acknowledged ?? '?'),
+    String(report?.missing ?? '?'),
     bothMs === undefined ? '?' : `${bothMs} ms`,
     [manualSteps, ...wrong.map((line) => `FAIL: ${line}`)].filter(Boolean).join('; '),
   ]);
@@ -138,8 +139,13 @@ export async function suffer(pair: Pair, { name, check, breaks }: Fault, rules: 
 
 export function comparedText(rows: readonly Compared[]): string {
   const cells = rows.map(({ name, rules, report, bothMs, landed }) => [
-    ...[name, rules === 'cfha' ? 'cfha global' : 'the reference’s', gapOf(report)],
-    ...[String(report?.acknowledged ?? '?'), String(report?.missing ?? '?'), `${bothMs} ms`, String(landed)],
+    name,
+    rules === 'cfha' ? 'cfha global' : 'the reference’s',
+    gapOf(report),
+    String(report?.acknowledged ?? '?'),
+    String(report?.missing ?? '?'),
+    `${bothMs} ms`,
+    String(landed),
   ]);
   const head = ['fault', 'rules', 'gap', 'acknowledged', 'lost', 'two ports open', 'connections to a standby'];
   return columns([head, ...cells]);

@@ -49,7 +49,7 @@ export async function nothingLeft(pair: Pair): Promise<void> {
 
 export const verifications: readonly Case[] = [
   {
-    ...{ name: 'cfha global verify --static says that all is as it must be', level: 'full', gap: 10, lossless: true, manualSteps: '' },
+    name: 'cfha global verify --static says that all is as it must be', level: 'full', gap: 10, lossless: true, manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const { checks } = await verified(pair, '--static');
@@ -57,7 +57,7 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'cfha global verify plays every drill, and all is as it was', level: 'full', lossless: false, manualSteps: 'done by verify' },
+    name: 'cfha global verify plays every drill, and all is as it was', level: 'full', lossless: false, manualSteps: 'done by verify',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const { drills, changed } = await verified(pair, '--yes --html report.html --junit report.xml');
@@ -72,7 +72,7 @@ export const verifications: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'cfha global verify is interrupted while the line is cut: it is mended', level: 'full', gap: 10, lossless: true, manualSteps: '' },
+    name: 'cfha global verify is interrupted while the line is cut: it is mended', level: 'full', gap: 10, lossless: true, manualSteps: '',
     play: async (pair) => {
       await untilStandby(pair, 'db2');
       const child = pair.testbed.start(gtm, ['cfha', 'global', 'verify', '--config', await copyConfigToWitness(pair), '--yes', '--only', 'line'], { stdio: ['ignore', 'ignore', 'pipe'] }); // prettier-ignore

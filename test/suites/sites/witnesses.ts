@@ -27,7 +27,11 @@ async function installWithConfig(pair: Pair, node: string): Promise<void> {
 }
 
 const oneFile: Case = {
-  ...{ name: 'witnesses with one file', level: 'full', gap: 10, lossless: true, manualSteps: 'witness install' },
+  name: 'witnesses with one file',
+  level: 'full',
+  gap: 10,
+  lossless: true,
+  manualSteps: 'witness install',
   play: async (pair) => {
     // db4 becomes a bare host, and db5 is converted.
     for (const node of ['db4', 'db5'])
@@ -64,12 +68,10 @@ async function confirmOff(pair: Pair, node: SiteNode, other: SiteNode): Promise<
 }
 
 const withWitnesses: Case = {
-  ...{
-    name: 'confirm-off with witnesses',
-    level: 'full',
-    lossless: false,
-    manualSteps: 'switchover, confirm-off, rejoin',
-  },
+  name: 'confirm-off with witnesses',
+  level: 'full',
+  lossless: false,
+  manualSteps: 'switchover, confirm-off, rejoin',
   play: async (pair) => {
     await cutLine(pair, { node: 'db1', to: addressOf('db2') });
     await staysWhile('db1 serves', serves(pair, 'db1'), () => refuseConfirmation(pair, 'db1 holds the lease'));
@@ -114,7 +116,9 @@ async function staysClosed(pair: Pair, node: SiteNode, role: string): Promise<vo
 }
 
 const withoutWitnesses: Case = {
-  ...{ name: 'confirm-off without witnesses', level: 'full', lossless: false },
+  name: 'confirm-off without witnesses',
+  level: 'full',
+  lossless: false,
   manualSteps: 'confirm-off twice, rejoin, switchover',
   play: async (pair) => {
     await installWithoutWitnesses(pair);

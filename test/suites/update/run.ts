@@ -178,29 +178,25 @@ const cases: readonly RegionCase[] = [
     play: updateNodes,
   },
   {
-    ...{
-      level: 'full',
-      from: 'bare',
-      name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
-    },
+    level: 'full',
+    from: 'bare',
+    name: 'major: the dry run names what breaks; the upgrade and its way back are killed at every step',
     play: async (stage) => {
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, upgradeMajor);
     },
   },
   {
-    ...{
-      level: 'default',
-      covers: [
-        'backup run',
-        'backup restore-region --to',
-        'backup restore-region --accept',
-        'update --back',
-        'update --accept',
-      ],
-      from: 'bare',
-      name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL',
-    },
+    level: 'default',
+    covers: [
+      'backup run',
+      'backup restore-region --to',
+      'backup restore-region --accept',
+      'update --back',
+      'update --accept',
+    ],
+    from: 'bare',
+    name: 'volumes: a restore and an upgrade keep a tablespace and linked WAL',
     play: async (stage) => {
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, replaceVolumes);

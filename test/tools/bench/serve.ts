@@ -8,8 +8,12 @@ import { addressOf } from '../../harness/testbed/layout.ts';
 import { waitUntil } from '../../harness/waiting.ts';
 
 const atMost = (name: string, [ours, unit]: readonly [number, string], limit: number): Figure => ({
-  ...{ name, unit, ours: Number(ours.toFixed(2)), n: 1 },
-  ...{ goal: `at most ${limit}`, met: ours <= limit },
+  name,
+  unit,
+  ours: Number(ours.toFixed(2)),
+  n: 1,
+  goal: `at most ${limit}`,
+  met: ours <= limit,
 });
 
 /** `seconds`: the duration of the load on each path. */

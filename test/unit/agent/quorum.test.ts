@@ -30,7 +30,10 @@ type Row = readonly [name: string, syncState: string];
 
 function aPrimaryOf(nodes: readonly [ClusterNode, ClusterNode], rows: readonly Row[]): Snapshot {
   const senders = rows.map(([applicationName, syncState]) => ({
-    ...{ applicationName, syncState, state: 'STREAMING', flushed: 0x2000000n },
+    applicationName,
+    syncState,
+    state: 'STREAMING',
+    flushed: 0x2000000n,
   }));
   return aSnapshot({
     ...aSnapshotOfEachState.primary,

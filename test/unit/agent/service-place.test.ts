@@ -39,8 +39,12 @@ const idle: Exec = () => Promise.resolve({ code: 3, stdout: '', stderr: '' });
 
 function aSite(parameters: Record<string, string> = {}, resource = 'pg'): ActionContext {
   const given = {
-    ...{ pgdata: join(place, 'data'), tmpdir: join(place, 'tmp'), config: join(place, 'postgresql.conf') },
-    ...{ logfile: join(place, 'pg.log'), socketdir: join(place, 'sockets'), passfile: join(place, 'pass') },
+    pgdata: join(place, 'data'),
+    tmpdir: join(place, 'tmp'),
+    config: join(place, 'postgresql.conf'),
+    logfile: join(place, 'pg.log'),
+    socketdir: join(place, 'sockets'),
+    passfile: join(place, 'pass'),
     ...parameters,
   };
   const call = aCall(given, { CFPGSQL_STATE: join(roots, 'state'), OCF_RESOURCE_INSTANCE: resource });

@@ -30,8 +30,12 @@ function formatInfo(...histories: readonly (readonly string[])[]): string {
     db: clusters.map(({ systemId, database }) => ({ ...database, 'system-id': systemId, version: '15' })),
     archive: clusters.map(({ database }) => ({ id: `15-${database.id}`, database })),
     backup: clusters.map(({ database }) => ({
-      ...{ label: `${database.id}F`, prior: null, database },
-      ...{ archive: { start: null, stop: null }, timestamp: { stop: 0 }, info: { size: 0 } },
+      label: `${database.id}F`,
+      prior: null,
+      database,
+      archive: { start: null, stop: null },
+      timestamp: { stop: 0 },
+      info: { size: 0 },
     })),
   };
   return JSON.stringify([info]).replaceAll(/"(\d{19})"/g, '$1');
@@ -57,7 +61,10 @@ it('keeps the backups and the WAL from before an upgrade that was undone', () =>
 
 const parseBarmanBackup = (id: string, time: string, version = 150_004) =>
   backupSchema.parse({
-    ...{ backup_id: id, postgresql_version: version, tablespaces: [], catalog_information: {} },
+    backup_id: id,
+    postgresql_version: version,
+    tablespaces: [],
+    catalog_information: {},
     base_backup_information: { timeline: 1, begin_lsn: '0/1', end_lsn: '0/2', end_time: time, backup_size_bytes: 1 },
   });
 

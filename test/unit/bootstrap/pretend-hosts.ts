@@ -39,7 +39,9 @@ export const passwords = {
   replication: 'replica:tion\\secret',
   owner: 'owner-secret',
   roles: {} as Record<string, string>,
-  ...{ source: 'source-secret', quorum: 'quorum-secret', poolers: 'poolers-secret' },
+  source: 'source-secret',
+  quorum: 'quorum-secret',
+  poolers: 'poolers-secret',
 };
 
 /** Recorded metadata of fence agents. */
@@ -283,7 +285,11 @@ export class PretendHosts implements SideEffects {
       return undefined;
     },
     env: () => void (this.edited = withAgent(this.edited, 'ocf:custom:cfpgsql')),
-    ...{ install: succeeds, check: succeeds, crm_attribute: succeeds, 'corosync-cfgtool': succeeds, rm: succeeds },
+    install: succeeds,
+    check: succeeds,
+    crm_attribute: succeeds,
+    'corosync-cfgtool': succeeds,
+    rm: succeeds,
     prepare: ({ host }) => void (host.unfinished = false),
     initdb: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
     unpack: ({ host }) => (host.unfinished ? 'directory is not empty' : void (host.unfinished = true)),
@@ -356,7 +362,8 @@ export class PretendHosts implements SideEffects {
   private unit(host: Host, unit: string, verb: string): void {
     const { active, enabled } = host.units[unit] ?? { active: false, enabled: false };
     const verbs: Readonly<Record<string, UnitFacts>> = {
-      ...{ restart: { active: true, enabled }, 'reload-or-restart': { active: true, enabled } },
+      restart: { active: true, enabled },
+      'reload-or-restart': { active: true, enabled },
       enable: { active, enabled: true },
       'enable --now': { active: true, enabled: true },
       disable: { active, enabled: false },

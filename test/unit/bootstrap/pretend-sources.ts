@@ -6,19 +6,19 @@ const needsNewServer: Effect = ({ host }) => (host.unfinished ? undefined : 'no 
 const needsSource: Effect = ({ host, sent }) => (host.unfinished && sent === 'source-secret\n' ? undefined : 'no');
 
 export const sourceEffects = {
-  ...{ restore: needsNewServer, analyze: needsNewServer },
-  ...{
-    'dump-preload': needsSource,
-    'dump-roles': needsSource,
-    'dump-databases': needsSource,
-    'dump-compare': needsSource,
-  },
-  ...{
-    'carry-settings': succeeds,
-    'complete-tar': needsNewServer,
-    recover: needsNewServer,
-    'compare-copy': needsNewServer,
-  },
-  ...{ 'discard-tablespaces': succeeds, 'attach-tablespaces': needsNewServer },
-  ...{ 'check-upgrade': succeeds, upgrade: needsNewServer, 'unpack-upgrade': needsNewServer },
+  restore: needsNewServer,
+  analyze: needsNewServer,
+  'dump-preload': needsSource,
+  'dump-roles': needsSource,
+  'dump-databases': needsSource,
+  'dump-compare': needsSource,
+  'carry-settings': succeeds,
+  'complete-tar': needsNewServer,
+  recover: needsNewServer,
+  'compare-copy': needsNewServer,
+  'discard-tablespaces': succeeds,
+  'attach-tablespaces': needsNewServer,
+  'check-upgrade': succeeds,
+  upgrade: needsNewServer,
+  'unpack-upgrade': needsNewServer,
 } as const;

@@ -59,8 +59,16 @@ export const aLink = { address: '10.1.0.100 port 5432, database vmdb', isVerifie
 
 export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}): InspectedRegion {
   return {
-    ...{ number: 10, name: 'region_10_subscription', publication: 'miq', user: 'cloudforms', login: 'cfha_feed' },
-    ...{ hasPassword: true, filters: {}, mayReplace: false, tables: [vms], changes: { added: [], removed: [] } },
+    number: 10,
+    name: 'region_10_subscription',
+    publication: 'miq',
+    user: 'cloudforms',
+    login: 'cfha_feed',
+    hasPassword: true,
+    filters: {},
+    mayReplace: false,
+    tables: [vms],
+    changes: { added: [], removed: [] },
     facts: { ...aRegion, ...facts },
     excludedByName: [],
     links: { wanted: aLink, present: aLink },

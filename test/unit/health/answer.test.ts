@@ -53,7 +53,10 @@ describe('the answer', () => {
   it('is never 200 for a primary unless every proof is there', () => {
     const states = fc.constantFrom(undefined, primaryState, standbyState, { ...primaryState, mayWrite: false });
     const all = fc.record({
-      ...{ state: states, failure: fc.constantFrom(undefined, hung), written: fc.boolean(), gateOpen: fc.boolean() },
+      state: states,
+      failure: fc.constantFrom(undefined, hung),
+      written: fc.boolean(),
+      gateOpen: fc.boolean(),
     });
     fc.assert(
       fc.property(all, (found) => {
@@ -65,16 +68,32 @@ describe('the answer', () => {
 });
 
 const recorded = {
-  ...{ in_recovery: true, may_write: false, lag_bytes: 7, lag_seconds: null, missing_bytes: 0 },
-  ...{ version: 150018, started: '2026-12-24 12:27:50.853317+00:00', system: '7722846254789245594', timeline: 1 },
-  ...{ restart_pending: false, written: null, received: 50398408, replayed: 50398401, replayed_at: null },
-  ...{ replay_paused: false, standbys: '[["postgres", "db3", null, "streaming", "async", 0, 0, 0, 0.1]]' },
-  ...{ slots: '[["db3", true, false, 0, null]]', archive: '[3, 0, 1797622200.5, null]' },
+  in_recovery: true,
+  may_write: false,
+  lag_bytes: 7,
+  lag_seconds: null,
+  missing_bytes: 0,
+  version: 150018,
+  started: '2026-12-24 12:27:50.853317+00:00',
+  system: '7722846254789245594',
+  timeline: 1,
+  restart_pending: false,
+  written: null,
+  received: 50398408,
+  replayed: 50398401,
+  replayed_at: null,
+  replay_paused: false,
+  standbys: '[["postgres", "db3", null, "streaming", "async", 0, 0, 0, 0.1]]',
+  slots: '[["db3", true, false, 0, null]]',
+  archive: '[3, 0, 1797622200.5, null]',
 };
 
 it('the server’s row is read, or it is no answer', () => {
   expect(readHealthState(recorded)).toMatchObject({
-    ...{ inRecovery: true, mayWrite: false, lagBytes: 7, lagSeconds: undefined },
+    inRecovery: true,
+    mayWrite: false,
+    lagBytes: 7,
+    lagSeconds: undefined,
     standbys: [{ user: 'postgres', name: 'db3', address: null, priority: 0, lagSeconds: 0.1 }],
   });
   expect(() => readHealthState({ ...recorded, in_recovery: 't' })).toThrow('"t" for in_recovery');
@@ -83,16 +102,25 @@ it('the server’s row is read, or it is no answer', () => {
 
 it('the answer has the fields of Patroni’s documentation', () => {
   expect(buildHealthAnswer(question('/patroni'), findingWith(primaryState)).body).toMatchObject({
-    ...{ state: 'running', role: 'primary', server_version: 150014, timeline: 3, xlog: { location: 50_398_408 } },
+    state: 'running',
+    role: 'primary',
+    server_version: 150014,
+    timeline: 3,
+    xlog: { location: 50_398_408 },
     replication: [
       {
-        ...{ usename: 'replicator', application_name: 'db2', client_addr: '10.0.0.12' },
-        ...{ state: 'streaming', sync_state: 'sync', sync_priority: 1 },
+        usename: 'replicator',
+        application_name: 'db2',
+        client_addr: '10.0.0.12',
+        state: 'streaming',
+        sync_state: 'sync',
+        sync_priority: 1,
       },
     ],
   });
   expect(buildHealthAnswer(question('/patroni'), findingWith(standbyState)).body).toMatchObject({
-    ...{ role: 'replica', replication_state: 'streaming' },
+    role: 'replica',
+    replication_state: 'streaming',
     xlog: { received_location: 50_398_360, replayed_location: 50_396_360, paused: false },
   });
 });

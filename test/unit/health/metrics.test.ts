@@ -51,8 +51,8 @@ describe('/metrics of a site', () => {
 
   it('has the four answers, the lease, the epochs and the witnesses', () => {
     expect(ofSite({ at: 0, site: siteSummary })).toEqual(expect.arrayContaining([
-      ...['cfha_region_writable 1', 'cfha_failover_ready 1', 'cfha_loss_bytes 48', 'cfha_action_needed 0', 'cfha_site_lease_held 1'],
-      ...['cfha_site_epoch 4', 'cfha_site_witness_epoch 4', 'cfha_site_witnesses_needed 1', 'cfha_site_witness_answers{witness="10.0.0.13"} 1'],
+      'cfha_region_writable 1', 'cfha_failover_ready 1', 'cfha_loss_bytes 48', 'cfha_action_needed 0', 'cfha_site_lease_held 1',
+      'cfha_site_epoch 4', 'cfha_site_witness_epoch 4', 'cfha_site_witnesses_needed 1', 'cfha_site_witness_answers{witness="10.0.0.13"} 1',
       'cfha_site_problem{code="WATCH_STOPPED"} 0',
     ]));
   });

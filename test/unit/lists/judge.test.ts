@@ -34,8 +34,16 @@ describe('the checker of lists', () => {
   it('has nothing to say of a sound history, with the uncertain value there or not', () => {
     const report = judgeLists(sound);
     expect(report).toEqual({
-      ...{ acknowledged: 5, failed: 2, uncertain: 1, reads: 2 },
-      ...{ lost: 0, duplicated: 0, reordered: 0, vanished: 0, cameBack: 0, twoWritableMs: 0 },
+      acknowledged: 5,
+      failed: 2,
+      uncertain: 1,
+      reads: 2,
+      lost: 0,
+      duplicated: 0,
+      reordered: 0,
+      vanished: 0,
+      cameBack: 0,
+      twoWritableMs: 0,
     });
     expect(listContradictions(report)).toEqual([]);
     const without = { ...sound, reads: [], final: lists([1, 2, 4]) };

@@ -33,7 +33,10 @@ describe('the region in a CIB', () => {
       ],
       vip: { address: '10.77.0.100', on: 'db1' },
       devices: [{ id: 'fencing', failed: false }],
-      ...{ quorate: true, maintenance: false, stonith: true, bans: [] },
+      quorate: true,
+      maintenance: false,
+      stonith: true,
+      bans: [],
     });
   });
 

@@ -8,7 +8,10 @@ import { countsOf, tableText } from '../../suites/reports/result.ts';
 const about = { kind: 1, title: 'it holds', before: 'It broke.' } as const;
 const makeCase = (number: number, title = 'it holds'): Case => ({
   ...about,
-  ...{ number, title, setup: 'function', play: () => Promise.resolve('It holds.') },
+  number,
+  title,
+  setup: 'function',
+  play: () => Promise.resolve('It holds.'),
 });
 
 describe('the files of the cases', () => {

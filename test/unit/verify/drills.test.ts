@@ -77,8 +77,12 @@ describe('the drills of a region', () => {
       .steps(baseline)
       .map((step) => (step.do === 'healthy' ? step.do : 'says' in step ? step.says : ''));
     expect(names.slice(0, 6)).toEqual([
-      ...['db2 shuts down', 'db2 does not answer', 'the fence device reports db2’s machine as off'],
-      ...['the fence device switches db2 on', 'db2 has rebooted', 'healthy'],
+      'db2 shuts down',
+      'db2 does not answer',
+      'the fence device reports db2’s machine as off',
+      'the fence device switches db2 on',
+      'db2 has rebooted',
+      'healthy',
     ]);
   });
 
@@ -116,8 +120,13 @@ describe('the drills of a region', () => {
   it('fence the standby first and wait for its reboot, so that a wrong map is found before the primary is fenced', () => {
     const steps = drill('fence').steps(baseline);
     expect(steps.map((step) => (step.do === 'healthy' ? step.do : 'says' in step ? step.says : '')).slice(6)).toEqual([
-      ...['db1 fences db2', 'db2 has rebooted', 'healthy', 'db2 fences db1', 'db1 has rebooted'],
-      ...['a node other than db1 is the primary', 'clients write'],
+      'db1 fences db2',
+      'db2 has rebooted',
+      'healthy',
+      'db2 fences db1',
+      'db1 has rebooted',
+      'a node other than db1 is the primary',
+      'clients write',
     ]);
   });
 
@@ -156,9 +165,9 @@ describe('the drills of a region', () => {
 
 // prettier-ignore
 const played: DrillMeasurements = {
-  ...{ beganMs: 0, steps: [], brokenMs: 1000, healthyMs: 60_000, lacks: [], primaryAfter: 'db2', rebooted: [] },
+  beganMs: 0, steps: [], brokenMs: 1000, healthyMs: 60_000, lacks: [], primaryAfter: 'db2', rebooted: [],
   measure: { seconds: 60, acknowledged: 1000, failed: 0, uncertain: 0, uncertainKept: 0, lost: 0, lostNumbers: [], duplicated: 0, gaps: [], longestGap: 8 },
-  ...{ perSecond: [], overlap: undefined, spans: [], phases: [], lines: [], interrupted: false },
+  perSecond: [], overlap: undefined, spans: [], phases: [], lines: [], interrupted: false,
 };
 const noLimits: GapAndLossLimits = { maxGapSeconds: undefined, noLoss: false };
 

@@ -26,13 +26,21 @@ describe('the client’s writes', () => {
       [5, 2],
       [6, 1],
     ]),
-    ...{ beganMs: 0, endedMs: 4100 },
+    beganMs: 0,
+    endedMs: 4100,
   };
 
   it('are counted as lost, duplicated or uncertain', () => {
     expect(summarizeWrites(written)).toMatchObject({
-      ...{ acknowledged: 4, failed: 1, uncertain: 1, uncertainKept: 1, lost: 1, lostNumbers: [2], duplicated: 1 },
-      ...{ longestGap: 4, gaps: [{ at: 0.04, seconds: 4 }] },
+      acknowledged: 4,
+      failed: 1,
+      uncertain: 1,
+      uncertainKept: 1,
+      lost: 1,
+      lostNumbers: [2],
+      duplicated: 1,
+      longestGap: 4,
+      gaps: [{ at: 0.04, seconds: 4 }],
     });
   });
 

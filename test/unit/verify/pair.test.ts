@@ -48,8 +48,8 @@ const standby: PairStatus = {
 };
 // prettier-ignore
 const answers = {
-  ...{ cfha: 'cfha 0.2.0', server: 'postgres (PostgreSQL) 15.14', system: '7001', watch: 'active enabled', cron: '', boot: 'disabled' },
-  ...{ passfile: '600 postgres', archived: '12 true', readable: 'yes', bytes: '1000 5000' },
+  cfha: 'cfha 0.2.0', server: 'postgres (PostgreSQL) 15.14', system: '7001', watch: 'active enabled', cron: '', boot: 'disabled',
+  passfile: '600 postgres', archived: '12 true', readable: 'yes', bytes: '1000 5000',
 };
 
 type Changes = { readonly first?: Partial<SiteFacts>; readonly second?: Partial<SiteFacts> } & Partial<
@@ -60,7 +60,9 @@ function aPair({ first, second, ...rest }: Changes = {}): PairFacts {
   return {
     first: { host: 'db1', status: primary, answers, clockSeconds: 0, ...first },
     second: { host: 'db2', status: standby, answers, clockSeconds: 0.2, ...second },
-    ...{ hasWitnesses: true, hasArchive: true, ...rest },
+    hasWitnesses: true,
+    hasArchive: true,
+    ...rest,
   };
 }
 
@@ -152,9 +154,18 @@ const fencing = { agent: 'fence_xvm', attributes: { password: "it's secret" }, h
 
 describe('the scripts', () => {
   const situation: PairBaseline = {
-    ...{ primary: 'db1', standby: 'db2', hasWitnesses: true, service: "odd'name", user: 'postgres', data: '/data' },
-    ...{ addresses: { db1: '10.77.0.11', db2: '10.77.0.12' }, mode: 'async', failoverSeconds: 2 },
-    ...{ sshPort: 22, runsOnSite: false, fencing },
+    primary: 'db1',
+    standby: 'db2',
+    hasWitnesses: true,
+    service: "odd'name",
+    user: 'postgres',
+    data: '/data',
+    addresses: { db1: '10.77.0.11', db2: '10.77.0.12' },
+    mode: 'async',
+    failoverSeconds: 2,
+    sshPort: 22,
+    runsOnSite: false,
+    fencing,
   };
   const texts = pairDrills.flatMap((drill) => [
     ...drill.steps(situation).flatMap((step) => (step.do === 'run' ? [step.script] : [])),

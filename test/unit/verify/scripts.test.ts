@@ -125,24 +125,18 @@ end
     { sentMs: 1000, receivedMs: 1020, remoteMs: 61_010 },
   );
   expect(node).toMatchObject({
-    ...{
-      clockMs: 60_000,
-      clockErrorMs: 10,
-      synchronised: false,
-      container: 'systemd-nspawn',
-      lock: true,
-      server: undefined,
-    },
-    ...{
-      links: [{ to: '2', ok: true }],
-      units: { 'pacemaker.service': 'active enabled' },
-      macs: { eth0: '02:77:00:00:00:0b' },
-    },
+    clockMs: 60_000,
+    clockErrorMs: 10,
+    synchronised: false,
+    container: 'systemd-nspawn',
+    lock: true,
+    server: undefined,
+    links: [{ to: '2', ok: true }],
+    units: { 'pacemaker.service': 'active enabled' },
+    macs: { eth0: '02:77:00:00:00:0b' },
     logins: [{ to: 'db2', ok: false, says: 'FATAL: password authentication failed' }],
-    ...{
-      certificates: [{ days: 12, file: '/var/lib/pcsd/pcsd.crt' }],
-      disks: [{ what: 'WAL', freeBytes: 10, bytes: 100 }],
-    },
+    certificates: [{ days: 12, file: '/var/lib/pcsd/pcsd.crt' }],
+    disks: [{ what: 'WAL', freeBytes: 10, bytes: 100 }],
   });
   expect(() =>
     parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { sentMs: 0, receivedMs: 0, remoteMs: 0 }),

@@ -15,7 +15,10 @@ beforeEach(() => void (at = place()));
 afterEach(() => remove(at));
 
 const request = (name = first): ArchiveCommandArguments => ({
-  ...{ path: join(at.data, name), name, directory: at.directory, writer: 'db1.1' },
+  path: join(at.data, name),
+  name,
+  directory: at.directory,
+  writer: 'db1.1',
 });
 const put = (folder: string, name: string, content: Buffer | string) => writeFileSync(join(folder, name), content);
 const archived = (name = first): WalOutcome => archiveFile(request(name), nodeFileSystem);

@@ -74,8 +74,16 @@ describe('names and headers', () => {
 });
 
 const row = {
-  ...{ in_recovery: false, system_id: '7', timeline: 1, segment_bytes: 1 << 24, restart: '0/3000028', backups: 0 },
-  ...{ standbys: '[["db2", "0/4000000"], ["db3", null]]', slots: '[]', waiting: 2, failing: null },
+  in_recovery: false,
+  system_id: '7',
+  timeline: 1,
+  segment_bytes: 1 << 24,
+  restart: '0/3000028',
+  backups: 0,
+  standbys: '[["db2", "0/4000000"], ["db3", null]]',
+  slots: '[]',
+  waiting: 2,
+  failing: null,
 };
 
 it('the server’s answer is read, and what cannot be read is never nothing', () => {

@@ -17,7 +17,10 @@ beforeEach(() => {
 afterEach(() => remove(at));
 
 const request = (standby: boolean, name = first): RestoreRequest => ({
-  ...{ name, path: join(at.data, 'RECOVERYXLOG'), directory: at.directory, standby },
+  name,
+  path: join(at.data, 'RECOVERYXLOG'),
+  directory: at.directory,
+  standby,
 });
 const target = () => readFileSync(join(at.data, 'RECOVERYXLOG'));
 const whole = segment('a');

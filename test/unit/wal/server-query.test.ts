@@ -18,8 +18,16 @@ afterEach(() => {
 });
 
 const row = {
-  ...{ in_recovery: false, system_id: '7', timeline: 2, segment_bytes: 1 << 24, restart: '0/3000028', backups: 1 },
-  ...{ standbys: '[["db2", null]]', slots: '[["s", "0/4000000"]]', waiting: 2, failing: null },
+  in_recovery: false,
+  system_id: '7',
+  timeline: 2,
+  segment_bytes: 1 << 24,
+  restart: '0/3000028',
+  backups: 1,
+  standbys: '[["db2", null]]',
+  slots: '[["s", "0/4000000"]]',
+  waiting: 2,
+  failing: null,
 };
 const ask = async (answer?: Answer) => {
   writeFileSync(join(at.data, 'postmaster.pid'), `4711\n${at.data}\n1\n5432\n${at.root}\n`);
@@ -30,7 +38,12 @@ const ask = async (answer?: Answer) => {
 it('a server is found by its postmaster.pid, and its answer is read', async () =>
   expect(await ask(row)).toEqual({
     server: {
-      ...{ inRecovery: false, systemId: '7', timeline: 2, segmentBytes: 1 << 24, restart: 0x3000028n, backups: 1 },
+      inRecovery: false,
+      systemId: '7',
+      timeline: 2,
+      segmentBytes: 1 << 24,
+      restart: 0x3000028n,
+      backups: 1,
       standbys: [{ who: 'db2', from: undefined }],
       slots: [{ who: 's', from: 0x4000000n }],
       archiver: { waiting: 2, failing: undefined },

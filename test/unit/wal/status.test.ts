@@ -18,11 +18,23 @@ const segment = (place: string, timeline = '00000001') => `${timeline}00000000${
 const six = [1, 2, 3, 4, 5, 6].map((n) => file(segment(`0000000${n}`), 12 - 2 * n));
 
 const server: ServerWalState = {
-  ...{ inRecovery: false, systemId: '7', timeline: 1, segmentBytes: mb, restart: 0n, standbys: [], slots: [] },
-  ...{ backups: 0, archiver: { waiting: 0, failing: undefined } },
+  inRecovery: false,
+  systemId: '7',
+  timeline: 1,
+  segmentBytes: mb,
+  restart: 0n,
+  standbys: [],
+  slots: [],
+  backups: 0,
+  archiver: { waiting: 0, failing: undefined },
 };
 const seen = (files: readonly WalFile[], changes: Partial<StatusFacts> = {}): StatusFacts => ({
-  ...{ directory: '/wal', listing: { files, parts: [] }, segmentBytes: mb, freeBytes: 240 * mb, nowMs: now, server },
+  directory: '/wal',
+  listing: { files, parts: [] },
+  segmentBytes: mb,
+  freeBytes: 240 * mb,
+  nowMs: now,
+  server,
   ...changes,
 });
 

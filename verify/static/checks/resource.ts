@@ -75,7 +75,10 @@ function createCloneMetaCheck(
   rest: Pick<Check, 'says' | 'severity'>,
 ): Check {
   return {
-    ...{ code, asks: 'configuration', source: promotableCloneCitation, ...rest },
+    code,
+    asks: 'configuration',
+    source: promotableCloneCitation,
+    ...rest,
     judge: ({ cib }) => {
       const value = getOwn(cib.cloneMeta, meta) ?? getOwn(cib.cloneMeta, meta.replace('promoted', 'master'));
       return passIf(isRight(value), `${meta} of ${cib.view.clone} is ${value ?? 'not set'}`);

@@ -51,7 +51,10 @@ function createSettingCheck(
   rest: Pick<Check, 'says' | 'severity' | 'remedy'>,
 ): Check {
   return {
-    ...{ code, asks: 'nodes', source: standbyCitation, ...rest },
+    code,
+    asks: 'nodes',
+    source: standbyCitation,
+    ...rest,
     judge: ({ nodes, cib }) =>
       judgeEachServer(
         nodes,

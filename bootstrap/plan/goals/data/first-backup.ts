@@ -47,7 +47,9 @@ function listBackupCommands(context: RegionContext, primary: string): Command[] 
   const standby = listNodeNames(context).find((name) => name !== primary);
   const source = context.spec.backup?.from === 'standby' ? (standby ?? primary) : primary;
   const runBackup = (on: string, summary: string, command: string): Command => ({
-    ...{ on, summary, showsProgress: true },
+    on,
+    summary,
+    showsProgress: true,
     run: ['sh', '-euc', afterTimerProgram, 'backup', executablePath, 'backup', command],
   });
   return [

@@ -78,8 +78,15 @@ function toNamedCollation({ entry }: UsedCollation): Collation {
 /** Returns the command line that rebuilds these indexes, or the whole database if the list is empty. */
 function formatReindexCommand({ spec, layout }: RegionContext, database: string, indexes: readonly string[]): string {
   return formatCommandLine([
-    ...['runuser', '--pty', '-u', serviceUser, '--', 'env', `PGDATABASE=${database}`],
-    ...[`${layout.bindir}/reindexdb`, `--port=${String(spec.postgres.port)}`],
+    'runuser',
+    '--pty',
+    '-u',
+    serviceUser,
+    '--',
+    'env',
+    `PGDATABASE=${database}`,
+    `${layout.bindir}/reindexdb`,
+    `--port=${String(spec.postgres.port)}`,
     ...indexes.map((name) => `--index=${name}`),
   ]);
 }

@@ -9,8 +9,14 @@ import { expect } from '../../waiting.ts';
 import { untilHealthy, type Stage } from '../stage.ts';
 
 const names = [
-  ...['pcs', 'corosync', 'pacemaker', 'pacemaker-cli-utils', 'resource-agents', 'fence-agents'],
-  ...['corosync-qdevice', 'postgresql-15'],
+  'pcs',
+  'corosync',
+  'pacemaker',
+  'pacemaker-cli-utils',
+  'resource-agents',
+  'fence-agents',
+  'corosync-qdevice',
+  'postgresql-15',
 ];
 
 /** As a server is that was just installed. */

@@ -25,16 +25,25 @@ export type Shape = Readonly<{
 const el9: Release = { major: 9, minor: 6, glibc: '2.34', suite: 'bookworm' };
 
 const defineAppStream = (release: Release): Shape => ({
-  ...{ name: `EL ${release.major}, AppStream`, release, version: postgresVersions[release.suite] },
-  ...{ prefix: 'postgresql', programs: '/usr/bin', data: '/var/lib/pgsql/data', service: 'postgresql' },
+  name: `EL ${release.major}, AppStream`,
+  release,
+  version: postgresVersions[release.suite],
+  prefix: 'postgresql',
+  programs: '/usr/bin',
+  data: '/var/lib/pgsql/data',
+  service: 'postgresql',
 });
 
 export const shapes = {
   el8: defineAppStream({ major: 8, minor: 10, glibc: '2.28', suite: 'bullseye' }),
   el9: defineAppStream(el9),
   el9Pgdg: {
-    ...{ name: 'EL 9, PGDG', release: el9, version: 15 },
-    ...{ prefix: 'postgresql15', programs: '/usr/pgsql-15/bin', data: '/var/lib/pgsql/15/data' },
+    name: 'EL 9, PGDG',
+    release: el9,
+    version: 15,
+    prefix: 'postgresql15',
+    programs: '/usr/pgsql-15/bin',
+    data: '/var/lib/pgsql/15/data',
     service: 'postgresql-15',
   },
   el10: defineAppStream({ major: 10, minor: 0, glibc: '2.39', suite: 'trixie' }),

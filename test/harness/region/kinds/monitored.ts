@@ -84,7 +84,10 @@ export function monitoredCase(
   level: Level = 'full',
 ): RegionCase {
   return {
-    ...{ name, level, from: 'bootstrapped', ends: 'as it began' },
+    name,
+    level,
+    from: 'bootstrapped',
+    ends: 'as it began',
     play: async (plain, options) => {
       const stage = await ensureMonitoring(plain);
       const primary = (await untilGreen(stage))?.primary ?? '';

@@ -66,7 +66,11 @@ export function perform(world: World, node: Node, work: { order: Order; done: (o
     alone: order.alone === true,
   };
   const running: Running = {
-    ...{ world, node, call, action: order.action, done },
+    world,
+    node,
+    call,
+    action: order.action,
+    done,
     course: generateLoopRequests(order.action, call),
     startedAt: world.now,
     cluster: undefined,

@@ -181,7 +181,8 @@ function notify(world: World, controller: Node, { type, operation, on }: Told, d
   const members = membersOf(world, controller);
   const names = (nodes: readonly Node[]): string[] => nodes.map(({ name }) => name);
   const notification: Notification = {
-    ...{ type, operation },
+    type,
+    operation,
     promoting: operation === 'promote' ? names(on) : [],
     demoting: operation === 'demote' ? names(on) : [],
     starting: operation === 'start' ? names(on) : [],

@@ -45,10 +45,16 @@ export async function fetchPackages({ suite, names, folder, status }: Fetching):
   const sources = join(state, 'debian.sources');
   writeFileSync(sources, sourcesOf(suite, ['', '-updates', '-security']));
   const options = [
-    ...[`Dir::Etc::sourcelist=${sources}`, 'Dir::Etc::sourceparts=-', `Dir::State::lists=${state}/lists`],
-    ...[`Dir::State::status=${status}`, `Dir::Cache=${state}`, `Dir::Cache::archives=${folder}`],
+    `Dir::Etc::sourcelist=${sources}`,
+    'Dir::Etc::sourceparts=-',
+    `Dir::State::lists=${state}/lists`,
+    `Dir::State::status=${status}`,
+    `Dir::Cache=${state}`,
+    `Dir::Cache::archives=${folder}`,
     // by root, into folders of root
-    ...['APT::Sandbox::User=root', 'APT::Install-Recommends=false', 'Debug::NoLocking=true'],
+    'APT::Sandbox::User=root',
+    'APT::Install-Recommends=false',
+    'Debug::NoLocking=true',
   ].flatMap((option) => ['-o', option]);
   await must('apt-get', [...options, '-q', 'update']);
   await must('apt-get', [...options, '-q', '-y', '--download-only', 'install', ...names]);

@@ -49,9 +49,17 @@ type Recipe = (suite: Suite) => readonly string[];
 function nodeRecipe(suite: Suite): readonly string[] {
   const leaveOut = ['man', 'doc', 'locale', 'info'].map((dir) => `--dpkgopt=path-exclude=/usr/share/${dir}/*`);
   return [
-    ...['--mode=root', '--variant=minbase', '--format=directory', '--aptopt=Apt::Install-Recommends "false"'],
-    ...[...leaveOut, '--dpkgopt=force-confold', '--dpkgopt=force-unsafe-io', `--include=${packages.join(',')}`],
-    ...[`--setup-hook=${before}`, `--customize-hook=${after}`, suite],
+    '--mode=root',
+    '--variant=minbase',
+    '--format=directory',
+    '--aptopt=Apt::Install-Recommends "false"',
+    ...leaveOut,
+    '--dpkgopt=force-confold',
+    '--dpkgopt=force-unsafe-io',
+    `--include=${packages.join(',')}`,
+    `--setup-hook=${before}`,
+    `--customize-hook=${after}`,
+    suite,
   ];
 }
 

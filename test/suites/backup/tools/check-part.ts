@@ -6,8 +6,13 @@ import { readJobSettings } from '../../../../lib/jobs/settings.ts';
 
 const [file = '', id] = process.argv.slice(2);
 const job = {
-  ...{ settings: readJobSettings(file), home: '/var/lib/postgresql', cluster: undefined },
-  ...{ signal: new AbortController().signal, progress: console.error, print: console.error, publish: console.error },
+  settings: readJobSettings(file),
+  home: '/var/lib/postgresql',
+  cluster: undefined,
+  signal: new AbortController().signal,
+  progress: console.error,
+  print: console.error,
+  publish: console.error,
 };
 const user = await findUser('postgres', createSpawnExec());
 if (user === undefined) throw new Error('the user postgres is missing');

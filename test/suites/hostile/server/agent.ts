@@ -29,12 +29,12 @@ async function callAgent({ folder }: HostileDatabase, { action, socketdir, env =
   const state = mkdtempSync('/var/tmp/hostile-agent-');
   const sbin = pacemakerPrograms(state);
   const parameters = {
-    ...{ pgctl: join(postgresPrograms(), 'pg_ctl'), psql: join(postgresPrograms(), 'psql'), pgdata: join(folder, 'data') },
-    ...{ socketdir, tmpdir: join(folder, 'tmp'), logfile: join(folder, 'log'), CRM_meta_timeout: String(timeoutMs), ...env },
+    pgctl: join(postgresPrograms(), 'pg_ctl'), psql: join(postgresPrograms(), 'psql'), pgdata: join(folder, 'data'),
+    socketdir, tmpdir: join(folder, 'tmp'), logfile: join(folder, 'log'), CRM_meta_timeout: String(timeoutMs), ...env,
   }; // prettier-ignore
   const environment = {
-    ...{ PATH: `${sbin}:/usr/sbin:/usr/bin:/sbin:/bin`, HA_SBIN_DIR: sbin, OCF_ROOT: '/usr/lib/ocf', LC_ALL: 'C' },
-    ...{ OCF_RESOURCE_INSTANCE: 'postgresql', OCF_RESOURCE_PROVIDER: 'custom', OCF_RESOURCE_TYPE: 'cfpgsql', CFPGSQL_STATE: state },
+    PATH: `${sbin}:/usr/sbin:/usr/bin:/sbin:/bin`, HA_SBIN_DIR: sbin, OCF_ROOT: '/usr/lib/ocf', LC_ALL: 'C',
+    OCF_RESOURCE_INSTANCE: 'postgresql', OCF_RESOURCE_PROVIDER: 'custom', OCF_RESOURCE_TYPE: 'cfpgsql', CFPGSQL_STATE: state,
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value])),
   }; // prettier-ignore
   const began = performance.now();
@@ -75,8 +75,8 @@ async function monitorBehind(database: HostileDatabase, change: Change): Promise
 }
 
 const primary = {
-  ...{ rep_mode: 'async', node_list: 'db1 db2', master_ip: '10.77.0.100', CRM_meta_promotable: 'true' },
-  ...{ CRM_meta_notify: 'true', CRM_meta_on_node: 'db1', CRM_meta_notify_master_uname: 'db1', CRM_meta_notify_slave_uname: 'db2' },
+  rep_mode: 'async', node_list: 'db1 db2', master_ip: '10.77.0.100', CRM_meta_promotable: 'true',
+  CRM_meta_notify: 'true', CRM_meta_on_node: 'db1', CRM_meta_notify_master_uname: 'db1', CRM_meta_notify_slave_uname: 'db2',
 }; // prettier-ignore
 
 /** The actions of a primary that ask its server. */

@@ -41,9 +41,16 @@ function whereFor({
 }: Parameters<Client['connect']>[0]): Parameters<typeof withPrimaryClient>[0] {
   const programs = postgresPrograms();
   const parameters = {
-    ...{ master_ip: '127.0.0.1', pgport: String(port), repuser: 'replicator', tmpdir: join(place.folder, 'tmp') },
-    ...{ passfile: place.passfile, password_auth: passwords, pgdata: join(place.folder, 'data') },
-    ...{ psql: `${programs}/psql`, pgctl: `${programs}/pg_ctl`, rep_mode: 'async' },
+    master_ip: '127.0.0.1',
+    pgport: String(port),
+    repuser: 'replicator',
+    tmpdir: join(place.folder, 'tmp'),
+    passfile: place.passfile,
+    password_auth: passwords,
+    pgdata: join(place.folder, 'data'),
+    psql: `${programs}/psql`,
+    pgctl: `${programs}/pg_ctl`,
+    rep_mode: 'async',
   };
   const env = Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]));
   const call = { ...readAgentCall(env, readParameters(env).parameters, 60_000), node: 'db2' };

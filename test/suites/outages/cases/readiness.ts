@@ -7,7 +7,18 @@ import { expect, untilFits } from '../../../harness/waiting.ts';
 
 const shell = (stage: Stage, node: string, script: string): Promise<string> => stage.must(node, ['sh', '-ec', script]);
 const psqlArgv = (...statements: readonly string[]): readonly string[] => [
-  ...['env', '-C', '/', 'runuser', '-u', 'postgres', '--', 'psql', '-XqAt', '-v', 'ON_ERROR_STOP=1', 'vmdb_production'],
+  'env',
+  '-C',
+  '/',
+  'runuser',
+  '-u',
+  'postgres',
+  '--',
+  'psql',
+  '-XqAt',
+  '-v',
+  'ON_ERROR_STOP=1',
+  'vmdb_production',
   ...statements.flatMap((one) => ['-c', one]),
 ];
 const reload = psqlArgv('select pg_reload_conf()');

@@ -23,13 +23,11 @@ export async function placeAgent(
   more: Readonly<{ rejoin: Method } & Record<string, string>>,
 ): Promise<Agent> {
   const parameters = {
-    ...{
-      rep_mode: 'async',
-      node_list: 'n1 n2',
-      master_ip: primary.folder,
-      pgdata: former.data,
-      socketdir: former.folder,
-    },
+    rep_mode: 'async',
+    node_list: 'n1 n2',
+    master_ip: primary.folder,
+    pgdata: former.data,
+    socketdir: former.folder,
     restore_command: `${stage.cfha} wal restore %f %p --directory ${stage.archive}`,
     ...more,
   };

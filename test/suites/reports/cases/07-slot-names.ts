@@ -7,8 +7,14 @@ import type { Case } from '../case.ts';
 
 const machine: NodeFacts = {
   user: { name: 'postgres', uid: 107, gid: 115, home: '/var/lib/postgresql' },
-  ...{ callerUid: 0, isProgram: () => true, configText: '', dataWritable: true, mayLackData: () => false },
-  ...{ isPrivate: () => true, tmpdirOwner: () => undefined, dataVersion: '15\n' },
+  callerUid: 0,
+  isProgram: () => true,
+  configText: '',
+  dataWritable: true,
+  mayLackData: () => false,
+  isPrivate: () => true,
+  tmpdirOwner: () => undefined,
+  dataVersion: '15\n',
 };
 
 const refused: readonly Record<string, string>[] = [

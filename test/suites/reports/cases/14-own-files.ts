@@ -35,11 +35,21 @@ const own = (node: string): readonly Step[] => [
 const diverged: readonly Step[] = [
   ...own('n1'),
   ...own('n2'),
-  ...[act('start', 'n1'), act('promote', 'n1'), vip('n1'), act('start', 'n2')],
+  act('start', 'n1'),
+  act('promote', 'n1'),
+  vip('n1'),
+  act('start', 'n2'),
 ];
 const parted: readonly Step[] = [
-  ...[act('stop', 'n2'), work('n1'), leave('n1'), vip(undefined)],
-  ...[act('start', 'n2'), act('promote', 'n2'), vip('n2'), work('n2'), join_('n1')],
+  act('stop', 'n2'),
+  work('n1'),
+  leave('n1'),
+  vip(undefined),
+  act('start', 'n2'),
+  act('promote', 'n2'),
+  vip('n2'),
+  work('n2'),
+  join_('n1'),
 ];
 
 async function part(pair: Cluster): Promise<void> {

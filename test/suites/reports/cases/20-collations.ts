@@ -20,7 +20,9 @@ function asked(pair: Cluster): NodeFacts {
   const { cib } = facts();
   const attributes = {
     ...cib.postgres.attributes,
-    ...{ pgdata: pair.data('n1'), socketdir: pair.sockets('n1'), pgport: pair.side.parameters['pgport'] ?? '5432' },
+    pgdata: pair.data('n1'),
+    socketdir: pair.sockets('n1'),
+    pgport: pair.side.parameters['pgport'] ?? '5432',
     pgctl: `${pair.side.rig.programs}/pg_ctl`,
   };
   const text = createNodeScript({ ...cib, primitives: [], postgres: { ...cib.postgres, attributes } });

@@ -5,10 +5,14 @@ import { aCall } from '../../../unit/agent/pretend-region.ts';
 import type { FunctionCase } from '../case.ts';
 
 const machine: Omit<NodeFacts, 'dataVersion'> = {
-  ...{ user: { name: 'postgres', uid: 26, gid: 26, home: '/' }, callerUid: 0 },
-  ...{ configText: '', dataWritable: true },
+  user: { name: 'postgres', uid: 26, gid: 26, home: '/' },
+  callerUid: 0,
+  configText: '',
+  dataWritable: true,
   tmpdirOwner: () => undefined,
-  ...{ isProgram: () => true, mayLackData: () => false, isPrivate: () => true },
+  isProgram: () => true,
+  mayLackData: () => false,
+  isPrivate: () => true,
 };
 const codeFor = (dataVersion: string, mode: string): string | undefined =>
   validateAction('start', aCall({ rep_mode: mode }), { ...machine, dataVersion })?.reason.code;

@@ -10,7 +10,9 @@ async function monitored(rejoin: string): Promise<readonly [exit: string, code: 
   const nodes = { db1: aNode('db1', missed), db2: aNode('db2', {}, { role: 'Promoted' }), db3: aNode('db3') };
   const region = new PretendRegion(
     aSnapshot({
-      ...{ postmaster: { pid: 4711, status: 'standby' }, standbySignal: true, evidence: diverged },
+      postmaster: { pid: 4711, status: 'standby' },
+      standbySignal: true,
+      evidence: diverged,
       session: { answer: anAnswer({ walReceiver: false }) },
       cluster: { nodes, quorate: true, fencing: true },
     }),

@@ -112,7 +112,9 @@ async function restoreAroundFailover(pair: Pair): Promise<void> {
 export const archiveCases: readonly Case[] = [
   {
     name: 'a cut, a lost site and its return while the mirror is an hour late; restores to before, during and after',
-    ...{ level: 'full', lossless: false, manualSteps: 'rejoin, switchover' },
+    level: 'full',
+    lossless: false,
+    manualSteps: 'rejoin, switchover',
     play: restoreAroundFailover,
   },
 ];

@@ -59,7 +59,10 @@ async function buildDespiteKills(pair: Pair): Promise<void> {
 async function takeOverUnderClient(pair: Pair): Promise<void> {
   await setUpTrafficManager(pair);
   const { wrong } = await play(pair, {
-    ...{ name: 'first site’s plug pulled', level: 'full', lossless: false, manualSteps: '' },
+    name: 'first site’s plug pulled',
+    level: 'full',
+    lossless: false,
+    manualSteps: '',
     play: async () => {
       await pair.testbed.power('off', 'db1');
       await untilServing(pair, 'db2');

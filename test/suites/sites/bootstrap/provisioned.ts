@@ -18,7 +18,10 @@ function writeFile(pair: Pair, mountsOfFirst: object): void {
     first: { host: 'db1', address: addressOf('db1'), mounts: mountsOfFirst, routes },
     second: { host: 'db2', address: addressOf('db2'), mounts },
     witnesses: { secret: { file: 'witness.secret' }, hosts: [addressOf(gtm)] },
-    ...{ archive, site_login: 'create', packages: 'install', storage: { device: '/dev/data' } },
+    archive,
+    site_login: 'create',
+    packages: 'install',
+    storage: { device: '/dev/data' },
     postgres: { version: 15 },
   });
 }

@@ -141,8 +141,12 @@ async function expectNothingToDo(pair: Pair, options = ''): Promise<void> {
 
 export const migrations: readonly Case[] = [
   {
-    ...{ name: 'out of the reference’s scripts, back, and out again', level: 'full', gap: 5, lossless: true },
-    ...{ openings: { db1: 1, db2: 0 }, manualSteps: 'migrate, --release, migrate' },
+    name: 'out of the reference’s scripts, back, and out again',
+    level: 'full',
+    gap: 5,
+    lossless: true,
+    openings: { db1: 1, db2: 0 },
+    manualSteps: 'migrate, --release, migrate',
     play: async (pair) => {
       await layOutScripts(pair);
       await expectRefusals(pair);
@@ -165,11 +169,9 @@ export const migrations: readonly Case[] = [
     },
   },
   {
-    ...{
-      name: 'cfha fails over after a killed and continued migration, and the scripts do after a release',
-      level: 'full',
-      lossless: false,
-    },
+    name: 'cfha fails over after a killed and continued migration, and the scripts do after a release',
+    level: 'full',
+    lossless: false,
     manualSteps: 'migrate, rejoin, switchover, --release',
     play: async (pair) => {
       await layOutScripts(pair);

@@ -54,7 +54,9 @@ async function untilPrimary(pair: Pair, evaluate: Evaluate, [primary, standby]: 
     ...['cfha_gate_open', 'cfha_site_lease_held'].map((name) => `${name}{${on(standby)}} == 0`),
     `cfha_site_epoch{${on(primary)}} == ${epoch}`,
     `cfha_site_witness_epoch{${on(standby)}} == ${epoch}`,
-    ...['sum(cfha_site_witness_answers) == 6', 'sum(cfha_site_witnesses_needed) == 4', 'sum(cfha_failover_ready) == 2'],
+    'sum(cfha_site_witness_answers) == 6',
+    'sum(cfha_site_witnesses_needed) == 4',
+    'sum(cfha_failover_ready) == 2',
     ...['cfha_standby_lag_bytes', 'cfha_loss_bytes'].map((name) => `${name}{${on(standby)}}`),
   ]);
 }
@@ -83,8 +85,10 @@ async function provokePrimaryAlerts(pair: Pair, evaluate: Evaluate): Promise<voi
   await whileStopped(pair, ['db2', 'cfha-site-status'], () =>
     whileStopped(pair, ['db1', 'cfha-global-watch'], () =>
       untilResults(evaluate, [
-        ...[fires('CfhaNotWritable'), fires('CfhaProblemGateClosed', 'db1')],
-        ...[`cfha_site_lease_held{${on('db1')}} == 0`, fires('CfhaProblemSiteStatusMissing', 'db2')],
+        fires('CfhaNotWritable'),
+        fires('CfhaProblemGateClosed', 'db1'),
+        `cfha_site_lease_held{${on('db1')}} == 0`,
+        fires('CfhaProblemSiteStatusMissing', 'db2'),
       ]),
     ),
   );
@@ -99,7 +103,9 @@ async function provokeArchiveAlert(pair: Pair, evaluate: Evaluate): Promise<void
 
 export const endpointCases: readonly Case[] = [
   {
-    ...{ name: 'metrics and alerts of both sites in Prometheus', level: 'full', lossless: true },
+    name: 'metrics and alerts of both sites in Prometheus',
+    level: 'full',
+    lossless: true,
     manualSteps: 'switchover twice',
     play: (pair) =>
       withPrometheus(pair, async (evaluate) => {
@@ -119,7 +125,9 @@ export const endpointCases: readonly Case[] = [
       }),
   },
   {
-    ...{ name: 'the recorder of a site is removed and installed with the endpoint', level: 'full', lossless: true },
+    name: 'the recorder of a site is removed and installed with the endpoint',
+    level: 'full',
+    lossless: true,
     manualSteps: '',
     play: async (pair) => {
       await pair.sh('db2', 'cfha serve --uninstall');

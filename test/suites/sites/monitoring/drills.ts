@@ -70,7 +70,9 @@ const countPowerCuts = (pair: Pair): number =>
 
 export const drillCases: readonly Case[] = [
   {
-    ...{ name: 'drills from the administrator’s host: isolation, fence, power', level: 'full', lossless: false },
+    name: 'drills from the administrator’s host: isolation, fence, power',
+    level: 'full',
+    lossless: false,
     manualSteps: 'done by verify',
     play: async (pair) => {
       const command = await prepareAdmin(pair, ['db1', 'db2']);
@@ -83,7 +85,9 @@ export const drillCases: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'drills with swapped machines: the device switches nothing off', level: 'full', lossless: false },
+    name: 'drills with swapped machines: the device switches nothing off',
+    level: 'full',
+    lossless: false,
     manualSteps: 'done by verify',
     play: async (pair) => {
       const command = await prepareAdmin(pair, ['db2', 'db1']);
@@ -95,7 +99,9 @@ export const drillCases: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'drills from a site: those that need a client outside are refused', level: 'full', lossless: false },
+    name: 'drills from a site: those that need a client outside are refused',
+    level: 'full',
+    lossless: false,
     manualSteps: 'done by verify',
     play: async (pair) => {
       const command = ['db2', 'cfha', 'sites', 'verify', '--only', 'gate,line,power'] as const;

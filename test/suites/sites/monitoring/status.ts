@@ -55,7 +55,9 @@ export async function whileStopped(
 
 export const statusCases: readonly Case[] = [
   {
-    ...{ name: 'status of both sites: health, a stopped watch, stopped voters', level: 'full', lossless: true },
+    name: 'status of both sites: health, a stopped watch, stopped voters',
+    level: 'full',
+    lossless: true,
     manualSteps: '',
     play: async (pair) => {
       const healthy = await untilReported(pair, 0, []);
@@ -76,7 +78,9 @@ export const statusCases: readonly Case[] = [
     },
   },
   {
-    ...{ name: 'status of both sites: no ssh, no open gate, a failover', level: 'full', lossless: false },
+    name: 'status of both sites: no ssh, no open gate, a failover',
+    level: 'full',
+    lossless: false,
     manualSteps: 'rejoin, switchover',
     play: async (pair) => {
       await whileStopped(pair, ['db1', 'ssh'], async () => {

@@ -23,7 +23,9 @@ const isSecondRegion = (pair: Pair): boolean => listSecondNodes(pair).length > 1
 export async function buildPair(testbed: Testbed, second: 'server' | 'region'): Promise<Pair> {
   await testbed.up({ nodes: second === 'region' ? 5 : 4, say });
   const options = {
-    ...{ guarded: true, interval: 2, peers: { db1: ['db4'], db2: second === 'region' ? ['db5'] : [] } },
+    guarded: true,
+    interval: 2,
+    peers: { db1: ['db4'], db2: second === 'region' ? ['db5'] : [] },
     addresses: { db1: vipAddress, db2: second === 'region' ? secondVip : addressOf('db2') },
   };
   const region = writeRegionFile(testbed, { mode: 'sync' });
@@ -48,7 +50,9 @@ async function bootstrapRegion(pair: Pair, template: RegionFile, { name, nodes, 
   const source = name === 'dc1' ? undefined : { clone: { address: vipAddress, user: 'replicator', password } };
   const access = [{ database: ['replication', 'postgres'], role: 'replicator', address: network }];
   const file = {
-    ...{ ...keys, region: name, vip: { ...keys['vip'], address: vip } },
+    ...keys,
+    region: name,
+    vip: { ...keys['vip'], address: vip },
     nodes: nodes.map((node) => ({ name: node, address: addressOf(node) })),
     fencing: { ...keys.fencing, hosts: Object.fromEntries(nodes.map((node) => [node, keys.fencing.hosts[node]])) },
     postgres: { ...keys['postgres'], access, source, settings: { max_slot_wal_keep_size: '4GB' } },

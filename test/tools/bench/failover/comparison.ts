@@ -97,7 +97,12 @@ function summarise({ name, unit, goal, isMet }: Row, all: readonly Sample[]): Fi
   const medians = { ours: middle(ours), pgsql: middle(pgsql), floor: middle(floor) };
   const others = { upstream: medians.pgsql, ratio: rounded(medians.ours / medians.pgsql, 2), floor: medians.floor };
   return {
-    ...{ name, unit, ours: medians.ours, n: ours.length, goal: `at most ${goal}`, met: isMet(medians) },
+    name,
+    unit,
+    ours: medians.ours,
+    n: ours.length,
+    goal: `at most ${goal}`,
+    met: isMet(medians),
     range: [rounded(Math.min(...ours), 2), rounded(Math.max(...ours), 2)],
     ...(pgsql.length === 0 ? {} : others),
     phases: { ours: summarisePhases(select('ours')), floor: summarisePhases(select('floor')) },

@@ -88,7 +88,8 @@ it('after a promotion the positions of the election are deleted, and the baselin
 describe('after a demotion', () => {
   it('a standby publishes its position', () =>
     expect(notify('post-demote', { names: { demote: 'db2' } })).toEqual({
-      ...{ steps: ['set baseline of db1 to 0000000003000000', 'set status of db1 to HS:alone'], then: 'success' },
+      steps: ['set baseline of db1 to 0000000003000000', 'set status of db1 to HS:alone'],
+      then: 'success',
     }));
 
   it('the demoted node, the promoted one, and a server without a position publish none', () => {

@@ -156,7 +156,9 @@ describe('a standby that has started', () => {
   it('is refused if commits would wait for its own standbys', () => {
     const session = { answer: anAnswer({ synchronousStandbyNames: '*' }) };
     expect(finishStandbyStart(found('standby', { session }), aCall())).toEqual({
-      ...{ steps: [], then: 'configured', because: { code: 'SYNC_NAMES_SET', names: '*' } },
+      steps: [],
+      then: 'configured',
+      because: { code: 'SYNC_NAMES_SET', names: '*' },
     });
   });
 

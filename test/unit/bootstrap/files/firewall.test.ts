@@ -26,8 +26,8 @@ describe('the firewall', () => {
     const spec = aSpec({ nodes, vip: { address: 'fd00:77::100', prefix: 64, more }, postgres, firewall: { program: 'firewalld' } });
     const added = [...formatFirewallScript(spec, 'firewalld').matchAll(/^rule family="(.*?)" source address="(.*?)" port port="(.*?)" protocol="(.*?)" accept$/gm)];
     expect(added.map((match) => match.slice(1).join(' '))).toEqual([
-      ...['ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp'],
-      ...['ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp'],
+      'ipv4 10.77.0.100 5432 tcp', 'ipv4 10.77.0.0/24 5432 tcp', 'ipv4 0.0.0.0/0 5432 tcp', 'ipv6 fd00:77::/64 2224 tcp',
+      'ipv6 fd00:77::11 5404-5412 udp', 'ipv6 fd00:77::12 5404-5412 udp', 'ipv6 fd00:77::/64 5432 tcp', 'ipv6 ::/0 5432 tcp',
     ]);
   }); // prettier-ignore
 

@@ -11,8 +11,13 @@ import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
 
 const GB = 2 ** 30;
 const roomy: Capacity = {
-  ...{ processors: 8, memory: 8 * GB, swap: 0, hugePages: 0 },
-  ...{ systemSpace: { '/': 20 * GB }, device: 100 * GB, archiveRoom: 25 * GB },
+  processors: 8,
+  memory: 8 * GB,
+  swap: 0,
+  hugePages: 0,
+  systemSpace: { '/': 20 * GB },
+  device: 100 * GB,
+  archiveRoom: 25 * GB,
 };
 const specWith = (keys: object) => aSpec({ storage: { device: '/dev/sdb' }, postgres: { ...aFile.postgres, ...keys } });
 

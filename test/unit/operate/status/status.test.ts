@@ -23,7 +23,11 @@ const status = (changes: Partial<View>, more: Partial<FactsOutsideCib> = {}) =>
 
 /** A fencing that ended this number of seconds ago. */
 const fencing = (target: string, result: FenceEvent['status'], secondsAgo = 10): FenceEvent => ({
-  ...{ action: 'reboot', target, status: result, client: 'pacemaker-controld.70', origin: 'db1' },
+  action: 'reboot',
+  target,
+  status: result,
+  client: 'pacemaker-controld.70',
+  origin: 'db1',
   endedMs: result === 'pending' ? undefined : now.getTime() - secondsAgo * 1000,
 });
 
@@ -241,7 +245,7 @@ describe('cfha status --json', () => {
     const view = aView({ nodes: [primary('db1'), standby('db2')], stonith: false });
     const facts = { ...asked, lags: [{ node: 'DB2', state: 'streaming', bytes: 512, seconds: 0.5 }], fencing: [fencing('db2', 'success')] };
     expect(JSON.parse(formatStatusJson(view, facts, judgeRegion(view, facts)))).toMatchObject({
-      ...{ code: 3, writable: true, not_writable: null, failover_ready: false, primary: 'db1', address: '10.77.0.100', loss_bytes: 512, change: null },
+      code: 3, writable: true, not_writable: null, failover_ready: false, primary: 'db1', address: '10.77.0.100', loss_bytes: 512, change: null,
       write: expect.stringMatching(/^yes, at 10\.77\.0\.100/),
       loss: expect.stringMatching(/^512 bytes that DB2 /),
       failover: [expect.stringMatching(/^no: fencing/)],

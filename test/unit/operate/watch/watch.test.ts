@@ -5,8 +5,16 @@ import type { StatusObject } from '../../../../operate/observation/status-object
 
 const node = { online: true, answers: true, in_standby: false, failures: 0, lag_bytes: null };
 const healthy: StatusObject = {
-  ...{ code: 0, writable: true, not_writable: null, primary: 'db1', address: '10.77.0.100', loss_bytes: 0 },
-  ...{ change: null, problems: [], warnings: [], todo: 'nothing' },
+  code: 0,
+  writable: true,
+  not_writable: null,
+  primary: 'db1',
+  address: '10.77.0.100',
+  loss_bytes: 0,
+  change: null,
+  problems: [],
+  warnings: [],
+  todo: 'nothing',
   nodes: [
     { ...node, name: 'db1', role: 'primary', status: 'PRI', data_status: 'LATEST' },
     { ...node, name: 'db2', role: 'standby', status: 'HS:async', data_status: 'STREAMING|ASYNC', lag_bytes: 512 },
@@ -14,7 +22,10 @@ const healthy: StatusObject = {
 };
 const failing: StatusObject = {
   ...healthy,
-  ...{ code: 4, writable: false, not_writable: 'SERVER_SILENT', todo: 'wait: no action is needed' },
+  code: 4,
+  writable: false,
+  not_writable: 'SERVER_SILENT',
+  todo: 'wait: no action is needed',
   change: { phase: 'fencing', node: 'db1' },
   problems: [
     {
@@ -28,7 +39,10 @@ const failing: StatusObject = {
 };
 const nowMs = new Date('2026-12-24T13:00:09').getTime();
 const watched = (more: Partial<WatchedRegion>): WatchedRegion => ({
-  ...{ name: 'dc1', report: healthy, problem: undefined, atMs: nowMs },
+  name: 'dc1',
+  report: healthy,
+  problem: undefined,
+  atMs: nowMs,
   ...more,
 });
 const draw = (

@@ -4,8 +4,14 @@ import { listUnfinishedReboots } from '../../../../operate/watcher/power-on.ts';
 
 const nowMs = 1_000_000;
 const aFencing = (changes: Partial<FenceEvent> = {}): FenceEvent => ({
-  ...{ action: 'reboot', target: 'db2', status: 'success', endedMs: nowMs - 100 },
-  ...{ client: 'pacemaker-controld.7', origin: 'db3', delegate: 'db1', ...changes },
+  action: 'reboot',
+  target: 'db2',
+  status: 'success',
+  endedMs: nowMs - 100,
+  client: 'pacemaker-controld.7',
+  origin: 'db3',
+  delegate: 'db1',
+  ...changes,
 });
 
 // prettier-ignore

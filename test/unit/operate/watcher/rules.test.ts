@@ -10,12 +10,22 @@ import {
 
 const healthy = { online: true, standby: false, attributes: {}, failures: 0, failing: false, monitored: true };
 const buildNode = (name: string, role: NodeView['role']): NodeView => ({
-  ...{ ...healthy, name, role, reason: undefined, failedAt: undefined, pendingOperation: undefined },
+  ...healthy,
+  name,
+  role,
+  reason: undefined,
+  failedAt: undefined,
+  pendingOperation: undefined,
 });
 
 function buildView(primary: Partial<NodeView> = {}, more: Partial<View> = {}): View {
   return {
-    ...{ resource: 'postgresql', clone: 'postgresql-clone', parameters: {}, meta: {}, quorate: true, stonith: true },
+    resource: 'postgresql',
+    clone: 'postgresql-clone',
+    parameters: {},
+    meta: {},
+    quorate: true,
+    stonith: true,
     maintenance: false,
     permanentMaintenance: [],
     devices: [],

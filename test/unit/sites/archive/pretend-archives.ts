@@ -16,8 +16,16 @@ export const nameOf = (timeline: number, segment: number): string =>
 export const afterFailover: HistoryFile = { timeline: 2, ancestors: [{ timeline: 1, until: middleOf(5) }] };
 
 export const aPrimary: SiteServer = {
-  ...{ inRecovery: false, isStreaming: false, systemId: '7', timeline: 2, segmentBytes, restart: middleOf(99) },
-  ...{ standbys: [], slots: [], backups: 0, archiver: { waiting: 0, failing: undefined } },
+  inRecovery: false,
+  isStreaming: false,
+  systemId: '7',
+  timeline: 2,
+  segmentBytes,
+  restart: middleOf(99),
+  standbys: [],
+  slots: [],
+  backups: 0,
+  archiver: { waiting: 0, failing: undefined },
 };
 
 export function aFile(name: string, at: number): WalFile {
@@ -31,11 +39,17 @@ export const segmentsOf = (timeline: number, from: number, to: number): readonly
   Array.from({ length: to - from + 1 }, (_, n) => aFile(nameOf(timeline, from + n), (from + n) * day));
 
 export const aBackup = (timeline: number, segment: number): Backup => ({
-  ...{ id: `197001${String(segment).padStart(2, '0')}T000000Z`, timeline, bytes: 1 },
-  ...{ endedMs: segment * day, end: middleOf(segment) },
+  id: `197001${String(segment).padStart(2, '0')}T000000Z`,
+  timeline,
+  bytes: 1,
+  endedMs: segment * day,
+  end: middleOf(segment),
 });
 
 export const anArchive = (files: readonly WalFile[], backups: readonly Backup[] = []): ArchiveContents => ({
-  ...{ directory: '/archive', systemId: '7', segmentBytes },
-  ...{ listing: { files, parts: [] }, catalog: { backups, unreadable: [] } },
+  directory: '/archive',
+  systemId: '7',
+  segmentBytes,
+  listing: { files, parts: [] },
+  catalog: { backups, unreadable: [] },
 });

@@ -3,8 +3,15 @@ import { buildArchiveReport, formatArchiveReport, type ArchiveFacts } from '../.
 import { aBackup, afterFailover, anArchive, aPrimary, day, nameOf, segmentsOf } from './pretend-archives.ts';
 
 const healthy: ArchiveFacts = {
-  ...{ site: 'second', systemId: '7', history: afterFailover, server: aPrimary, nowMs: 9 * day, former: [] },
-  ...{ own: anArchive(segmentsOf(2, 5, 9)), mirror: anArchive(segmentsOf(1, 1, 7), [aBackup(1, 1)]), freeBytes: 1e9 },
+  site: 'second',
+  systemId: '7',
+  history: afterFailover,
+  server: aPrimary,
+  nowMs: 9 * day,
+  former: [],
+  own: anArchive(segmentsOf(2, 5, 9)),
+  mirror: anArchive(segmentsOf(1, 1, 7), [aBackup(1, 1)]),
+  freeBytes: 1e9,
 };
 const absent = { directory: '/mirror', problem: 'not mounted' };
 const lateMirror = anArchive(segmentsOf(1, 1, 2), [aBackup(1, 1)]);

@@ -45,10 +45,27 @@ export function aPairContext(changes: object = {}, secret?: string): PairContext
 export type Member = HostFacts & MemberFacts;
 
 const bareHost: Member = {
-  ...{ files: {}, names: {}, addresses: [], units: {}, corosync: undefined, authenticated: [], cluster: undefined },
-  ...{ data: { state: 'absent' }, server: { state: 'stopped' }, pendingRestart: [], unloadedFiles: [] },
-  ...{ firewall: false, vipAnswers: false, config: undefined, votesFor: [], status: undefined },
-  ...{ followedEpoch: undefined, startsAsStandby: false, canArchive: false, loginKey: undefined, authorizedKeys: [] },
+  files: {},
+  names: {},
+  addresses: [],
+  units: {},
+  corosync: undefined,
+  authenticated: [],
+  cluster: undefined,
+  data: { state: 'absent' },
+  server: { state: 'stopped' },
+  pendingRestart: [],
+  unloadedFiles: [],
+  firewall: false,
+  vipAnswers: false,
+  config: undefined,
+  votesFor: [],
+  status: undefined,
+  followedEpoch: undefined,
+  startsAsStandby: false,
+  canArchive: false,
+  loginKey: undefined,
+  authorizedKeys: [],
 };
 
 function collectFacts({ installations }: PairContext, describe: (name: string) => Member): PairFacts {

@@ -31,7 +31,9 @@ import {
 const leaseMs = 3000;
 const held: VoterRecord = { epoch: 2, holder: 'first', attempt: 'a', renewed: false, leaseMs };
 const voter = (changes: Partial<VoterRecord> = {}, leasedUntilMs = 5000): Voter => ({
-  ...{ record: { ...held, ...changes }, previous: { ...emptyVoterRecord, epoch: 1 }, leasedUntilMs },
+  record: { ...held, ...changes },
+  previous: { ...emptyVoterRecord, epoch: 1 },
+  leasedUntilMs,
 });
 const ask = (...[operation, site, epoch, attempt = 'b']: readonly [LeaseRequest['operation'], LeaseRequest['site'], number, string?]): LeaseRequest => ({ operation, site, epoch, attempt, leaseMs }); // prettier-ignore
 const isGranted = (request: LeaseRequest, at = 1000, changes: Partial<VoterRecord> = {}) =>

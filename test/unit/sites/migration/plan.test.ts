@@ -4,8 +4,15 @@ import { planMigration, planRelease, type MigrationPlan, type Survey } from '../
 type Change = Partial<Survey>;
 
 const scripts: Survey = {
-  ...{ config: 'a', server: 'primary', streams: false, toRetire: ['rename'], toRestore: [], cfha: 'absent' },
-  ...{ hasWrongBootState: false, problems: [], conflicts: [] },
+  config: 'a',
+  server: 'primary',
+  streams: false,
+  toRetire: ['rename'],
+  toRestore: [],
+  cfha: 'absent',
+  hasWrongBootState: false,
+  problems: [],
+  conflicts: [],
 };
 const retired: Change = { toRetire: [], toRestore: ['rename back'] };
 const migrated: Change = { ...retired, cfha: 'ready' };

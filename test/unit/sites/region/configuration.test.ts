@@ -13,7 +13,9 @@ import { aGlobalFile } from '../pretend-sites.ts';
 
 const nodes = [{ host: 'db1', address: '10.77.0.11' }, { host: 'db2', address: '10.77.0.12' }]; // prettier-ignore
 const file = {
-  ...{ ...aGlobalFile, archive: undefined, second: { host: 'db3', address: '10.77.0.13' } },
+  ...aGlobalFile,
+  archive: undefined,
+  second: { host: 'db3', address: '10.77.0.13' },
   first: { host: 'dc1', address: '10.77.0.100', nodes },
   postgres: { ...aGlobalFile.postgres, data: '/var/lib/postgresql/15/main' },
 };

@@ -128,7 +128,10 @@ describe('a region without the ticket', () => {
 describe('a primary without an epoch, beside a region with a standby on a later timeline', () => {
   const own = { epoch: 2, holder: 'first', renewed: false, waitMs: 0 } as const;
   const blocked: Facts = {
-    ...{ ...aPrimary, gate: 'closed', isOtherRegion: true, other: { ...aServer, timeline: 3 } },
+    ...aPrimary,
+    gate: 'closed',
+    isOtherRegion: true,
+    other: { ...aServer, timeline: 3 },
     reports: allSay(own),
   };
   const refuse = (facts: Facts, acceptLoss: boolean) => findFailoverObstacle(facts, { received: 100n, acceptLoss });

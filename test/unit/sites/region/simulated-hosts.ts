@@ -150,8 +150,17 @@ export class RegionWorld {
     };
     if (!other.answers) yield between(this.random, 1, 800);
     return {
-      ...{ site, server, timeline, state, gate, other, streams, ...(region && { region }) },
-      ...{ hosts: { first: 'first', second: 'second' }, systemId: '1', passfile: 'private' },
+      site,
+      server,
+      timeline,
+      state,
+      gate,
+      other,
+      streams,
+      ...(region && { region }),
+      hosts: { first: 'first', second: 'second' },
+      systemId: '1',
+      passfile: 'private',
       startsAs: host.asStandby ? 'standby' : 'primary',
       reports: majority.removeImplausibleReports(reports, state),
       limit: failover.failures + this.hosts[site].indexOf(host),

@@ -18,7 +18,8 @@ const noSigns: SignsOfLife = { isPostgresPortOpen: false, isSshPortOpen: false, 
 const alone: Facts = { ...aStandby, other: silent, streams: false, reports: undefined, needsConfirmation: true };
 const returned: Facts = { ...aPrimary, other: silent, gate: 'closed', reports: undefined, needsConfirmation: true };
 const withWitnesses = (waitMs: number, more = {}): Facts => ({
-  ...{ ...alone, needsConfirmation: false },
+  ...alone,
+  needsConfirmation: false,
   reports: { ...allSay({ epoch: 1, holder: 'first', waitMs }), other: undefined, ...more },
 });
 const consent = { received: 0n, acceptLoss: false };
@@ -71,8 +72,14 @@ function look(world: World, site: SiteName, needsConfirmation: boolean): Facts {
   const [{ role, runs, isOpen, timeline }, there] = [world[site], world[findOtherSite(site)]];
   const answer = { answers: true, inRecovery: there.role === 'standby', timeline: there.timeline } as const;
   return {
-    ...{ ...alone, site, needsConfirmation, timeline, limit: 1, startsAs: role },
-    ...{ server: runs ? role : 'stopped', gate: isOpen ? 'open' : 'closed' },
+    ...alone,
+    site,
+    needsConfirmation,
+    timeline,
+    limit: 1,
+    startsAs: role,
+    server: runs ? role : 'stopped',
+    gate: isOpen ? 'open' : 'closed',
     other: world.isLinked && there.runs ? { ...answer, systemId: '7', position: 0n } : silent,
   };
 }

@@ -88,11 +88,9 @@ describe('a site', () => {
     ['a site that is not eligible', { state: state(0, 0, 0, 1) }],
   ])('counts no failure in a look ahead of time: %s', (_, changes) =>
     expect(decideSiteSteps({ ...down, ...changes }, false)).toEqual({
-      ...{
-        exit: 0,
-        steps: [],
-        log: [['DEBUG', 'db1 is down; not counted, because only one failed check counts per failover.interval']],
-      },
+      exit: 0,
+      steps: [],
+      log: [['DEBUG', 'db1 is down; not counted, because only one failed check counts per failover.interval']],
     }),
   );
 });

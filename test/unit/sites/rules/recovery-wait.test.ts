@@ -4,7 +4,10 @@ import { beginRecoveryWait, continueRecoveryWait, findWaitFailure } from '../../
 
 const aSample = (replayed: number, pid = 7): RecoverySample => ({
   startup: { pid, readBytes: 0, writtenBytes: 0, openFiles: [], diskWaits: undefined },
-  ...{ checkpointer: undefined, commands: [], segment: undefined, replayed: BigInt(Math.floor(replayed)) },
+  checkpointer: undefined,
+  commands: [],
+  segment: undefined,
+  replayed: BigInt(Math.floor(replayed)),
 });
 
 /** Returns when and why the wait fails within an hour. */

@@ -79,7 +79,11 @@ describe('the problems of a site', () => {
   it('go to the endpoint with the lease and each witness', () => {
     const summaryOf = (facts: Facts) => summarizeSite(statusOf(facts), witnessAddresses);
     expect(summaryOf({ ...aPrimary, reports: twoOfThree })).toMatchObject({
-      ...{ writable: true, isFailoverReady: true, lossBytes: 8, todo: null, epoch: 1 },
+      writable: true,
+      isFailoverReady: true,
+      lossBytes: 8,
+      todo: null,
+      epoch: 1,
       voters: { holdsLease: true, needed: 2, witnesses: [{ answers: true }, { answers: false }, { answers: true }] },
     });
     expect(summaryOf(aStandby)).toMatchObject({ writable: null, voters: { holdsLease: false } });

@@ -43,7 +43,10 @@ it('is written with one node dead, begins with the verdict, and has none of the 
   expect(statSync(output).mode & 0o777).toBe(0o600);
   const names = spawnSync('tar', ['-tzf', output], { encoding: 'utf8' }).stdout.trim().split('\n');
   expect(names.map((name) => name.replace(/^cfha-report-dc1-\d{8}-\d{4}\//, ''))).toEqual([
-    ...['README.txt', 'db2/server.log', 'db2/status.txt', 'answers.json'],
+    'README.txt',
+    'db2/server.log',
+    'db2/status.txt',
+    'answers.json',
   ]);
   const all = spawnSync('tar', ['-xOzf', output], { encoding: 'utf8' }).stdout;
   expect(all).toContain('no login with ***');

@@ -25,8 +25,15 @@ const segments = Array.from({ length: 20 }, (_, n) => file(segmentName(n + 1), (
 const lsn = (segment: number, offset = 0x28): bigint => BigInt(segment * mb + offset);
 
 const server: ServerWalState = {
-  ...{ inRecovery: false, systemId: '7', timeline: 1, segmentBytes: mb, restart: lsn(20) },
-  ...{ standbys: [], slots: [], backups: 0, archiver: { waiting: 0, failing: undefined } },
+  inRecovery: false,
+  systemId: '7',
+  timeline: 1,
+  segmentBytes: mb,
+  restart: lsn(20),
+  standbys: [],
+  slots: [],
+  backups: 0,
+  archiver: { waiting: 0, failing: undefined },
 };
 
 function found(files: readonly WalFile[], changes: Partial<PruningFacts> = {}): PruningFacts {
@@ -162,7 +169,9 @@ it('in every archive: only the oldest files are removed, none that is needed, an
   const archives = fc.record({
     files: fc.uniqueArray(fc.tuple(part, fc.integer({ min: 0, max: 10 })), { maxLength: 25, selector: ([n]) => n }),
     backups: fc.uniqueArray(fc.tuple(part, fc.integer({ min: 0, max: 10 })), { maxLength: 4, selector: ([n]) => n }),
-    ...{ slots: need, standbys: need, notes: need },
+    slots: need,
+    standbys: need,
+    notes: need,
     keepDays: fc.integer({ min: 1, max: 9 }),
   });
   fc.assert(

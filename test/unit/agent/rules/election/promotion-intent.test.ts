@@ -144,7 +144,11 @@ describe('the intent of a promotion', () => {
     expect(concludePromotion(found)).toEqual({ steps: [] });
     const stopped = { ...found, snapshot: { ...found.snapshot, postmaster: undefined } };
     expect(concludePromotion(stopped).steps[0]).toEqual({
-      ...{ do: 'set attribute', node: 'db2', key: 'dataStatus', value: 'LATEST', must: true },
+      do: 'set attribute',
+      node: 'db2',
+      key: 'dataStatus',
+      value: 'LATEST',
+      must: true,
     });
   });
 

@@ -109,7 +109,11 @@ describe('the history of a server', () => {
       theirs: '00000002',
     });
     expect(mismatch(2, [aNode('db2', { timeline: timelineOf(2, '8') })])).toEqual({
-      ...{ code: 'FOREIGN_SYSTEM', mine: system, node: 'db2', theirs: '8', resource: 'pg' },
+      code: 'FOREIGN_SYSTEM',
+      mine: system,
+      node: 'db2',
+      theirs: '8',
+      resource: 'pg',
     });
   });
 

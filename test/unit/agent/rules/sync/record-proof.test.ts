@@ -195,7 +195,9 @@ describe('a promotion in async mode', () => {
       ...aSnapshotOfEachState.standby,
       cluster: {
         nodes: { db1: aNode('db1', { score: '100', dataStatus: 'STREAMING|ASYNC' }), db2 },
-        ...{ quorate: true, fencing: true, ...cluster },
+        quorate: true,
+        fencing: true,
+        ...cluster,
       },
     });
   const old = { dataStatus: 'LATEST' } as const;

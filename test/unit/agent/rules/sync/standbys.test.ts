@@ -36,7 +36,9 @@ function look({ nodes, copies, senders = [], names = [], answer, cluster, parame
     peerRecords: Object.fromEntries(members.map((member) => [member, records])),
     cluster: {
       nodes: Object.fromEntries([aNode('db1', { dataStatus: 'LATEST' }), ...nodes].map((node) => [node.name, node])),
-      ...{ quorate: true, fencing: true, ...cluster },
+      quorate: true,
+      fencing: true,
+      ...cluster,
     },
   });
   const inForce = /'(.*)'/.exec(formatRepModeConf(names, call.parameters.synchronous_standbys))?.[1] ?? '';
@@ -51,7 +53,10 @@ function aLine(step: Step): string {
 
 const named = (...names: readonly string[]) => [['name', ...names].join(' '), 'reload server'];
 const sender = (applicationName: string, syncState = 'SYNC', changes: Partial<StandbySender> = {}): StandbySender => ({
-  ...{ applicationName, syncState, state: 'STREAMING', flushed: end },
+  applicationName,
+  syncState,
+  state: 'STREAMING',
+  flushed: end,
   ...changes,
 });
 const lost = { online: false, inMembership: false, expected: 'member' } as const;

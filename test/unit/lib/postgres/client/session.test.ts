@@ -63,7 +63,13 @@ async function startServer(
 }
 
 const target = (more: Partial<ConnectionTarget> = {}): ConnectionTarget => ({
-  ...{ host: folder, port: 5432, user: 'u', database: 'd', as: getOwnIdentity(), timeoutMs: 5000, ...more },
+  host: folder,
+  port: 5432,
+  user: 'u',
+  database: 'd',
+  as: getOwnIdentity(),
+  timeoutMs: 5000,
+  ...more,
 });
 const ask = (more?: Partial<ConnectionTarget>) =>
   query(target(more), (rows) => (rows.length === 0 ? 'select' : undefined));

@@ -12,8 +12,12 @@ const startMs = 1_764_050_000_000;
 const failure = { failures: 1, failedAt: startMs / 1000 };
 
 const listStates = (name: string): readonly NodeView[] => [
-  ...[primary(name), primary(name, { attributes: {} }), primary(name, { ...failure, failing: true }), standby(name)],
-  ...[primary(name, { pendingOperation: 'demote' }), standby(name, { pendingOperation: 'promote' })],
+  primary(name),
+  primary(name, { attributes: {} }),
+  primary(name, { ...failure, failing: true }),
+  standby(name),
+  primary(name, { pendingOperation: 'demote' }),
+  standby(name, { pendingOperation: 'promote' }),
   ...[{}, { 'pg-slot': 'missing' }, { 'pg-rejoin': 'clone 1/9 since 1764050000' }].map((attributes) =>
     aNodeView(name, { attributes }),
   ),
