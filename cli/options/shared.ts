@@ -24,6 +24,9 @@ export const planOptions = {
   json: jsonLinesOption,
 } as const;
 
+/** The options of `performChange`. */
+export const changeOptions = { plan: planOptions.plan, yes: yesOption, json: jsonLinesOption } as const;
+
 export const resourceOption = declareText('ID of the PostgreSQL resource; required if the cluster has several');
 
 /** Each command with the target `one node` gets these options. */

@@ -1,6 +1,6 @@
 // cfha feed pause, resume and remove. Each command prints its steps, asks for confirmation, and performs the steps.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
@@ -10,33 +10,23 @@ import type { Step } from '../rules/steps/init-steps.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import { computeFeedStatus } from '../rules/stream.ts';
 import { formatRetention } from '../rules/stream-text.ts';
-import {
-  createReporter,
-  openFeedFile,
-  performSteps,
-  printPlan,
-  type FeedOptions,
-  type CommandIo,
-} from './feed-command.ts';
-
-export type ChangeOptions = FeedOptions & { readonly yes: boolean };
+import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
 
 /**
  * Disables the subscriptions, and shows how long the pause can last until the WAL that each region's slot retains exceeds
- * max_slot_wal_keep_size. Returns the exit code of `confirmAndRunPlan`.
+ * max_slot_wal_keep_size.
  */
-export function feedPauseCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return confirmAndRunPlan(options, terminal, async (file) => {
-    const streams = await readStreamFacts(file);
-    for (const feed of streams.map(computeFeedStatus))
-      terminal.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
-    return planEnableOrDisableAll(file, await readFeedFacts(file, []), false);
+export function feedPauseCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
+  return changeFeed(options, terminal, async (file, io) => {
+    const feeds = (await readStreamFacts(file)).map(computeFeedStatus);
+    const printFacts = () => feeds.forEach((feed) => io.err(`region ${feed.region}: ${formatRetention(feed)}\n`));
+    return proposeSteps(planEnableOrDisableAll(file, await readFeedFacts(file, []), false), { file, io, printFacts });
   });
 }
 
 /** Enables the subscriptions, unless a schema difference between a region and the global database would stop a feed. */
-export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return confirmAndRunPlan(options, terminal, async (file) => {
+export function feedResumeCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
+  return changeFeed(options, terminal, async (file, io) => {
     const facts = await readFeedFacts(file, []);
     const fatal = facts.candidates.flatMap(({ number, tables }) =>
       findSchemaDifferences(tables, facts.global.tables)
@@ -45,11 +35,11 @@ export function feedResumeCommand(options: ChangeOptions, terminal: Terminal): P
     );
     if (fatal.length > 0)
       return { refused: `${fatal.join('\n')}\nBring both databases to the same version of the application first` };
-    return planEnableOrDisableAll(file, facts, true);
+    return proposeSteps(planEnableOrDisableAll(file, facts, true), { file, io });
   });
 }
 
-export type RemoveOptions = ChangeOptions & {
+export type RemoveOptions = FeedChangeOptions & {
   /** True if the subscription of an unreachable region is dropped although its slot stays in that region. */
   readonly abandonSlots: boolean;
 };
@@ -59,19 +49,20 @@ export type RemoveOptions = ChangeOptions & {
  * logical slot. The replicated rows stay.
  */
 export function feedRemoveCommand(options: RemoveOptions, terminal: Terminal): Promise<number> {
-  return confirmAndRunPlan(options, terminal, async (file) => {
+  return changeFeed(options, terminal, async (file, io) => {
     const facts = await readFeedFacts(file, []);
     const readErrors = Object.entries(facts.readErrors);
     if (readErrors.length > 0 && !options.abandonSlots)
       return {
         refused: `${readErrors.map(([, problem]) => problem).join('\n')}\nIf such a region is permanently gone, add --abandon-slots. If the region returns, the abandoned slot retains WAL and can fill the disk`,
       };
-    return file.spec.regions.flatMap((region) => {
+    const steps = file.spec.regions.flatMap((region) => {
       const candidate = facts.candidates.find(({ number }) => number === region.number);
       if (candidate !== undefined) return planFeedRemoval(candidate, facts.global);
       const subscription = findSubscription(facts.global, getSubscriptionName(region));
       return subscription === undefined ? [] : planDropWithoutSlot(region.number, subscription);
     });
+    return proposeSteps(steps, { file, io });
   });
 }
 
@@ -82,33 +73,5 @@ function planEnableOrDisableAll(file: FeedFile, { global }: FeedFacts, enabled: 
     if (subscription === undefined)
       throw new OperationalError(`the global database has no subscription ${name}: run cfha feed init`);
     return planEnableOrDisable(region.number, subscription, enabled);
-  });
-}
-
-/** The steps of a command, or the reason why the command refuses to change anything. */
-export type Plan = readonly Step[] | { readonly refused: string };
-
-/**
- * Prints the steps of `plan`, asks for confirmation, and performs them. Returns the exit code. 0: done, or nothing to do; 1: failed; 2:
- * refused, nothing was changed; 130: interrupted.
- */
-export async function confirmAndRunPlan(
-  options: ChangeOptions,
-  terminal: Terminal,
-  plan: (file: FeedFile, io: CommandIo) => Promise<Plan>,
-): Promise<number> {
-  const file = openFeedFile(options, terminal);
-  if (file === undefined) return 2;
-  const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => {
-    const steps = await plan(file, io);
-    if ('refused' in steps) {
-      terminal.err(`cfha: ${steps.refused}. Nothing was changed\n`);
-      return 2;
-    }
-    printPlan(steps, 'Nothing to do.', io);
-    if (steps.length === 0) return 0;
-    if (!(await askToContinue(options.yes, terminal, 'These steps change the databases.'))) return 2;
-    return performSteps(file, steps, io);
   });
 }

@@ -2,7 +2,8 @@
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { readFeedFacts } from '../look/feed-facts.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
-import { createReporter, openFeedFile, printUnreadableRegions, type FeedOptions } from './feed-command.ts';
+import { openFeedFile, printUnreadableRegions, type FeedOptions } from './feed-command.ts';
+import { createReporter } from '../../lib/command/plan.ts';
 
 /**
  * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid; 3: a difference stops a

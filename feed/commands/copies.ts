@@ -5,25 +5,38 @@ import { formatSize } from '../../lib/units/size.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { withSession } from '../look/connections.ts';
 import { readCopyFacts } from '../look/copy-facts.ts';
-import { buildGlobalLogin, type FeedFacts } from '../look/feed-facts.ts';
+import { buildGlobalLogin, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import {
   computeCopyProgress,
   estimateSecondsLeft,
   sumCopyProgress,
   type CopyProgress,
 } from '../rules/copy-progress.ts';
-import type { CommandIo } from './feed-command.ts';
+import { openFeedFile, printUnreadableRegions, type CommandIo, type FeedOptions } from './feed-command.ts';
+import { createReporter } from '../../lib/command/plan.ts';
+import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 
 const pollIntervalMs = 1000;
 const reportIntervalMs = 10_000;
 /** The command ends with an error if nothing is copied for this time. */
 const maxStallMs = 600_000;
 
+/** Follows the copies of all tables that are published now, including those that an earlier run has started. Returns the exit code. */
+export async function followCopies(options: FeedOptions, terminal: Terminal): Promise<number> {
+  const file = openFeedFile(options, terminal);
+  if (file === undefined) return 1;
+  return runReportingErrors(terminal, async () => {
+    const facts = await readFeedFacts(file, []);
+    if (printUnreadableRegions(facts.readErrors, terminal)) return 1;
+    return waitForInitialCopies(file, facts, { ...terminal, report: createReporter(options.json, terminal) });
+  });
+}
+
 /**
  * Waits for the initial copies. Returns 0 when every table streams, 1 if the copies make no progress, 130 after an interruption. PostgreSQL
  * continues the copies after cfha exits.
  */
-export async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: CommandIo): Promise<0 | 1 | 130> {
+async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: CommandIo): Promise<0 | 1 | 130> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const start = { progress: await readProgress(session, facts), at: monotonicMs() };
     let [changed, reported] = [start, start];

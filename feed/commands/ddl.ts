@@ -3,7 +3,7 @@
 // applied there. Rows with the new definition wait in the region's WAL until the global database has that definition too.
 import { readExactFile } from '../../lib/host/files/transfer.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
@@ -12,13 +12,12 @@ import { withSession, type Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
-import type { ChangeOptions } from './changes.ts';
-import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
+import { openFeedFile, changeFeed, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { formatFeedCommentSql } from '../rules/continuity.ts';
 
-type DdlOptions = Omit<ChangeOptions, 'regions'> & {
+type DdlOptions = Omit<FeedChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
   readonly sql: string;
   /** The numbers of the regions in which an earlier run of the command has already executed the statements. */
@@ -27,27 +26,25 @@ type DdlOptions = Omit<ChangeOptions, 'regions'> & {
 
 /** Returns the exit code. 0: all databases are changed; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
 export async function feedApplyDdlCommand(options: DdlOptions, terminal: Terminal): Promise<number> {
-  const file =
-    openFeedFile({ ...options, regions: options.done }, terminal) &&
-    openFeedFile({ ...options, regions: [] }, terminal);
-  if (file === undefined) return 2;
-  const refuse = (problem: string): 2 => {
-    terminal.err(`cfha: ${problem}. Nothing was changed\n`);
-    return 2;
-  };
+  if (openFeedFile({ ...options, regions: options.done }, terminal) === undefined) return 2;
   const read = readStatements(options.sql);
-  if ('problem' in read) return refuse(`${options.sql} ${read.problem}`);
-  const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => {
+  return changeFeed({ ...options, regions: [] }, terminal, async (file, io) => {
+    if ('problem' in read) return { refused: `${options.sql} ${read.problem}` };
     const streams = (await readStreamFacts(file)).filter(({ region }) => !options.done.includes(region));
     const halted = streams.map(computeFeedStatus).find(({ state }) => state !== 'streaming');
     if (halted !== undefined)
-      return refuse(`the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status`);
-    const order = [...streams.map(({ region }) => `region ${region}`), 'the global database'].join(', then in ');
-    if (!(await askToContinue(options.yes, terminal, `${options.sql} will be executed in ${order}.`))) return 2;
-    const rejection = await tryInGlobalDatabase(file, read.text);
-    if (rejection !== undefined) return refuse(`${options.sql}: ${rejection}`);
-    return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], io);
+      return { refused: `the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status` };
+    const places = [...streams.map(({ region }) => `region ${region}`), 'the global database'];
+    // The trial locks tables, so it is a step, and no part of the planning.
+    const run = async (): Promise<number> => {
+      const rejection = await tryInGlobalDatabase(file, read.text);
+      if (rejection === undefined)
+        return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], io);
+      io.err(`cfha: ${options.sql}: ${rejection}. Nothing was changed\n`);
+      return 2;
+    };
+    const trial = `try ${options.sql} in the global database, and roll it back`;
+    return { plan: [trial, ...places.map((place) => `execute ${options.sql} in ${place}`)], run };
   });
 }
 

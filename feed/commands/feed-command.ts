@@ -5,6 +5,8 @@ import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed
 import { withSession, type Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
+import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
+import { createReporter, type Report } from '../../lib/command/plan.ts';
 
 export type FeedOptions = {
   readonly file: string;
@@ -42,12 +44,38 @@ export function openFeedFile(
  */
 const stepTimeoutMs = 3_600_000;
 
-export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: ReturnType<typeof createReporter> };
+export type CommandIo = Pick<Terminal, 'err' | 'stopping'> & { readonly report: Report };
 
-/** Prints the steps before they are performed. If there are no steps, prints the text in the parameter `nothing`. */
-export function printPlan(steps: readonly Step[], nothing: string, { report }: CommandIo): void {
-  steps.forEach(({ on, region, summary }, n) => report('plan', { on, region, summary }, `${n + 1}. ${summary}`));
-  if (steps.length === 0) report('plan', { steps: 0 }, nothing);
+export type FeedChangeOptions = FeedOptions & ChangeOptions;
+
+/** Opens the feed file, and hands the plan for it to `performChange`. */
+export async function changeFeed(
+  options: FeedChangeOptions,
+  terminal: Terminal,
+  plan: (file: FeedFile, io: CommandIo) => Promise<Proposal>,
+): Promise<number> {
+  const file = openFeedFile(options, terminal);
+  if (file === undefined) return 2;
+  const io = { ...terminal, report: createReporter(options.json, terminal) };
+  return performChange({ plan: () => plan(file, io), stopping: io.stopping }, options, terminal);
+}
+
+/** `printFacts` prints what the steps rest on. `nothing`: the text for a plan without steps. */
+type PlanContext = Readonly<{ file: FeedFile; io: CommandIo; printFacts?: () => void; nothing?: string }>;
+
+export function proposeSteps(
+  steps: readonly Step[],
+  { file, io, printFacts, nothing = 'Nothing to do.' }: PlanContext,
+): Proposal {
+  const print = (report: Report): void => {
+    printFacts?.();
+    steps.forEach(({ on, region, summary }, n) => report('plan', { on, region, summary }, `${n + 1}. ${summary}`));
+    if (steps.length === 0) report('plan', { steps: 0 }, nothing);
+  };
+  if (steps.length === 0) return { nothing, print };
+  // Only the statements name the skipped transaction. Those for a region are left out, because a password has a new salt each time.
+  const identity = steps.map((step) => (step.on === 'global' ? step : step.summary));
+  return { plan: steps.map(({ summary }) => summary), identity, print, run: () => performSteps(file, steps, io) };
 }
 
 /**
@@ -87,12 +115,6 @@ async function performStep(file: FeedFile, step: Step): Promise<void> {
 function findLogin(file: FeedFile, { on, region }: Step): Login {
   const spec = file.spec.regions.find(({ number }) => number === region);
   return on === 'global' || spec === undefined ? buildGlobalLogin(file) : buildRegionLogin(file, spec);
-}
-
-/** Returns a function that prints an event: as one line of JSON if `json` is true, otherwise as text. */
-export function createReporter(json: boolean, { out }: Output) {
-  return (event: string, content: object, text: string): void =>
-    out(json ? `${JSON.stringify({ event, ...content })}\n` : `${text}\n`);
 }
 
 /** Prints why each unreadable region could not be read. Returns true if there is such a region. */

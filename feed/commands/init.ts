@@ -1,5 +1,5 @@
 // cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
-import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { buildLoginSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
@@ -13,12 +13,10 @@ import {
 } from '../rules/findings.ts';
 import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
-import { waitForInitialCopies } from './copies.ts';
-import { createReporter, openFeedFile, performSteps, printPlan, type FeedOptions } from './feed-command.ts';
+import { followCopies } from './copies.ts';
+import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
 
-export type InitOptions = FeedOptions & {
-  readonly plan: boolean;
-  readonly yes: boolean;
+export type InitOptions = FeedChangeOptions & {
   /** The regions whose rows cfha is allowed to delete in the global database. */
   readonly replaceRegions: readonly number[];
   /** True if existing publications are changed to contain the tables that the feed file selects. */
@@ -27,26 +25,19 @@ export type InitOptions = FeedOptions & {
 
 /** Returns the exit code. 0: the feed streams, or --plan found no error; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
-  const file = openFeedFile(options, terminal);
-  if (file === undefined) return 2;
-  const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => {
+  const code = await changeFeed(options, terminal, async (file, io) => {
     const facts = await readFeedFacts(file, options.replaceRegions);
     const additions = options.updateTables ? await readTablesToAdd(file, facts) : [];
     const findings = listFindings(facts, additions);
-    for (const finding of findings) io.report('finding', finding, formatFinding(finding));
+    const printFacts = () => findings.forEach((finding) => io.report('finding', finding, formatFinding(finding)));
     if (findings.some(({ level }) => level === 'error')) {
-      terminal.err('cfha: the feed cannot be created; nothing was changed\n');
-      return 2;
+      printFacts();
+      return { refused: 'the feed cannot be created' };
     }
     const steps = [...planAllFeeds(file, facts), ...planTableUpdates(facts, additions)];
-    printPlan(steps, 'Everything exists already.', io);
-    if (options.plan) return 0;
-    if (steps.length > 0 && !(await askToContinue(options.yes, terminal, 'These steps change the databases.')))
-      return 2;
-    const code = await performSteps(file, steps, io);
-    return code === 0 ? waitForInitialCopies(file, includeAddedTables(facts, additions), io) : code;
+    return proposeSteps(steps, { file, io, printFacts, nothing: 'Everything exists already.' });
   });
+  return code === 0 && !options.plan ? followCopies(options, terminal) : code;
 }
 
 /** Returns the tables that --update-tables adds: one entry per region with an enabled subscription, whose `tables` are the missing ones. */
@@ -96,11 +87,4 @@ function planTableUpdates(facts: FeedFacts, additions: readonly InspectedRegion[
     const subscription = findSubscription(facts.global, one.name);
     return subscription === undefined ? [] : planTableChanges(one, one.changes.removed, subscription);
   });
-}
-
-/** Returns the facts with the added tables included, so that the command also waits for the copies of those tables. */
-function includeAddedTables(facts: FeedFacts, additions: readonly InspectedRegion[]): FeedFacts {
-  const added = (number: number) => additions.find((one) => one.number === number)?.tables ?? [];
-  const candidates = facts.candidates.map((one) => ({ ...one, tables: [...one.tables, ...added(one.number)] }));
-  return { ...facts, candidates };
 }

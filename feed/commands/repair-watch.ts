@@ -1,28 +1,39 @@
 // cfha feed repair --watch: repairs each feed that may lack rows, for example after a region's failover has lost the slot. Before
 // PostgreSQL 17, standbys have no copy of a logical slot by default.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { findAutomaticRepairObstacle } from '../rules/continuity.ts';
 import { computeFeedStatus, buildContinuityFacts } from '../rules/stream.ts';
-import { createReporter, openFeedFile, type CommandIo } from './feed-command.ts';
-import { compareFeeds, DeletionLimitError, repairWarning, type VerifyOptions } from './verify.ts';
+import { openFeedFile, type CommandIo } from './feed-command.ts';
+import { compareFeeds, DeletionLimitError, type VerifyOptions } from './verify.ts';
 import { repeatWork } from './watch.ts';
+import { createReporter } from '../../lib/command/plan.ts';
+import { performChange } from '../../lib/command/change.ts';
+import { describeRepair } from './repair.ts';
 
 /**
  * Runs until a signal ends the process. If the signal interrupts a repair, the next start of the command continues that repair. Returns 2
  * if the command is refused.
  */
-export async function feedRepairWatchCommand(options: VerifyOptions, seconds: number, terminal: Terminal): Promise<2> {
+export async function feedRepairWatchCommand(
+  options: VerifyOptions,
+  seconds: number,
+  terminal: Terminal,
+): Promise<number> {
   const file = openFeedFile(options, terminal);
-  if (file === undefined || !(await askToContinue(options.yes, terminal, repairWarning))) return 2;
+  if (file === undefined) return 2;
   const io = { err: terminal.err, stopping: () => false, report: createReporter(options.json, terminal) };
   const regions = file.spec.regions.map(({ number }) => number);
-  io.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
   // Each region has its own loop, so that a long repair of one region does not delay the other regions.
   const files = file.spec.regions.map((region) => ({ ...file, spec: { ...file.spec, regions: [region] } }));
-  return Promise.race(files.map((one) => repeatWork(createRepairAttempt(one, options, io), seconds, terminal)));
+  const run = (): Promise<never> => {
+    io.report('watch', { regions }, `checking the feeds of regions ${regions.join(', ')} every ${seconds} s`);
+    return Promise.race(files.map((one) => repeatWork(createRepairAttempt(one, options, io), seconds, terminal)));
+  };
+  const plan = regions.map((region) => `whenever rows may be missing, ${describeRepair(region, options)}`);
+  return performChange({ plan: () => ({ plan, run }) }, options, terminal);
 }
 
 /** Returns a function that repairs a feed if the global database may lack rows. `file` must contain exactly one region. */

@@ -8,19 +8,20 @@ import { readAppliedPosition, readNextTransaction, type Transaction } from '../l
 import { planSkip } from '../rules/steps/change-steps.ts';
 import { findSubscription, type Subscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
-import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
-import type { CommandIo } from './feed-command.ts';
+import { changeFeed, proposeSteps, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
+import type { Proposal } from '../../lib/command/change.ts';
 
-/** Returns the exit code of `confirmAndRunPlan`. */
-export function feedSkipCommand(options: ChangeOptions, terminal: Terminal): Promise<number> {
-  return confirmAndRunPlan(options, terminal, (file, io) => planSkips(file, io));
+/* */
+export function feedSkipCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
+  return changeFeed(options, terminal, planSkips);
 }
 
-async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {
+async function planSkips(file: FeedFile, io: CommandIo): Promise<Proposal> {
   const { global, candidates, readErrors } = await readFeedFacts(file, []);
   const [problem] = Object.values(readErrors);
   if (problem !== undefined) return { refused: problem };
   const steps: Step[] = [];
+  const transactions = new Map<number, Transaction>();
   for (const region of file.spec.regions) {
     const candidate = candidates.find(({ number }) => number === region.number);
     const subscription = candidate && findSubscription(global, candidate.name);
@@ -30,10 +31,11 @@ async function planSkips(file: FeedFile, io: CommandIo): Promise<Plan> {
     const login = { ...buildRegionLogin(file, region), user };
     const transaction = await findStoppingTransaction(file, login, subscription);
     if (transaction === undefined) continue;
-    reportTransaction(region.number, transaction, io);
+    transactions.set(region.number, transaction);
     steps.push(...planSkip(region.number, subscription, transaction.end));
   }
-  return steps;
+  const printFacts = () => transactions.forEach((transaction, region) => reportTransaction(region, transaction, io));
+  return proposeSteps(steps, { file, io, printFacts });
 }
 
 /**

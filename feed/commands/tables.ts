@@ -1,34 +1,32 @@
 // cfha feed add-table and drop-table: add one table to running feeds, or remove one. Other differences between the publications and the
 // feed file are not corrected.
-import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
 import { findAddedTableProblems, formatFinding, type InspectedRegion } from '../rules/findings.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
-import { confirmAndRunPlan, type ChangeOptions, type Plan } from './changes.ts';
-import { waitForInitialCopies } from './copies.ts';
-import { createReporter, openFeedFile } from './feed-command.ts';
+import { followCopies } from './copies.ts';
+import { changeFeed, proposeSteps, type FeedChangeOptions, type CommandIo } from './feed-command.ts';
+import type { Proposal } from '../../lib/command/change.ts';
 
-type TableOptions = ChangeOptions & { readonly table: string };
+type TableOptions = FeedChangeOptions & { readonly table: string };
 type AddOptions = TableOptions & {
   /** The regions whose rows cfha is allowed to delete from this table in the global database. */
   readonly replaceRegions: readonly number[];
 };
 
-/**
- * Publishes a table in each region for which the feed file does not exclude it, and waits for the initial copy. Returns the exit code of
- * `confirmAndRunPlan`.
- */
+/** Publishes a table in each region for which the feed file does not exclude it, and waits for the initial copy. */
 export async function feedAddTableCommand(options: AddOptions, terminal: Terminal): Promise<number> {
-  const code = await confirmAndRunPlan(options, terminal, (file) => planTableAddition(file, options));
-  const file = code === 0 ? openFeedFile(options, terminal) : undefined;
-  if (file === undefined) return code;
-  const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, async () => waitForInitialCopies(file, await readFeedFacts(file, []), io));
+  const code = await changeFeed(options, terminal, (file, io) => planTableAddition(file, options, io));
+  return code === 0 && !options.plan ? followCopies(options, terminal) : code;
 }
 
-async function planTableAddition(file: FeedFile, { table, replaceRegions }: AddOptions): Promise<Plan> {
+async function planTableAddition(
+  file: FeedFile,
+  { table, replaceRegions }: AddOptions,
+  io: CommandIo,
+): Promise<Proposal> {
   const facts = await readFeedFacts(file, replaceRegions);
   const refused = findRefusal(facts, table);
   if (refused !== undefined) return { refused };
@@ -47,23 +45,27 @@ async function planTableAddition(file: FeedFile, { table, replaceRegions }: AddO
     .flatMap((one) => findAddedTableProblems(one, facts.global))
     .filter(({ level }) => level === 'error');
   if (errors.length > 0) return { refused: errors.map(formatFinding).join('\n') };
-  return additions.flatMap((one) => planRegionTableChanges(facts, one, []));
+  const steps = additions.flatMap((one) => planRegionTableChanges(facts, one, []));
+  return proposeSteps(steps, { file, io });
 }
 
-/** Removes a table from the publications. The rows in the global database stay. Returns the exit code of `confirmAndRunPlan`. */
+/** Removes a table from the publications. The rows in the global database stay. */
 export function feedDropTableCommand({ table, ...options }: TableOptions, terminal: Terminal): Promise<number> {
-  return confirmAndRunPlan(options, terminal, async (file) => {
+  return changeFeed(options, terminal, async (file, io) => {
     const facts = await readFeedFacts(file, []);
     const refused = findRefusal(facts, table);
     if (refused !== undefined) return { refused };
     const isPublished = ({ tables }: InspectedRegion): boolean => tables.some(({ name }) => name === table);
-    if (facts.candidates.some((one) => isPublished(one) && !one.changes.removed.includes(table)))
-      terminal.err(
-        `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
-      );
-    return facts.candidates.flatMap((one) =>
+    const printFacts = (): void => {
+      if (facts.candidates.some((one) => isPublished(one) && !one.changes.removed.includes(table)))
+        io.err(
+          `Add ${table} to exclude_tables of the feed file, or cfha feed init --update-tables publishes it again.\n`,
+        );
+    };
+    const steps = facts.candidates.flatMap((one) =>
       planRegionTableChanges(facts, { ...one, tables: [] }, isPublished(one) ? [table] : []),
     );
+    return proposeSteps(steps, { file, io, printFacts });
   });
 }
 

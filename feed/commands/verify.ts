@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
-import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { limits } from '../../lib/limits.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
@@ -24,25 +23,20 @@ import {
 } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
-import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
-import { listComparableTables } from '../rules/comparison.ts';
-import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
 import { formatNames, type InspectedRegion } from '../rules/findings.ts';
-import { describeWrongSource } from '../rules/region-identity.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
-import { createReporter, openFeedFile, performSteps, type FeedOptions, type CommandIo } from './feed-command.ts';
+import { openFeedFile, performSteps, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
+import { createReporter } from '../../lib/command/plan.ts';
+import { checkForMissingRows, findComparisonRefusal, planComparison } from './comparison-plan.ts';
 
-export type VerifyOptions = FeedOptions & {
-  /** True if differing rows are copied again. */
+export type VerifyOptions = FeedChangeOptions & {
+  /** True if differing rows are copied again. False with `plan`, which lists the rows that a repair would change. */
   readonly repair: boolean;
-  readonly yes: boolean;
   /** The tables to compare. An empty list selects all tables. */
   readonly tables: readonly string[];
   /** The share of the time that the comparison spends reading, in percent. The comparison pauses for the rest of the time. */
   readonly load: number;
-  /** True if the command only prints the rows that a repair would change. `repair` is then false. */
-  readonly plan?: boolean;
   /** The maximum number of rows that one run deletes in the global database. */
   readonly maxDeletions: number;
 };
@@ -66,9 +60,6 @@ type ComparisonRun = {
   readonly io: CommandIo;
 };
 
-export const repairWarning =
-  'Rows of the global database that differ from their region are replaced. A feed that has lost its slot gets a new one first.';
-
 /**
  * Returns the exit code. 0: the rows are the same now, or --plan has listed them; 1: failed; 2: refused; 3: rows differ; 130: interrupted.
  */
@@ -76,7 +67,6 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
-  if (options.repair && !(await askToContinue(options.yes, terminal, repairWarning))) return 2;
   return runReportingErrors(terminal, () => compareFeeds(file, options, io));
 }
 
@@ -85,18 +75,16 @@ export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: C
   return withSession(buildGlobalLogin(file), async (holder) => {
     for (const { number } of options.repair ? file.spec.regions : []) await takeRepairLock(holder, number);
     const facts = await readFeedFacts(file, []);
-    const [problem] = Object.values(facts.readErrors);
-    if (problem !== undefined) throw new OperationalError(problem);
-    const unknown = findUnknownTables(options.tables, facts);
-    if (unknown.length > 0) {
-      io.err(`cfha: ${unknown.join(', ')}: no region publishes a table with this name and a numeric column id\n`);
+    const refusal = findComparisonRefusal(options.tables, facts);
+    if (refusal !== undefined) {
+      io.err(`cfha: ${refusal}\n`);
       return 2;
     }
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
     const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimitCheck(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
     io.report('done', totals, formatTotals(totals, options.repair));
-    return io.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan === true);
+    return io.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan);
   });
 }
 
@@ -109,11 +97,6 @@ function createDeletionLimitCheck({ repair, maxDeletions }: VerifyOptions): Comp
         `the repair would delete ${rows} rows of the global database, and has stopped. List them: cfha feed repair --plan --json. If these rows should be deleted, repeat the repair with a higher --max-deletions`,
       );
   };
-}
-
-function findUnknownTables(names: readonly string[], { candidates, global }: FeedFacts): readonly string[] {
-  const known = candidates.flatMap(({ tables }) => listComparableTables(tables, global.tables)).map(({ name }) => name);
-  return names.filter((name) => !known.includes(name));
 }
 
 function selectExitCode({ differences, busyBlocks, foreignIds }: Totals, repair: boolean): 0 | 1 | 3 {
@@ -138,15 +121,13 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   const { file, facts, io } = comparison;
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || io.stopping()) return;
-  requirePublishedTables(candidate, facts);
-  const renewsSlot = needsNewSlot(candidate, comparison);
-  requireServerIsFeedSource(candidate, renewsSlot);
+  const { renewsSlot } = planComparison(candidate, facts, repairsAllTables(comparison.options));
   const bounds = { timeoutMs: queryTimeoutMs, maxBytes: limits.feedRows.max };
   await withSession({ ...buildRegionLogin(file, region), ...bounds }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...bounds }, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
       const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
-      if (renewsSlot && comparison.options.plan === true) return printSlotRenewalPlan(feed, candidate, comparison);
+      if (renewsSlot && comparison.options.plan) return printSlotRenewalPlan(feed, candidate, comparison);
       if (renewsSlot) await renewSlot(feed, candidate, comparison);
       await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
     }),
@@ -165,71 +146,8 @@ async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comp
     await endRepair(feed, candidate, { record, coversAllTables: repairsAllTables(comparison.options) });
 }
 
-const repairsAllTables = ({ repair, plan = false, tables }: VerifyOptions): boolean =>
+export const repairsAllTables = ({ repair, plan, tables }: VerifyOptions): boolean =>
   (repair || plan) && tables.length === 0;
-
-/**
- * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription replicates. For a running
- * feed, the comparison tests that: it writes a WAL message on that server, and waits until the subscription confirms the message. That test
- * needs a slot. So if the slot is being replaced, this function compares the subscription's address with the one in the feed file instead.
- */
-function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
-  const { number, name, links } = candidate;
-  const wrong = describeWrongSource(candidate);
-  if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
-  if (renewsSlot && links.wanted.address !== links.present.address)
-    throw new OperationalError(
-      `region ${number}: ${name} connects to ${links.present.address}, but the feed file has ${links.wanted.address}. Use the virtual IP in both`,
-    );
-}
-
-/**
- * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
- * publication yet and empty tables, so a repair would delete its rows in the global database.
- */
-function requirePublishedTables({ number, name, publication, facts }: InspectedRegion, { global }: FeedFacts): void {
-  if (facts.publication === undefined)
-    throw new OperationalError(
-      `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
-    );
-  const subscribed = findSubscription(global, name)?.tables;
-  const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
-  if (table !== undefined)
-    throw new OperationalError(
-      `region ${number}: ${table} is not subscribed. Run cfha feed add-table ${quoted(table)} first`,
-    );
-}
-
-/** Returns why the global database may lack rows of the region; undefined if no reason is known. */
-function checkForMissingRows(
-  { name, facts: region }: InspectedRegion,
-  { global }: FeedFacts,
-): MissingRowsCause | undefined {
-  const subscription = findSubscription(global, name);
-  const slot = region.slots.find((one) => one.name === subscription?.slot);
-  return findMissingRowsCause({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
-}
-
-/**
- * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
- * does not repair all tables.
- */
-function needsNewSlot(candidate: InspectedRegion, { facts, options }: ComparisonRun): boolean {
-  const { name, number, facts: region } = candidate;
-  const subscription = findSubscription(facts.global, name);
-  const gap = checkForMissingRows(candidate, facts);
-  if (gap?.state === 'lost') {
-    if (repairsAllTables(options)) return true;
-    throw new OperationalError(
-      `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
-    );
-  }
-  // A repair of all tables also replaces a slot that has survived a promotion. There are two reasons. The promoted standby's copy of the
-  // slot may be behind the subscription. And a table whose initial copy is unfinished has its own slot, which the promotion may have lost.
-  if (subscription?.isEnabled === true)
-    return repairsAllTables(options) && isPromotedSince(subscription.record, region);
-  throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
-}
 
 /**
  * Continues a feed with a new slot, without an initial copy. First deletes the rows that only the global database has. The region may reuse

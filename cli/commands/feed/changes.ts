@@ -9,9 +9,9 @@ export const pauseDeclaration = declareCommand({
   summary: 'Pause the replication into the global database, and show how long the regions can retain WAL for it',
   group: 'upkeep',
   examples: [['cfha feed pause --region 10', 'before an upgrade of the application in region 10']],
-  run: async ({ file, region, yes, json }, { terminal }) => {
+  run: async ({ file, region, plan, yes, json }, { terminal }) => {
     const { feedPauseCommand } = await import('../../../feed/commands/changes.ts');
-    return feedPauseCommand({ file, regions: region, yes, json }, terminal());
+    return feedPauseCommand({ file, regions: region, plan, yes, json }, terminal());
   },
 });
 
@@ -21,9 +21,9 @@ export const resumeDeclaration = declareCommand({
   summary: 'Resume the replication into the global database, unless a table differs in a way that would stop it',
   group: 'upkeep',
   examples: [['cfha feed resume', 'after the upgrade of all databases']],
-  run: async ({ file, region, yes, json }, { terminal }) => {
+  run: async ({ file, region, plan, yes, json }, { terminal }) => {
     const { feedResumeCommand } = await import('../../../feed/commands/changes.ts');
-    return feedResumeCommand({ file, regions: region, yes, json }, terminal());
+    return feedResumeCommand({ file, regions: region, plan, yes, json }, terminal());
   },
 });
 
@@ -36,9 +36,9 @@ export const skipDeclaration = declareCommand({
     ['cfha feed skip --region 10', 'if a row in the global database causes a conflict, and its value does not matter'],
     ['cfha feed repair --region 10', 'afterwards: copies the rows of the skipped transaction'],
   ],
-  run: async ({ file, region, yes, json }, { terminal }) => {
+  run: async ({ file, region, plan, yes, json }, { terminal }) => {
     const { feedSkipCommand } = await import('../../../feed/commands/skip.ts');
-    return feedSkipCommand({ file, regions: region, yes, json }, terminal());
+    return feedSkipCommand({ file, regions: region, plan, yes, json }, terminal());
   },
 });
 
@@ -54,8 +54,8 @@ export const removeDeclaration = declareCommand({
     ),
   },
   examples: [['cfha feed remove --region 10', 'region 10 leaves the global database']],
-  run: async ({ file, region, abandonSlots, yes, json }, { terminal }) => {
+  run: async ({ file, region, abandonSlots, plan, yes, json }, { terminal }) => {
     const { feedRemoveCommand } = await import('../../../feed/commands/changes.ts');
-    return feedRemoveCommand({ file, regions: region, abandonSlots, yes, json }, terminal());
+    return feedRemoveCommand({ file, regions: region, abandonSlots, plan, yes, json }, terminal());
   },
 });

@@ -1,5 +1,5 @@
 // Options that the `cfha feed` commands share.
-import { jsonLinesOption, yesOption } from '../../options/shared.ts';
+import { jsonLinesOption, changeOptions } from '../../options/shared.ts';
 
 export const feedFilePositional = {
   type: 'string',
@@ -30,7 +30,7 @@ export const feedChange = {
   target: 'feed',
   effect: 'changes data',
   positionals: { file: feedFilePositional },
-  options: { ...feedOptions, yes: yesOption },
+  options: { ...feedOptions, ...changeOptions },
   exitCodes: {
     0: 'done, or nothing to do',
     1: 'failed; run the same command again to continue',

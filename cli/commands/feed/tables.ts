@@ -1,6 +1,6 @@
 // cfha feed add-table, drop-table and apply-ddl
 import { declareCommand } from '../../declaration.ts';
-import { jsonLinesOption, yesOption } from '../../options/shared.ts';
+import { changeOptions } from '../../options/shared.ts';
 import { feedChange, feedFilePositional, regionNumbersOption } from './options.ts';
 
 const tablePositional = { type: 'string', demandOption: true, describe: 'Name of the table' } as const;
@@ -48,9 +48,8 @@ export const applyDdlDeclaration = declareCommand({
     file: feedFilePositional,
   },
   options: {
-    json: jsonLinesOption,
+    ...changeOptions,
     done: { ...regionNumbersOption, describe: 'Number of a region that an interrupted run has changed already' },
-    yes: yesOption,
   },
   examples: [['cfha feed apply-ddl new-column.sql', 'one transaction in each database']],
   exitCodes: {

@@ -46,8 +46,9 @@ async function runVerifyOrRepair(options: VerifyOptions, terminal: Terminal, wat
     terminal.err(`cfha: ${problem}\n`);
     return 2;
   }
+  if (!options.repair) return (await import('../../../feed/commands/verify.ts')).feedVerifyCommand(options, terminal);
   if (watch === undefined)
-    return (await import('../../../feed/commands/verify.ts')).feedVerifyCommand(options, terminal);
+    return (await import('../../../feed/commands/repair.ts')).feedRepairCommand(options, terminal);
   return (await import('../../../feed/commands/repair-watch.ts')).feedRepairWatchCommand(options, watch, terminal);
 }
 
@@ -57,7 +58,7 @@ function findOptionProblem(
 ): string | undefined {
   if (!(load >= 1 && load <= 100)) return '--load must be a number from 1 to 100';
   if (!(maxDeletions >= 0)) return '--max-deletions must be a number of rows';
-  if (watch !== undefined && (tables.length > 0 || plan === true))
+  if (watch !== undefined && (tables.length > 0 || plan))
     return '--watch repairs all tables: remove --table and --plan';
   return findWatchIntervalProblem(watch);
 }
@@ -79,7 +80,10 @@ export const verifyDeclaration = declareCommand({
     130: 'interrupted',
   },
   run: ({ region: regions, table: tables, ...options }, { terminal }) =>
-    runVerifyOrRepair({ ...options, regions, tables, repair: false, yes: true, maxDeletions: 0 }, terminal()),
+    runVerifyOrRepair(
+      { ...options, regions, tables, repair: false, plan: false, yes: true, maxDeletions: 0 },
+      terminal(),
+    ),
 });
 
 export const repairDeclaration = declareCommand({
@@ -104,7 +108,7 @@ export const repairDeclaration = declareCommand({
   ],
   exitCodes: repairExitCodes,
   run: ({ region: regions, table: tables, watch, ...options }, { terminal }) =>
-    runVerifyOrRepair({ ...options, regions, tables, repair: !options.plan }, terminal(), watch),
+    runVerifyOrRepair({ ...options, regions, tables, repair: true }, terminal(), watch),
 });
 
 export const resyncDeclaration = declareCommand({

@@ -39,6 +39,7 @@ async function applyStatements(world: World): Promise<void> {
   };
   await expectExit(apply('alter table t1 add size int; commit'), 2, 'Nothing was changed');
   await expectExit(apply("update t1 set name = 'twice'"), 2, 'change rows');
+  await expectExit(apply('drop table t1', '--plan'), 0, `2. execute ${file} in region 10`);
   const state = { isWriting: true };
   const writing = (async () => {
     while (state.isWriting) await sql(feed.first, 'insert into t1 (id) select max(id) + 1 from t1');
@@ -57,9 +58,14 @@ async function applyStatements(world: World): Promise<void> {
   }
   await sql(feed.first, 'insert into disks values (10000000000001)');
   await expectExit(runFeed(feed, 'add-table sessions', '--yes'), 2, 'excludes');
+  // The steps below would fail, or count other tables, if one of these plans had been performed.
+  for (const command of ['pause', 'remove', 'drop-table t12'])
+    await expectExit(runFeed(feed, command, '--plan', '--yes', '--json'), 0, '{"event":"plan","on":');
   await expectExit(runFeed(feed, 'drop-table t12', '--yes'), 0, 'remove t12');
   await expectExit(runFeed(feed, 'add-table disks', '--yes'), 0, 'copied 24 of 24');
   await sql(feed.global, 'delete from t2');
+  await expectExit(runFeed(feed, 'resync t2', '--plan', '--yes'), 0, '40 rows differ');
+  await expectExit(runFeed(feed, 'resync t2'), 2, 'add --yes');
   await expectExit(runFeed(feed, 'resync t2', '--yes'), 0, '40 rows repaired');
   await expectExit(runFeed(feed, 'verify', '--load', '50'), 0, '24 tables compared, 0 rows differ');
 }

@@ -43,7 +43,7 @@ const printed: readonly Output[] = [
   { name: 'backup proof', paths: ['backup/proof.ts'], ...job },
   { name: 'maintenance', paths: ['maintenance/commands.ts'], ...job },
   { name: 'scan', paths: ['maintenance/scan/', 'maintenance/scan.ts'], ...job },
-  { name: 'feed', paths: ['feed/commands/feed-command.ts'] },
+  { name: 'feed', paths: ['lib/command/plan.ts', 'feed/commands/feed-command.ts'] },
   { name: 'feed', paths: ['feed/commands/'], at: /^(\w+\.)*report\(/, after: 'event' },
   { name: 'feed status', paths: ['feed/commands/status.ts'] },
   {

@@ -1,0 +1,92 @@
+// Decides whether a feed can be compared or repaired, and whether it needs a new slot first.
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { quoted } from '../../lib/host/processes/shell.ts';
+import type { FeedFacts } from '../look/feed-facts.ts';
+import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
+import { listComparableTables } from '../rules/comparison.ts';
+import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
+import type { InspectedRegion } from '../rules/findings.ts';
+import { describeWrongSource } from '../rules/region-identity.ts';
+
+/** Returns why the tables `names` cannot be compared. Throws `OperationalError` if a region was not read. */
+export function findComparisonRefusal(
+  names: readonly string[],
+  { candidates, global, readErrors }: FeedFacts,
+): string | undefined {
+  const [problem] = Object.values(readErrors);
+  if (problem !== undefined) throw new OperationalError(problem);
+  const known = candidates.flatMap(({ tables }) => listComparableTables(tables, global.tables)).map(({ name }) => name);
+  const unknown = names.filter((name) => !known.includes(name));
+  if (unknown.length === 0) return undefined;
+  return `${unknown.join(', ')}: no region publishes a table with this name and a numeric column id`;
+}
+
+/** Throws `OperationalError` if the region's rows must not be compared. */
+export function planComparison(region: InspectedRegion, facts: FeedFacts, repairsAllTables: boolean) {
+  requirePublishedTables(region, facts);
+  const renewsSlot = needsNewSlot(region, facts, repairsAllTables);
+  requireServerIsFeedSource(region, renewsSlot);
+  return { renewsSlot };
+}
+
+/**
+ * Throws `OperationalError` unless the region's server in the feed file is the server from which the subscription replicates. For a running
+ * feed, the comparison tests that: it writes a WAL message on that server, and waits until the subscription confirms the message. That test
+ * needs a slot. So if the slot is being replaced, this function compares the subscription's address with the one in the feed file instead.
+ */
+function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boolean): void {
+  const { number, name, links } = candidate;
+  const wrong = describeWrongSource(candidate);
+  if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
+  if (renewsSlot && links.wanted.address !== links.present.address)
+    throw new OperationalError(
+      `region ${number}: ${name} connects to ${links.present.address}, but the feed file has ${links.wanted.address}. Use the virtual IP in both`,
+    );
+}
+
+/**
+ * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
+ * publication yet and empty tables, so a repair would delete its rows in the global database.
+ */
+function requirePublishedTables({ number, name, publication, facts }: InspectedRegion, { global }: FeedFacts): void {
+  if (facts.publication === undefined)
+    throw new OperationalError(
+      `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
+    );
+  const subscribed = findSubscription(global, name)?.tables;
+  const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
+  if (table !== undefined)
+    throw new OperationalError(
+      `region ${number}: ${table} is not subscribed. Run cfha feed add-table ${quoted(table)} first`,
+    );
+}
+
+/** Returns why the global database may lack rows of the region; undefined if no reason is known. */
+export function checkForMissingRows(
+  { name, facts: region }: InspectedRegion,
+  { global }: FeedFacts,
+): MissingRowsCause | undefined {
+  const subscription = findSubscription(global, name);
+  const slot = region.slots.find((one) => one.name === subscription?.slot);
+  return findMissingRowsCause({ record: subscription?.record, region, slot, globalTimeline: global.timeline });
+}
+
+/**
+ * Returns whether the repair must replace the slot. Throws `OperationalError` if the feed is paused, or if the slot is lost and the command
+ * does not repair all tables.
+ */
+function needsNewSlot(candidate: InspectedRegion, facts: FeedFacts, repairsAllTables: boolean): boolean {
+  const { name, number, facts: region } = candidate;
+  const subscription = findSubscription(facts.global, name);
+  const gap = checkForMissingRows(candidate, facts);
+  if (gap?.state === 'lost') {
+    if (repairsAllTables) return true;
+    throw new OperationalError(
+      `region ${number}: ${gap.reason}. Compare all tables: cfha feed repair --region ${number}`,
+    );
+  }
+  // A repair of all tables also replaces a slot that has survived a promotion. There are two reasons. The promoted standby's copy of the
+  // slot may be behind the subscription. And a table whose initial copy is unfinished has its own slot, which the promotion may have lost.
+  if (subscription?.isEnabled === true) return repairsAllTables && isPromotedSince(subscription.record, region);
+  throw new OperationalError(`the feed of region ${number} is paused. Run cfha feed resume --region ${number} first`);
+}
