@@ -21,7 +21,7 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
 import { findUser, getOwnIdentity } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { describeCibQueryFailure } from './command-run.ts';
+import { describeCibQueryFailure } from './cib-query.ts';
 import { defaultLogPath, readLastLoggedFailure } from '../lib/pacemaker/failure-log.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { parseCibConfiguration, type Configuration } from '../lib/pacemaker/cib/configuration.ts';

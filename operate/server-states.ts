@@ -4,25 +4,12 @@ import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { queryPrimaryHistory, withPrimaryClient } from '../agent/look/primary-connection.ts';
 import type { ActionContext } from '../agent/context.ts';
 import { OperationalError, type Exec } from '../lib/host/processes/exec.ts';
-import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
-import { readRegion } from './command-run.ts';
 import { createMonitorContext, queryLocalServer } from './local-query.ts';
 import { localReplicationSql, parseLocalReplication, type LocalReplication } from './status/local-server.ts';
 import type { ServerState, ServerStates } from './status/pause-end.ts';
 
-/** Returns the role of PostgreSQL on each online node; empty if the region is not paused, or the cluster does not answer. */
-export async function findServerStates(resource: string | undefined): Promise<ServerStates> {
-  const exec = createSpawnExec();
-  try {
-    const view = await readRegion(exec, resource);
-    return view.pause === undefined ? {} : await readServerStates(view, exec);
-  } catch (error) {
-    if (error instanceof OperationalError) return {}; // performRegionCommand reports this error
-    throw error;
-  }
-}
-
+/** Returns the role of PostgreSQL on each online node. */
 export async function readServerStates(view: View, exec: Exec): Promise<ServerStates> {
   const context = await createMonitorContext(view, exec);
   const row = await queryLocalServer(localReplicationSql, view, exec);

@@ -17,7 +17,7 @@ import { findNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { createMonitorContext } from './local-query.ts';
 import type { Terminal } from '../lib/host/terminal.ts';
 import { readServerStates } from './server-states.ts';
-import { readRegion } from './command-run.ts';
+import { readRegion } from './cib-query.ts';
 import { exists } from '../lib/host/files/disk.ts';
 import { deliveryFailureFile } from '../lib/pacemaker/status-record.ts';
 import type { Warning } from '../meta/status-problems.ts';

@@ -13,7 +13,7 @@ export const cleanupDeclaration = declareCommand({
     ['cfha cleanup --yes', 'clear the failures on all nodes and wait until PostgreSQL runs'],
   ],
   run: async ({ node, ...options }, { terminal }) => {
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { clearRecordedFailures } = await import('../../operate/cleanup.ts');
     return performRegionCommand(clearRecordedFailures(node), options, terminal());
   },

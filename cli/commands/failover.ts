@@ -26,7 +26,7 @@ export const failoverDeclaration = declareCommand({
       );
       return 2;
     }
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { promoteWithoutPrimary } = await import('../../operate/failover.ts');
     return performRegionCommand(promoteWithoutPrimary(to, acceptLoss), options, terminal());
   },

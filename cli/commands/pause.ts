@@ -34,7 +34,7 @@ export const pauseDeclaration = declareCommand({
       terminal().err(`cfha: ${problems.join('\ncfha: ')}\n`);
       return 2;
     }
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { pauseRegion } = await import('../../operate/pause.ts');
     const { timeOfDayMs } = await import('../../lib/host/clock.ts');
     const since = timeOfDayMs();
@@ -50,9 +50,13 @@ export const resumeDeclaration = declareCommand({
   group: 'upkeep',
   examples: [['cfha resume', 'compare the servers with Pacemaker’s view, show the plan, and ask for confirmation']],
   run: async (options, { terminal }) => {
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { resumeRegion } = await import('../../operate/pause.ts');
-    const { findServerStates } = await import('../../operate/server-states.ts');
-    return performRegionCommand(resumeRegion(await findServerStates(options.resource)), options, terminal());
+    const { readServerStates } = await import('../../operate/server-states.ts');
+    return performRegionCommand(
+      async (view, exec) => resumeRegion(view.pause === undefined ? {} : await readServerStates(view, exec)),
+      options,
+      terminal(),
+    );
   },
 });

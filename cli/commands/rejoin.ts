@@ -26,10 +26,10 @@ export const rejoinDeclaration = declareCommand({
       return 2;
     }
     const way = rewind ? 'rewind' : clone ? 'clone' : undefined;
-    const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/command-run.ts');
+    const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/change/perform.ts');
     const { rejoinNode } = await import('../../operate/rejoin.ts');
     return performRegionCommand(
-      rejoinNode({ name: node, way, until: calculateConstraintExpiry() }),
+      () => rejoinNode({ name: node, way, until: calculateConstraintExpiry() }),
       options,
       terminal(),
     );

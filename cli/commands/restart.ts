@@ -11,7 +11,7 @@ export const restartDeclaration = declareCommand({
   examples: [['cfha restart db2', 'show the plan, and ask for confirmation']],
   run: async ({ node, ...options }, { terminal }) => {
     const { timeOfDayMs } = await import('../../lib/host/clock.ts');
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { restartPostgres } = await import('../../operate/restart.ts');
     return performRegionCommand(restartPostgres(node, timeOfDayMs()), options, terminal());
   },

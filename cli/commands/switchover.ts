@@ -1,8 +1,6 @@
 // cfha switchover
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import type { Output } from '../../lib/host/terminal.ts';
-import type { RegionCommandOptions } from '../../operate/command-run.ts';
 import { parseStartTime } from '../../operate/time-input.ts';
 import { declareCommand } from '../declaration.ts';
 import { regionChange } from '../options/shared.ts';
@@ -49,7 +47,10 @@ export const switchoverDeclaration = declareCommand({
   needsRegion: ({ scheduled }) => scheduled === undefined,
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
   run: async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }, { terminal, environment }) => {
-    if (resumePoolers === true) return runResumePoolers(options, terminal());
+    if (resumePoolers === true) {
+      const { resumePoolersCommand } = await import('../../operate/switchover/pooler-pause.ts');
+      return resumePoolersCommand(options, terminal());
+    }
     if (scheduled !== undefined) {
       const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');
       return runScheduledSwitchover(options.resource, scheduled, terminal());
@@ -59,24 +60,10 @@ export const switchoverDeclaration = declareCommand({
       const sudoUser = environment['SUDO_USER'];
       return scheduleSwitchoverCommand({ ...options, at, to, sudoUser }, terminal());
     }
-    const { findShutdownBlockers } = await import('../../operate/switchover/blocker-query.ts');
-    const { calculateConstraintExpiry, performRegionCommand } = await import('../../operate/command-run.ts');
-    const { createSwitchoverCommand } = await import('../../operate/switchover/switchover.ts');
-    const blockers = force === true ? undefined : await findShutdownBlockers(options.resource);
-    return performRegionCommand(
-      createSwitchoverCommand(to, calculateConstraintExpiry(), blockers),
-      options,
-      terminal(),
-    );
+    const { switchoverCommand } = await import('../../operate/switchover/command.ts');
+    return switchoverCommand({ ...options, to, force }, terminal());
   },
 });
-
-async function runResumePoolers({ plan, json }: RegionCommandOptions, output: Output): Promise<number> {
-  if (plan !== true) return (await import('../../operate/switchover/pooler-pause.ts')).resumePoolersCommand(output);
-  const { createPrinter } = await import('../../operate/command-run.ts');
-  createPrinter(json, output).plan({ plan: ['each paused pooler of this node’s list is resumed'], wait: 'not at all' });
-  return 0;
-}
 
 function resolveStartTime(text: string): string {
   const start = parseStartTime(text, timeOfDayMs());

@@ -24,7 +24,7 @@ export const unlockDeclaration = declareCommand({
       );
       return 2;
     }
-    const { performRegionCommand } = await import('../../operate/command-run.ts');
+    const { performRegionCommand } = await import('../../operate/change/perform.ts');
     const { unlockNode } = await import('../../operate/unlock.ts');
     return performRegionCommand(unlockNode(node, acceptLoss), options, terminal());
   },

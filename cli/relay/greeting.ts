@@ -5,7 +5,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findPrimaryNode, isStreaming } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
-import { readRegion } from '../../operate/command-run.ts';
+import { readRegion } from '../../operate/cib-query.ts';
 import type { Greeting } from '../../lib/host/relay/messages.ts';
 
 /** The region's name comes from Corosync's file, because backups are restored while the cluster is down too. */

@@ -5,7 +5,7 @@ import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { readRegion } from '../command-run.ts';
+import { readRegion } from '../cib-query.ts';
 import { queryLocalServer } from '../local-query.ts';
 import { collectStatusFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';

@@ -12,7 +12,7 @@ import {
 import { revealSecrets } from './device-files.ts';
 import { agentErrorTopic } from './topics.ts';
 import type { Problem } from '../../meta/status-problems.ts';
-import { readRegion } from '../command-run.ts';
+import { readRegion } from '../cib-query.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 
 const limitMs = 5000;

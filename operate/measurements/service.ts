@@ -16,7 +16,7 @@ import { withdrawalDirective } from '../../lib/pacemaker/measurement-attribute.t
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { installUnits } from '../../lib/host/system-files/installation.ts';
 import { measurerDirectory, measurerName, watcherDirectory, watcherName } from '../../meta/watcher.ts';
-import { readRegion } from '../command-run.ts';
+import { readRegion } from '../cib-query.ts';
 import { superviseStorageGuard } from '../storage/guard-process.ts';
 import { createRegionReader } from '../watcher/region.ts';
 import { createMeasurers } from './measurers.ts';

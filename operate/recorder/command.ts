@@ -23,7 +23,7 @@ import {
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
 import type { Warning } from '../../meta/status-problems.ts';
-import { queryCib } from '../command-run.ts';
+import { queryCib } from '../cib-query.ts';
 import type { HistoryEntry } from '../history/entries.ts';
 import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';

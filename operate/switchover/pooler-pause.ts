@@ -2,13 +2,14 @@
 // stayed paused, its clients could not reach the database. So the systemd unit cfha-resume-poolers.service (`guardUnit`) starts before the
 // pause. That unit waits for a file lock that this process holds, and then resumes the poolers. The kernel releases the lock when this
 // process ends, so the poolers are resumed even if this process is killed.
+import { performChange, type ChangeOptions, type ChangeTerminal } from '../../lib/command/change.ts';
+import type { Report } from '../../lib/command/plan.ts';
 import { runCheckpoint } from '../../agent/act/server.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { getInvokedPath } from '../../lib/host/processes/own-executable.ts';
-import type { Output } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { findNode, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
@@ -131,23 +132,25 @@ async function resumeDatabase(session: Session, name: string): Promise<void> {
   if (await isPaused(session, name)) await session.query(`RESUME ${quoteIdentifier(name)}`);
 }
 
-/** Runs `cfha switchover --resume-poolers`. Returns exit code 1 if a pooler might still be paused. */
-export async function resumePoolersCommand({ out, err }: Output): Promise<0 | 1> {
-  const problems = await resumeListedPoolers();
-  if (problems.length > 0) err(`cfha: ${problems.join('; ')}\n`);
-  else out('no pooler is paused\n');
-  return problems.length === 0 ? 0 : 1;
+/** Runs `cfha switchover --resume-poolers`, which `guardUnit` calls too. Returns exit code 1 if a pooler might still be paused. */
+export function resumePoolersCommand(options: ChangeOptions, terminal: ChangeTerminal): Promise<number> {
+  const work = {
+    plan: ['each paused pooler of this node’s list is resumed'],
+    wait: 'not at all',
+    run: resumeListedPoolers,
+  };
+  return performChange({ plan: () => work, consent: 'implied' }, options, terminal);
 }
 
-/** Resumes the poolers of this host's list, and returns the problems. */
-async function resumeListedPoolers(): Promise<readonly string[]> {
-  try {
-    const poolers = readPoolers();
-    return poolers === undefined
-      ? [`this host has no list of poolers. Run the command on a node, as root. ${regionFileAdvice}`]
-      : await callEachPoolerDatabase(poolers, resumeDatabase);
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    return [error.message];
-  }
+async function resumeListedPoolers(report: Report): Promise<0> {
+  const poolers = readPoolers();
+  if (poolers === undefined)
+    throw new OperationalError(
+      `this host has no list of poolers. Run the command on a node, as root. ${regionFileAdvice}`,
+    );
+  const problems = await callEachPoolerDatabase(poolers, resumeDatabase);
+  if (problems.length > 0) throw new OperationalError(problems.join('; '));
+  const says = 'no pooler is paused';
+  report('end', { code: 0, says: [says] }, says);
+  return 0;
 }

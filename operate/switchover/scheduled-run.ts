@@ -5,16 +5,15 @@ import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import type { Terminal } from '../../lib/host/terminal.ts';
+import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { recordSwitchoverResultArgv, type ScheduledSwitchover } from '../../lib/pacemaker/cib/schedule.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { findShutdownBlockers } from './blocker-query.ts';
-import { calculateConstraintExpiry, performRegionCommand, readRegion } from '../command-run.ts';
+import { switchoverCommand } from './command.ts';
+import { readRegion } from '../cib-query.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
 import { readRegionStatus } from '../status.ts';
 import type { RegionStatus } from '../status/region-status.ts';
-import { createSwitchoverCommand } from './switchover.ts';
 
 /** A switchover is cancelled if its start would be delayed by more than this time. */
 const maxStartDelayMs = 300_000;
@@ -23,13 +22,9 @@ const maxStartDelayMs = 300_000;
  * Runs the scheduled switchover, and returns the exit code. `at`: the time of the systemd timer, in ms since 1970. If the switchover was
  * cancelled or moved to another time, nothing is done, and 0 is returned.
  */
-export async function runScheduledSwitchover(
-  resource: string | undefined,
-  at: number,
-  terminal: Terminal,
-): Promise<number> {
+export function runScheduledSwitchover(resource: string | undefined, at: number, terminal: Terminal): Promise<number> {
   const exec = createSpawnExec();
-  try {
+  return runReportingErrors(terminal, async () => {
     const view = await waitForRegion(exec, resource, terminal);
     const node = await readLocalName(exec);
     const record = findDueSchedule(view, at, node);
@@ -40,11 +35,7 @@ export async function runScheduledSwitchover(
     terminal.out(`${result}\n`);
     await recordResult(await readRegion(exec, resource), exec, { at, node, result: record && result });
     return code;
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    terminal.err(`cfha: ${error.message}\n`);
-    return 1;
-  }
+  });
 }
 
 /** Reads the region, and retries for up to `maxStartDelayMs`. After a boot, Pacemaker answers only when the node has joined the cluster. */
@@ -95,10 +86,9 @@ async function attemptSwitchover(
   if (timeOfDayMs() - at > maxStartDelayMs) return describeCancellation(`${node} was off at that time`);
   const obstacle = findReasonToCancelSwitchover(await readRegionStatus(view, exec));
   if (obstacle !== undefined) return describeCancellation(obstacle);
-  const command = createSwitchoverCommand(to, calculateConstraintExpiry(), await findShutdownBlockers(view.resource));
-  const options = { resource: view.resource, yes: true, json: false };
+  const options = { resource: view.resource, to, plan: false, yes: true, json: false };
   const { last, out, err } = captureLastMessage(terminal);
-  const code = await performRegionCommand(command, options, { ...terminal, out, err });
+  const code = await switchoverCommand(options, { ...terminal, out, err });
   return code === 2 ? describeCancellation(last()) : { code, result: `${code === 0 ? 'done' : 'failed'}: ${last()}` };
 }
 

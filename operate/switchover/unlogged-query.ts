@@ -19,13 +19,8 @@ import type { RegionCommand } from '../region-command.ts';
 
 const timeoutMs = 10_000;
 
-/** Returns the command with a plan that also names the unlogged tables. */
-export async function warnAboutUnloggedTables(
-  command: RegionCommand,
-  before: View,
-  exec: Exec,
-): Promise<RegionCommand> {
-  const lines = await findUnloggedLoss(before, exec);
+/** Returns the command with a plan that also has the `lines` of `findUnloggedLoss`. */
+export function warnAboutUnloggedTables(command: RegionCommand, lines: readonly string[]): RegionCommand {
   return {
     ...command,
     plan: (view) => {
@@ -36,7 +31,15 @@ export async function warnAboutUnloggedTables(
   };
 }
 
-async function findUnloggedLoss(view: View, exec: Exec): Promise<readonly string[]> {
+/** Returns the warnings about unlogged tables; none if the command would not replace a running primary. */
+export async function findUnloggedLoss(
+  command: RegionCommand,
+  read: () => Promise<View>,
+  exec: Exec,
+): Promise<readonly string[]> {
+  if (command.movesPrimary === undefined) return [];
+  const view = await read();
+  if (!command.movesPrimary(view) || !('plan' in command.plan(view))) return [];
   const context = await createMonitorContext(view, exec);
   if (context === undefined) return describeUnloggedLoss({ tables: [], failures: ['this node has no PostgreSQL'] });
   const { tables, failures } = await surveyUnloggedTables(createLocalQuery(context));

@@ -1,7 +1,7 @@
 // Where `cfha status --watch` reads the status of a region: on this node, or from another host.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import { readRegion } from '../command-run.ts';
+import { readRegion } from '../cib-query.ts';
 import type { RemoteRegion } from '../observation/remote-status.ts';
 import { collectRegionFacts } from '../status.ts';
 import { judgeRegion } from '../status/region-status.ts';

@@ -5,7 +5,7 @@ import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
 import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCibadminOutput, readPrimitive, type Cib } from '../../lib/pacemaker/cib/sections.ts';
-import { queryCib } from '../command-run.ts';
+import { queryCib } from '../cib-query.ts';
 import type { LocalView } from './rules.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 

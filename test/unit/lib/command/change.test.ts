@@ -1,3 +1,4 @@
+import { describe, expect, it } from '@jest/globals';
 import { performChange, type Change, type ChangeOptions, type Proposal } from '../../../../lib/command/change.ts';
 import { OperationalError } from '../../../../lib/host/processes/exec.ts';
 

@@ -1,0 +1,121 @@
+// Performs a command that changes a running region: makes its plan, prepares the shutdown of the primary, and pauses the poolers.
+import { changedPlanMessage, performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
+import { printPlan } from '../../lib/command/plan.ts';
+import { readRegion } from '../cib-query.ts';
+import { performSteps, pollIntervalMs, type StepContext } from './step-loop.ts';
+import { createStepPrinter } from './step-printer.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import type { RegionCommand } from '../region-command.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { readPoolers, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { isPromotionPlan } from '../history/signs.ts';
+import { checkpointBeforePause, createPoolerPauseToggle } from '../switchover/pooler-pause.ts';
+import { findUnloggedLoss, warnAboutUnloggedTables } from '../switchover/unlogged-query.ts';
+import { prepareShutdown } from '../recovery/preparation.ts';
+
+export type RegionCommandOptions = ChangeOptions & {
+  readonly resource: string | undefined;
+  /** If false, a switchover does not pause the connection poolers. */
+  readonly pause?: boolean | undefined;
+};
+
+/** Creates a command that depends on more than the CIB. It is called for each plan, so that its facts are not older than the consent. */
+type CommandFactory = (view: View, exec: Exec) => RegionCommand | Promise<RegionCommand>;
+
+type RunContext = StepContext & {
+  readonly terminal: Terminal;
+  readonly json: boolean;
+  readonly poolers: Poolers | undefined;
+};
+
+/**
+ * The lifetime of the location constraint that a switchover or a rejoin creates. The command removes its constraint long before this time,
+ * so the constraint expires only if cfha was killed.
+ */
+const constraintLifetimeMs = 600_000;
+
+/** Returns the expiry time for a temporary location constraint that is created now. */
+export function calculateConstraintExpiry(): Date {
+  return new Date(timeOfDayMs() + constraintLifetimeMs);
+}
+
+/** Paused poolers hold back their clients until a poll finds the new primary, so this interval is shorter than the usual one. */
+const pausedPollIntervalMs = 100;
+
+/** Prints the plan, asks the administrator, and takes the steps until the region has the intended state. */
+export function performRegionCommand(
+  wanted: RegionCommand | CommandFactory,
+  options: RegionCommandOptions,
+  terminal: Terminal,
+): Promise<number> {
+  const { resource, json, pause } = options;
+  const { stopping } = terminal;
+  const exec = createSpawnExec();
+  const read = () => readRegion(exec, resource);
+  let unlogged: readonly string[] | undefined;
+  const propose = async (): Promise<Proposal> => {
+    const created = typeof wanted === 'function' ? await wanted(await read(), exec) : wanted;
+    const poolers = pause === false || created.pausesPoolers === undefined ? undefined : readPoolers();
+    // The search is slow and its sizes keep changing, so it is made once, and before the reading on which the plan rests.
+    unlogged ??= await findUnloggedLoss(created, read, exec);
+    const command = warnAboutUnloggedTables(created, unlogged);
+    const view = await read();
+    const plan = command.plan(view);
+    if (!('plan' in plan)) return plan;
+    const printer = createStepPrinter(json, terminal);
+    return {
+      ...plan,
+      summary: plan.plan.find(isPromotionPlan),
+      run: () => prepareAndPerformSteps(command, view, { read, exec, stopping, printer, terminal, json, poolers }),
+    };
+  };
+  return performChange({ plan: propose, stopping }, options, terminal);
+}
+
+/** Reads the region again after a preparation. Returns undefined if the command's plan differs from the one for `before`. */
+async function readIfPlanUnchanged(
+  command: RegionCommand,
+  before: View,
+  { read, terminal }: RunContext,
+): Promise<View | undefined> {
+  const present = await read();
+  if (isDeepStrictEqual(command.plan(present), command.plan(before))) return present;
+  terminal.err(changedPlanMessage);
+  return undefined;
+}
+
+async function prepareAndPerformSteps(command: RegionCommand, before: View, context: RunContext): Promise<number> {
+  const preparation = command.preparation?.(before);
+  if (preparation === undefined) return performStepsWithPoolerPause(command, before, context);
+  const startedMs = monotonicMs();
+  const refusal = await prepareShutdown(preparation, before, { ...context, report: context.printer.progress });
+  if (refusal !== undefined) {
+    printPlan(refusal, context.json, context.terminal);
+    return 2;
+  }
+  const present = await readIfPlanUnchanged(command, before, context);
+  return present === undefined
+    ? 2
+    : performStepsWithPoolerPause(command, present, { ...context, preparedMs: monotonicMs() - startedMs });
+}
+
+/** Runs the steps of a command. The connection poolers are paused at most once, and are resumed at the end, even after an error. */
+async function performStepsWithPoolerPause(command: RegionCommand, before: View, context: RunContext): Promise<number> {
+  const { pausesPoolers } = command;
+  const { poolers } = context;
+  if (pausesPoolers === undefined || poolers === undefined) return performSteps(command, before, context);
+  await checkpointBeforePause(before, context.exec, context.printer.poolers);
+  const present = await readIfPlanUnchanged(command, before, context);
+  if (present === undefined) return 2;
+  const setPaused = createPoolerPauseToggle(poolers, context.exec, context.printer.poolers);
+  let isPaused = !context.stopping();
+  const beforeStep: StepContext['beforeStep'] = async (view, progress) => {
+    await setPaused((isPaused &&= pausesPoolers(view, progress)));
+    return isPaused ? pausedPollIntervalMs : pollIntervalMs;
+  };
+  return performSteps(command, present, { ...context, beforeStep }).finally(() => setPaused(false));
+}

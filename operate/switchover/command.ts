@@ -1,0 +1,26 @@
+// Performs a switchover now, for an administrator or for the timer of a schedule.
+import type { Exec } from '../../lib/host/processes/exec.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { calculateConstraintExpiry, performRegionCommand, type RegionCommandOptions } from '../change/perform.ts';
+import { queryLocalServer } from '../local-query.ts';
+import { listKnownReceivers, parseShutdownBlockers, shutdownBlockersSql } from './shutdown-blockers.ts';
+import { createSwitchoverCommand } from './switchover.ts';
+
+type SwitchoverOptions = RegionCommandOptions & {
+  readonly to: string | undefined;
+  readonly force?: boolean | undefined;
+};
+
+export function switchoverCommand({ to, force, ...options }: SwitchoverOptions, terminal: Terminal): Promise<number> {
+  const create = async (view: View, exec: Exec) => {
+    const blockers = force === true ? undefined : await findShutdownBlockers(view, exec);
+    return createSwitchoverCommand(to, calculateConstraintExpiry(), blockers);
+  };
+  return performRegionCommand(create, options, terminal);
+}
+
+/** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
+async function findShutdownBlockers(view: View, exec: Exec): Promise<readonly string[]> {
+  return parseShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
+}
