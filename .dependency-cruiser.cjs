@@ -71,6 +71,12 @@ module.exports = {
       to: { path: '^(sites/)?bootstrap/' },
     },
     {
+      name: 'a-backup-runs-on-one-node',
+      severity: 'error',
+      from: { path: '^backup/', pathNot: '^backup/restore-region/' },
+      to: { path: '^(update|backup/restore-region)/' },
+    },
+    {
       name: 'core-is-pure',
       severity: 'error',
       from: { path: core },

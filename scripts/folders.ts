@@ -3,7 +3,7 @@
 /** Each folder with the features that it may import. */
 const features = {
   agent: [],
-  backup: ['wal'],
+  backup: ['update', 'wal'],
   bootstrap: [],
   clients: ['bootstrap'],
   feed: [],

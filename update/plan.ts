@@ -20,16 +20,24 @@ import {
   joinTimelineAttributes,
   listAcceptSteps,
   listRollbackSteps,
-  locateFormerData,
+  type OwnRollback,
 } from './replacement.ts';
-import { describeRestore, describeRestoreRollback, listRestoreSteps } from './restore.ts';
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
 import { runUpgradeScript } from './upgrade-data.ts';
 import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 
+/** What `cfha backup restore-region` contributes to a procedure. */
+export type Restore = {
+  /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them. */
+  readonly target: readonly string[];
+  readonly listSteps: (region: ConnectedRegion, procedure: Procedure) => readonly Step[];
+  readonly describeLosses: (region: ConnectedRegion, procedure: Procedure) => Promise<readonly string[]>;
+  readonly describeRollback: (region: ConnectedRegion, procedure: Procedure) => OwnRollback;
+};
+
 export type ProcedureRequest = RollingOptions & {
-  /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them; undefined for an update. */
-  readonly target?: readonly string[] | undefined;
+  /** Undefined for an update. */
+  readonly restore?: Restore | undefined;
   /** The values of --set, which replace those of an earlier run. */
   readonly settings?: ServerSettings | undefined;
   /** `back`: the option --back, which undoes or abandons the procedure. `accept`: --accept, which removes the former data. */
@@ -50,6 +58,8 @@ function refuseIf(holds: boolean, because: string): void {
   if (holds) throw new OperationalError(because);
 }
 
+const joinTarget = ({ restore }: ProcedureRequest): string => restore?.target.join() ?? '';
+
 /** Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or ends that one. */
 export async function planProcedure(region: ConnectedRegion, request: ProcedureRequest): Promise<ProcedurePlan> {
   const recorded = await readProcedure(region);
@@ -62,20 +72,20 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
   }
   const { kind, rolledBack, target } = recorded;
   refuseIf(
-    (kind === 'restore') !== (request.target !== undefined),
+    (kind === 'restore') !== (request.restore !== undefined),
     `a ${kind} is unfinished. Run the command that started it again: unchanged to continue, or with --accept or --back to end it`,
   );
-  if (request.back === true) return planRollback(region, recorded);
+  if (request.back === true) return planRollback(region, recorded, request);
   refuseIf(rolledBack !== undefined, 'a rollback is in progress. Continue it with --back');
   if (request.accept === true) return planAccept(region, recorded);
   refuseIf(
-    target.join() !== (request.target ?? []).join(),
+    target.join() !== joinTarget(request),
     `a restore with ${target.join(' ')} is unfinished. Continue it, or end it with --accept or --back`,
   );
   return planForward(region, recorded, request);
 }
 
-async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRequest): Promise<Procedure> {
+async function planNewProcedure(region: ConnectedRegion, { restore }: ProcedureRequest): Promise<Procedure> {
   const view = await readView(region);
   expectOnlineAndUnpaused(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
@@ -97,9 +107,9 @@ async function planNewProcedure(region: ConnectedRegion, { target }: ProcedureRe
     stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
   };
   const procedure: Procedure =
-    target === undefined
+    restore === undefined
       ? { ...common, ...(await chooseUpdateKind(region, view, common)) }
-      : { ...common, kind: 'restore', successor: primary, to: from, target: [...target] };
+      : { ...common, kind: 'restore', successor: primary, to: from, target: [...restore.target] };
   if (procedure.kind === 'rolling update') return procedure;
   refuseIf(
     rejoin.length === 0,
@@ -164,8 +174,8 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
   return { data, bindir };
 }
 
-const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure) =>
-  (procedure.kind === 'restore' ? listRestoreSteps : listMajorUpgradeSteps)(region, procedure);
+const listDataReplacementSteps = (region: ConnectedRegion, procedure: Procedure, { restore }: ProcedureRequest) =>
+  (restore?.listSteps ?? listMajorUpgradeSteps)(region, procedure);
 
 async function planRollingUpdate(
   region: ConnectedRegion,
@@ -210,26 +220,19 @@ async function planForward(
     (request.command ?? request.reboot ?? request.switchBack) !== undefined,
     '--command, --reboot and --switch-back are for a rolling update, and postgres.version requests a major upgrade',
   );
-  const isRestore = procedure.kind === 'restore';
+  const { restore } = request;
   return {
     procedure,
-    steps: listDataReplacementSteps(region, procedure),
+    steps: listDataReplacementSteps(region, procedure, request),
     losses: [
-      ...(isRestore ? await describeRestoreLosses(region, procedure) : []),
+      ...(restore ? await restore.describeLosses(region, procedure) : []),
       ...(procedure.finished.length === 0
         ? await describeUnloggedTables(region, procedure)
         : ['Unlogged tables lose their rows.']),
       ...(await describeLogicalReplicationLosses(region, procedure)),
     ],
-    next: `${isRestore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
+    next: `${restore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
-}
-
-async function describeRestoreLosses(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
-  return [
-    ...(procedure.finished.length === 0 ? await describeRestore(region, procedure) : []),
-    `The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormerData(procedure)}.`,
-  ];
 }
 
 /** Selects the names of all logical replication slots and subscriptions. */
@@ -254,7 +257,11 @@ async function describeLogicalReplicationLosses(
 }
 
 /** Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling update. */
-async function planRollback(region: ConnectedRegion, recorded: Procedure): Promise<ProcedurePlan> {
+async function planRollback(
+  region: ConnectedRegion,
+  recorded: Procedure,
+  { restore }: ProcedureRequest,
+): Promise<ProcedurePlan> {
   const procedure = { ...recorded, rolledBack: recorded.rolledBack ?? [] };
   if (procedure.kind === 'rolling update')
     return {
@@ -272,7 +279,7 @@ async function planRollback(region: ConnectedRegion, recorded: Procedure): Promi
   const steps = listRollbackSteps(
     region,
     procedure,
-    (procedure.kind === 'restore' ? describeRestoreRollback : describeUpgradeRollback)(region, procedure),
+    (restore?.describeRollback ?? describeUpgradeRollback)(region, procedure),
   );
   return {
     procedure,

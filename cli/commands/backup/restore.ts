@@ -114,7 +114,9 @@ export const restoreRegionDeclaration = declareCommand({
   run: async ({ to, from, timeline, set: settings, ...options }, { terminal }) => {
     const values = Object.entries({ to: to && formatTarget(to), from, timeline });
     const target = values.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
-    return (await import('../../../update/command.ts')).procedureCommand({ ...options, target, settings }, terminal());
+    const { restoreTo } = await import('../../../backup/restore-region/steps.ts');
+    const { procedureCommand } = await import('../../../update/command.ts');
+    return procedureCommand({ ...options, restore: restoreTo(target), settings }, terminal());
   },
 });
 

@@ -10,6 +10,7 @@ import { listRemainingSteps, runRemainingSteps } from '../../../update/procedure
 import { aFile, aSpec } from '../bootstrap/pretend-hosts.ts';
 import { accept, earlyRollback, major, majorRollback, restore, restoreRollback, rolling } from './recorded-steps.ts';
 import type { RecordedSteps } from './recorded-steps.ts';
+import { restoreTo } from '../../../backup/restore-region/steps.ts';
 
 const cib = readFileSync(join(import.meta.dirname, '../../recordings/cibadmin/2.1.5/region.xml'), 'utf8');
 const controlData = `Database system identifier: 7
@@ -69,7 +70,7 @@ const starts = {
 const requests = {
   rolling: { command: 'true', reboot: true, switchBack: true },
   major: {},
-  restore: { target: ['--to=latest'] },
+  restore: { restore: restoreTo(['--to=latest']) },
 };
 type Kind = keyof typeof starts;
 

@@ -42,7 +42,7 @@ export async function writeHistory(tree: string): Promise<unknown> {
 
 const stepLists = {
   'rolling update': 'update/rolling.ts#listRollingSteps',
-  restore: 'update/restore.ts#listRestoreSteps',
+  restore: ['backup/restore-region/steps.ts#listRestoreSteps', 'update/restore.ts#listRestoreSteps'],
   'major upgrade': 'update/major.ts#listMajorUpgradeSteps',
 };
 

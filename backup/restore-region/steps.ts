@@ -1,22 +1,31 @@
 // The steps that reset a whole region to a restored point in time. The backup is first restored into a separate directory while clients
 // keep working. Only then is the region stopped.
 import * as z from 'zod';
-import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
-import { parseJson } from '../lib/json.ts';
-import { getAttribute } from '../lib/pacemaker/cib/region-view.ts';
-import { volumeFunctions } from '../lib/postgres/data/volumes.ts';
-import { formatSize } from '../lib/units/size.ts';
-import { listStartAndCloneSteps } from './cluster-steps.ts';
-import { createStep, type Procedure, type Step } from './procedure.ts';
-import { listNodes, readNodeControlData, runAsPostgres, runOn, scriptArgv, type ConnectedRegion } from './region.ts';
+import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
+import { parseJson } from '../../lib/json.ts';
+import { getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
+import { volumeFunctions } from '../../lib/postgres/data/volumes.ts';
+import { formatSize } from '../../lib/units/size.ts';
+import { listStartAndCloneSteps } from '../../update/cluster-steps.ts';
+import type { Restore } from '../../update/plan.ts';
+import { createStep, type Procedure, type Step } from '../../update/procedure.ts';
+import {
+  listNodes,
+  readNodeControlData,
+  runAsPostgres,
+  runOn,
+  scriptArgv,
+  type ConnectedRegion,
+} from '../../update/region.ts';
 import {
   copyConfigurationFiles,
   listStoppingSteps,
+  locateFormerData,
   locateNextData,
   createDirectorySwapStep,
   type OwnRollback,
-} from './replacement.ts';
-import { expectRoom, measureData } from './room.ts';
+} from '../../update/replacement.ts';
+import { expectRoom, measureData } from '../../update/room.ts';
 
 /** The shell scripts get the directory of the restored data. */
 export const restoreScripts = {
@@ -65,7 +74,7 @@ async function readRestorePlan(
  * Returns the lines that name the backup, and each standby that seems to have no room for its clone. Throws if no backup can reach the
  * target. A full standby is no reason to refuse, because the region serves its clients without one.
  */
-export async function describeRestore(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
+async function describeRestore(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
   const { successor, from } = procedure;
   const { backup, bytes, tablespaces } = await readRestorePlan(region, procedure);
   // A backup does not tell the size of each tablespace, so the present sizes stand in.
@@ -81,6 +90,13 @@ export async function describeRestore(region: ConnectedRegion, procedure: Proced
       lines.push(`The region may stay without a standby: ${error.message}.`);
     });
   return lines;
+}
+
+async function describeRestoreLosses(region: ConnectedRegion, procedure: Procedure): Promise<readonly string[]> {
+  return [
+    ...(procedure.finished.length === 0 ? await describeRestore(region, procedure) : []),
+    `The region loses all commits after ${procedure.target.join(' ')}; they stay in ${locateFormerData(procedure)}.`,
+  ];
 }
 
 /** Restores into the future primary's DATA.cfha-next, with each tablespace beside the present one. */
@@ -100,7 +116,7 @@ async function restoreNextData(region: ConnectedRegion, procedure: Procedure): P
 const discardFailedRestore = (region: ConnectedRegion, procedure: Procedure): Promise<unknown> =>
   runAsPostgres(region, procedure.successor, scriptArgv(restoreScripts.discardFailed, locateNextData(procedure)));
 
-export const describeRestoreRollback = (region: ConnectedRegion, procedure: Procedure): OwnRollback => ({
+const describeRestoreRollback = (region: ConnectedRegion, procedure: Procedure): OwnRollback => ({
   discard: () => discardFailedRestore(region, procedure),
   steps: [],
 });
@@ -121,3 +137,10 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
     ...listStartAndCloneSteps(region, successor, { ...from, config }),
   ];
 }
+
+export const restoreTo = (target: readonly string[]): Restore => ({
+  target,
+  listSteps: listRestoreSteps,
+  describeLosses: describeRestoreLosses,
+  describeRollback: describeRestoreRollback,
+});
