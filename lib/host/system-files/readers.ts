@@ -42,15 +42,27 @@ const unitComplaintsFunction = String.raw`unit_complaints() {
 `;
 
 // logrotate also exits with 0 after a line that it ignores. Messages about the logs do not count, because they depend on the host's
-// logrotate.conf. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
+// logrotate.conf. It prints "Handling" when it has read the whole file. firewall-cmd exits with 0 after a bad rule among several, so its
+// answers are counted. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
 const fileComplaintsFunction = String.raw`failure_of() { said=$("$@" 2>&1) || printf '%s: %s\n' "$1" "$said"; }
+logrotate_complaints() {
+  said=$(logrotate --debug --state "$1.state" "$1" 2>&1)
+  printf '%s\n' "$said" | grep -aE "^(error|warning): .*$1(:| |$)" && return
+  case $said in *'Handling '*' logs'*) ;; *) printf 'logrotate has not tested %s: %s\n' "$1" "$said" ;; esac
+}
+firewalld_complaints() {
+  said=$(sed 's/^/--query-rich-rule=/' "$1" | xargs -r -d '\n' firewall-cmd --permanent 2>&1)
+  answer='(^|: )(yes|no)$'
+  [ "$(printf '%s\n' "$said" | grep -acE "$answer")" = "$(grep -c . "$1")" ] ||
+    printf 'firewall-cmd has not accepted every rule: %s\n' "$(printf '%s\n' "$said" | grep -avE "$answer")"
+}
 file_complaints() {
   case $1 in
-    logrotate) logrotate --debug --state "$2.state" "$2" 2>&1 | grep -aE "^(error|warning): .*$2(:| |$)" ;;
+    logrotate) logrotate_complaints "$2" ;;
     nft) printf %s "$3" | failure_of nft --check -f - ;;
     iptables) printf %s "$3" | failure_of iptables-restore --wait --test --noflush ;;
     ip6tables) [ ! -e /proc/net/if_inet6 ] || printf %s "$3" | failure_of ip6tables-restore --wait --test --noflush ;;
-    firewalld) sed 's/^/--query-rich-rule=/' "$2" | xargs -r -d '\n' firewall-cmd --permanent 2>&1 | grep -a INVALID_ ;;
+    firewalld) firewalld_complaints "$2" ;;
     haproxy) failure_of haproxy -c -f "$2" ;;
     keepalived) failure_of keepalived --config-test --use-file "$2" ;;
   esac
