@@ -44,7 +44,7 @@ mkdir -p "$view$folder" "$work/data"
 parent=$config
 while [ -n "$parent" ]; do
   parent=\${parent%/*}
-  ln -s -t "$view$parent" -- "$parent"/* "$parent"/.[!.]* 2>/dev/null || true
+  if ln -s -t "$view$parent" -- "$parent"/* "$parent"/.[!.]* 2>&1 | grep -av ': File exists' >&2; then exit 1; fi
 done
 place() { rm -f -- "$1"; cat >"$1"; }
 main=$view\${config:-/postgresql.conf}
@@ -85,10 +85,18 @@ if [ -z "$hba" ]; then
 fi
 ssl=$("$postgres" -C ssl "$@" 2>"$work/log") || refuse
 if [ "$ssl" = on ]; then
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -subj /CN=test -keyout key -out cert 2>/dev/null || ssl=off
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-384 -nodes -subj /CN=test -keyout key -out cert 2>"$work/log" ||
+    { echo "openssl has made no certificate for the test of the TLS settings: $(tail -n 3 "$work/log")" >&2; exit 1; }
 fi
 "$postgres" "$@" --hba_file="$hba" --ssl="$ssl" --ssl_cert_file=cert --ssl_key_file=key \\
-  --ssl_ca_file= --ssl_crl_file= --ssl_dh_params_file= 2>"$work/log" || grep -q '^FATAL:  required WAL directory' "$work/log" || refuse`;
+  --ssl_ca_file= --ssl_crl_file= --ssl_dh_params_file= 2>"$work/log" || grep -q '^FATAL:  required WAL directory' "$work/log" || refuse
+`;
+
+// The view lacks the files of a directory that the user can enter but not list. include_if_exists would pass over them.
+const checkSkippedFilesProgram = String.raw`sed -n "s|^LOG:  skipping missing configuration file .$view\(.*\).\$|\1|p" "$work/log" |
+  while IFS= read -r file; do
+    [ ! -r "$file" ] || { echo "$file was left out, because $(id -un) cannot list a directory above it" >&2; exit 1; }
+  done`;
 
 // Prints the server's complaints on one line, with the real paths. The remark that a rule cannot match prevents no start.
 const refuseFunction = `refuse() {
@@ -107,7 +115,7 @@ unset TMPDIR # root's own, or too long for a socket
 work=$(mktemp -dt cfha-test.XXXXXXXX)
 trap 'cd /; rm -rf -- "$work"' EXIT
 trap 'exit 1' HUP INT PIPE TERM
-${arrangeFilesProgram}${writeControlFileProgram}${startServerProgram}`;
+${arrangeFilesProgram}${writeControlFileProgram}${startServerProgram}${checkSkippedFilesProgram}`;
 
 /** Returns the command of root that fails with PostgreSQL's messages unless a server would start with this configuration. */
 export function buildConfigurationTest(test: ConfigurationTest): { readonly argv: Argv; readonly input: string } {

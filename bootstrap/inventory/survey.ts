@@ -8,7 +8,7 @@ import { firewallPrograms } from '../files/firewall.ts';
 import { listFencePrograms } from './fence-programs.ts';
 import { executablePath } from './paths.ts';
 import { listArchiveMounts } from './mounts.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
+import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
 import { listFenceAgents } from './fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
@@ -97,6 +97,7 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
       ...sbd,
       ...more,
       ...device,
+      ...(usesTls(spec) ? ['openssl'] : []),
       ...listStorageAndLogPrograms(spec),
     ]),
   ];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { buildRegionContext, type RegionContext } from '../../../../bootstrap/context.ts';
 import { includeCfhaConfArgv } from '../../../../bootstrap/files/data-directory.ts';
 import { buildAccessWrittenGoal } from '../../../../bootstrap/plan/goals/access.ts';
@@ -157,6 +157,22 @@ async function testPresentFiles(server: Server): Promise<void> {
   assert.match(await test(''), /^refused: invalid value for parameter "shared_buffers"/);
 }
 
+async function admitIncompleteTest({ root, bindir }: Server): Promise<void> {
+  const config = `${root}/unlisted/postgresql.conf`;
+  const test = async (settings: string, env = {}): Promise<string> => {
+    const newFiles = { settings, access: 'local all all peer\n' };
+    const command = buildConfigurationTest({ bindir, user: 'postgres', instance: { data: '', config }, newFiles });
+    return Object.values(parseConfigurationVerdict(await localExec({ ...command, env }))).join(': ');
+  };
+  mkdirSync(`${root}/unlisted`, { mode: 0o711 });
+  writeFileSync(config, '');
+  writeFileSync(`${root}/unlisted/bad.conf`, 'nonsense');
+  assert.equal(await test("include_if_exists 'absent.conf'"), 'accepted: ');
+  assert.match(await test("include_if_exists 'bad.conf'"), /^untested: .*bad\.conf/);
+  assert.match(await test('ssl = on', { OPENSSL_CONF: `${root}/unlisted/bad.conf` }), /^untested: openssl/);
+  assert.match(await test("ssl = on\nssl_ciphers = 'none'"), /^refused: .*cipher/);
+}
+
 export const changeCases: readonly Case<Server>[] = [
   {
     name: 'the preflight gives the cause for which PostgreSQL would not start',
@@ -168,6 +184,7 @@ export const changeCases: readonly Case<Server>[] = [
     level: 'sampled',
     play: testPresentFiles,
   },
+  { name: 'a configuration that is tested only in part is not accepted', level: 'sampled', play: admitIncompleteTest },
   {
     name: 'a file that PostgreSQL refuses replaces none, on a running and on a stopped server',
     level: 'default',
