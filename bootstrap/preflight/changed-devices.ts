@@ -11,13 +11,12 @@ import type { Message } from '../messages/messages.ts';
 import { buildDesiredConfiguration } from '../plan/cib/desired-configuration.ts';
 import { listDeviceAnswerFindings } from './findings/fencing/devices.ts';
 import type { PreflightInput } from './preflight.ts';
+import { findParameterDifferences } from '../plan/cib/configuration-differences.ts';
 
 function hasNewOptions({ name }: FenceDevice, { spec, layout }: RegionContext, facts: Facts): boolean {
   const wanted = buildDesiredConfiguration(spec, layout).resources.find(({ id }) => id === name);
   const found = getOwn(findClusterFacts(facts)?.configuration.resources, name);
-  return Object.entries(wanted?.attributes ?? {}).some(
-    ([option, value]) => (getOwn(found?.attributes, option) ?? '') !== value,
-  );
+  return wanted !== undefined && (found === undefined || findParameterDifferences(wanted, found).length > 0);
 }
 
 function hasNewPassword(device: FenceDevice, { secretFiles }: RegionContext, facts: Facts): boolean {
@@ -30,7 +29,7 @@ function hasNewPassword(device: FenceDevice, { secretFiles }: RegionContext, fac
 export async function probeChangedDevices(
   context: RegionContext,
   hosts: Hosts,
-  { facts, probes }: PreflightInput,
+  { facts, probes }: Pick<PreflightInput, 'facts' | 'probes'>,
 ): Promise<Message[]> {
   const changed = listFenceDevices(context.spec).filter(
     (device) => hasNewOptions(device, context, facts) || hasNewPassword(device, context, facts),

@@ -129,22 +129,25 @@ function findResourceDifferences(wanted: DesiredResource, found: ConfiguredResou
   const { id } = wanted;
   if (found === undefined) return [{ descriptions: [`no resource ${id}`], commands: (pcs) => [pcs.create(wanted)] }];
   const restarts = describeRestart(wanted);
-  const attributes = findNvpairDifferences(
-    `resource ${id}:`,
-    [
-      { ...listParametersToRemove(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
-      found.attributes,
-    ],
-    (pcs, pairs) => pcs.update(wanted, pairs),
-  );
   return [
-    ...attributes.map((one) => (restarts === undefined ? one : { ...one, restarts })),
+    ...findParameterDifferences(wanted, found).map((one) => (restarts === undefined ? one : { ...one, restarts })),
     ...findNvpairDifferences(`resource ${id}: meta`, [wanted.meta, found.meta], (pcs, pairs) => pcs.meta(id, pairs)),
     ...findOperationDifferences(
       { ...wanted, operations: wanted.operations.map((one) => keepLongerTimeout(one, wanted, found)) },
       found,
     ),
   ];
+}
+
+export function findParameterDifferences(wanted: DesiredResource, found: ConfiguredResource): CibDifference[] {
+  return findNvpairDifferences(
+    `resource ${wanted.id}:`,
+    [
+      { ...listParametersToRemove(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
+      found.attributes,
+    ],
+    (pcs, pairs) => pcs.update(wanted, pairs),
+  );
 }
 
 /**

@@ -10,6 +10,7 @@ import { probeNewVirtualIps } from '../../../../bootstrap/preflight/probes.ts';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
 import { endsTheSame } from '../killed-anywhere.ts';
 import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+import { probeChangedDevices } from '../../../../bootstrap/preflight/changed-devices.ts';
 
 const context = aContext();
 const adopting: RegionContext = { ...context, adoption: 'adopt' };
@@ -65,6 +66,26 @@ describe('a cluster that was built by hand', () => {
     const hosts = { run: () => Promise.resolve({ code: 0, stdout: 'end\n', stderr: '' }) } as unknown as Hosts;
     expect(await probeNewVirtualIps({ ...adopting, spec }, hosts, facts)).toHaveLength(2);
     expect(await probeNewVirtualIps({ ...releasing, spec }, hosts, facts)).toEqual([]);
+  });
+
+  it.each([
+    [{}, false],
+    [{ pcmk_reboot_action: 'off' }, true],
+    [{ plug: 'another machine' }, true],
+  ])('has a fence device tested if it would lose an option: %j', async (more, isTested) => {
+    const built = new PretendHosts(context);
+    await run(built, context);
+    const resources = Object.entries(findClusterFacts(built.facts)?.configuration.resources ?? {}).map(
+      ([id, one]) => [id, one && { ...one, attributes: { ...one.attributes, ...more } }] as const,
+    );
+    built.configure({ resources: Object.fromEntries(resources) });
+    const asked: string[] = [];
+    const answer = (host: string) => {
+      asked.push(host);
+      return Promise.resolve({ code: 0, stdout: 'end\n', stderr: '' });
+    };
+    await probeChangedDevices(context, { run: answer } as unknown as Hosts, { facts: built.facts, probes: {} });
+    expect(asked).toEqual(isTested ? ['db1', 'db2'] : []);
   });
 
   it('gives its roles SCRAM verifiers before pg_hba.conf demands them', () => {
