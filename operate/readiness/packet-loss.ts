@@ -17,11 +17,15 @@ type Pings = { readonly sent: number; readonly answered: number };
 const lossRule = { periods: 4, lossyPeriods: 3, share: 0.05 } as const;
 
 function parsePings(statistics: string): ReadonlyMap<string, Pings> {
-  const counters = [...statistics.matchAll(/^stats\.knet\.(node\d+\.link\d+)\.(tx_ping|rx_pong)_packets .* (\d+)$/gm)];
-  const read = (link: string, kind: string): number =>
-    Number(counters.find((one) => one[1] === link && one[2] === kind)?.[3]);
+  const counters = [...statistics.matchAll(/^stats\.knet\.(node\d+\.link\d+)\.(\w+) .* (\d+)$/gm)];
+  const read = (link: string, name: string): number => {
+    const counter = counters.find((one) => one[1] === link && one[2] === name);
+    if (counter === undefined) throw new OperationalError(`corosync-cmapctl shows no ${name} for ${link}`);
+    return Number(counter[3]);
+  };
+  const links = [...new Set(counters.map(([, link = '']) => link))];
   return new Map(
-    counters.map(([, link = '']) => [link, { sent: read(link, 'tx_ping'), answered: read(link, 'rx_pong') }]),
+    links.map((link) => [link, { sent: read(link, 'tx_ping_packets'), answered: read(link, 'rx_pong_packets') }]),
   );
 }
 
@@ -61,8 +65,8 @@ export function createPacketLossMeasurer(): Measurer<string[]> {
         timeoutMs: 10_000,
       });
       // With another transport no key matches, and the command exits with 1 and no message.
-      if (code !== 0 && (failure ?? stderr) !== '')
-        throw new OperationalError(`corosync-cmapctl: ${failure ?? stderr.trim()}`);
+      if (code !== 0 && (code !== 1 || stderr !== ''))
+        throw new OperationalError(`corosync-cmapctl: ${failure ?? (stderr.trim() || `exit code ${String(code)}`)}`);
       return findLossyLinks(stdout);
     },
   };

@@ -8,6 +8,7 @@ import { describeRoles, type MeasureContext, type Measurer } from '../../measure
 import { readAgentParameters } from '../../status/agent-parameters.ts';
 import { runServiceScript } from '../service-access.ts';
 import { disksTopic, findShortages, type DirectoryRoom, type Shortage } from './shortage.ts';
+import { parseMountTable } from '../../../lib/host/storage/mount-table.ts';
 
 /** Fence agents need /tmp, and the cluster's daemons talk through /dev/shm. The directories of the logs differ between distributions. */
 const systemDirectories = [
@@ -49,15 +50,29 @@ async function listDirectories(context: MeasureContext): Promise<readonly Direct
   ];
 }
 
+type Room = Pick<DirectoryRoom, 'space' | 'inodes'>;
+
+/** Reads a path, and prints the size of a block, all and free blocks, and all and free inodes. */
+const roomScript = `IFS= read -r path; stat -f -c '%S %b %a %c %d' -- "$path"`;
+
+function parseRoom(output: string): Room {
+  const [size = 0, blocks = 0, freeBlocks = 0, total = 0, free = 0] = output.split(' ').map(Number);
+  return { space: { total: size * blocks, free: size * freeBlocks }, inodes: { total, free } };
+}
+
+type RunAsServiceUser = (script: string, lines: readonly string[]) => Promise<string>;
+
 /** The call opens nothing, so root may make it below a directory of the service user. */
-async function measureRoom(path: string): Promise<Pick<DirectoryRoom, 'space' | 'inodes'>> {
+export async function measureRoom(path: string, mountinfo: string, run: RunAsServiceUser): Promise<Room> {
   try {
     const { bsize, blocks, bavail, files, ffree } = await statfs(path);
     return { space: { total: bsize * blocks, free: bsize * bavail }, inodes: { total: files, free: ffree } };
   } catch (error) {
     // NFS may keep root out of the data directory, and a clone replaces that directory.
     if (path === '/' || !['EACCES', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-    return measureRoom(dirname(path));
+    // The parent of a mount point is on another file system.
+    const isMountPoint = parseMountTable(mountinfo).some(({ point }) => point === path);
+    return isMountPoint ? parseRoom(await run(roomScript, [path])) : measureRoom(dirname(path), mountinfo, run);
   }
 }
 
@@ -67,11 +82,14 @@ export function createDisksMeasurer(): Measurer<Shortage[]> {
     const roles = describeRoles(context);
     if (roles !== listed.roles || monotonicMs() - listed.atMs > listingMs)
       listed = { directories: await listDirectories(context), roles, atMs: monotonicMs() };
+    // The watcher's sandbox makes some of its own mounts read-only.
+    const mountinfo = readFileSync('/proc/1/mountinfo', 'utf8');
+    const run: RunAsServiceUser = (script, lines) => runServiceScript(context, script, lines);
     const rooms: DirectoryRoom[] = [];
     // One call at a time, so that a disk that hangs holds only one of Node's four threads.
-    for (const directory of listed.directories) rooms.push({ ...directory, ...(await measureRoom(directory.path)) });
-    // The watcher's sandbox makes some of its own mounts read-only.
-    return findShortages(rooms, readFileSync('/proc/1/mountinfo', 'utf8'));
+    for (const directory of listed.directories)
+      rooms.push({ ...directory, ...(await measureRoom(directory.path, mountinfo, run)) });
+    return findShortages(rooms, mountinfo);
   };
   return { topic: disksTopic, intervalMs: 1500, limitMs: 10_000, measure };
 }

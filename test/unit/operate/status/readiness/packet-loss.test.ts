@@ -25,3 +25,7 @@ it('names both ends of a lossy link', () => {
     expect.stringContaining('between db1 and db2 loses packets'),
   ]);
 });
+
+it.each(['tx_ping_packets', 'rx_pong_packets', 'mtu'])('gives no verdict on a link that has only %s', (key) => {
+  expect(() => createLossCounter()(`stats.knet.node2.link0.${key} (u64) = 20\n`)).toThrow(/node2\.link0/);
+});
