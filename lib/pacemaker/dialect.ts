@@ -1,6 +1,6 @@
 // Differences between the releases of pcs and Pacemaker. Those of the fencer are in fencing/. Recordings of the real programs are in
 // test/recordings/pcs (made by test/tools/record/run.ts).
-//   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave. 0.10.1 to 0.10.6 have `resource defaults` without `update`.
+//   pcs 0.10 (Debian 11, EL 8): the roles are Master and Slave.
 //                                  `stonith level remove LEVEL NODE` has no word `target` before the node.
 //   pcs 0.11 (Debian 12, EL 9), 0.12 (Debian 13, EL 10): the roles are Promoted and Unpromoted.
 //   Pacemaker 2.0 (Debian 11, EL 8 before 8.5): a rule with the role Promoted is accepted, and then ignored.
@@ -17,8 +17,6 @@ export type Dialect = {
   readonly property: (ours: string) => string;
   /** Returns the arguments that name a node for `pcs stonith level remove`. */
   readonly target: (node: string) => readonly string[];
-  /** The pcs command that sets resource defaults. */
-  readonly defaults: readonly [string, ...string[]];
 };
 
 type ProgramVersions = Readonly<Record<string, string | undefined>>;
@@ -31,7 +29,6 @@ export function selectDialect({ pcs = '0.11', pacemaker = '2.1' }: ProgramVersio
     role: (ours) => (former ? (getOwn(legacyRoleNames, ours) ?? ours) : ours),
     property: (ours) => (renamed ? (getOwn(renamedOptions, ours) ?? ours) : ours),
     target: (node) => (former ? [node] : ['target', node]),
-    defaults: isEarlierVersion(pcs, [0, 10, 7]) ? ['resource', 'defaults'] : ['resource', 'defaults', 'update'],
   };
 }
 

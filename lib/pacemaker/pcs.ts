@@ -118,7 +118,7 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
   return {
     properties: (pairs: Values) =>
       pcs('property', 'set', ...Object.entries(pairs).map(([name, value]) => `${property(name)}=${value}`)),
-    defaults: (pairs: Values) => pcs(...dialect.defaults, ...formatOptions(pairs)),
+    defaults: (pairs: Values) => pcs('resource', 'defaults', 'update', ...formatOptions(pairs)),
     create: (r: {
       id: string;
       agent: string;

@@ -46,7 +46,6 @@ describe('the dialect', () => {
   const words = (argv: readonly string[]) => argv.slice(3).join(' ');
 
   it.each([
-    ['0.10.1', 'resource defaults resource-stickiness=1', 'Master'],
     ['0.10.8', 'resource defaults update resource-stickiness=1', 'Master'],
     ['0.11.5', 'resource defaults update resource-stickiness=1', 'Promoted'],
     ['0.12.0', 'resource defaults update resource-stickiness=1', 'Promoted'],
