@@ -58,12 +58,16 @@ export async function inRelease<T>(suite: Suite, use: (release: Release) => Prom
 }
 
 /** Returns a case for each Debian release. `level` is that of Debian 12, the only root filesystem of the default run. */
-export function inEachRelease(name: string, level: Level, play: (release: Release) => Promise<void>): Case<unknown>[] {
+export function forEachSuite(name: string, level: Level, play: (suite: Suite) => Promise<void>): Case<unknown>[] {
   return suites.map((suite) => ({
     name: `${name} (${suite})`,
     level: suite === 'bookworm' ? level : 'full',
-    play: () => inRelease(suite, play),
+    play: () => play(suite),
   }));
+}
+
+export function inEachRelease(name: string, level: Level, play: (release: Release) => Promise<void>): Case<unknown>[] {
+  return forEachSuite(name, level, (suite) => inRelease(suite, play));
 }
 
 function enterRelease(pid: string): Release {

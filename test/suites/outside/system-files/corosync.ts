@@ -8,7 +8,6 @@ import { spellings } from '../../../unit/lib/pacemaker/corosync-spellings.ts';
 import { onEachDebian } from './debian.ts';
 
 const start = (text: string): string => `printf %s ${quoted(text)} | tee /before >/etc/corosync/corosync.conf
-ip link set lo up
 corosync -f >/log 2>&1 &
 until corosync-cmapctl >/dev/null 2>&1; do kill -0 $! || { cat /log; exit 1; }; sleep 0.1; done`;
 
