@@ -1,6 +1,7 @@
 // Declares the keys of the region file: description, type and default. docs/region-file.md and the JSON Schema are generated from these
 // declarations.
 import type * as z from 'zod';
+import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
@@ -69,20 +70,7 @@ export const regionFileSchema = mapping({
     'the nodes; cfha creates the instance on the first node, and clones the other nodes from it',
   ),
   ssh: key(
-    mapping({
-      user: key(
-        text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/).default('root'),
-        'user of the ssh connection; a user other than root needs `sudo` without a password',
-        'root',
-      ),
-      port: key(integer(1, 65535).default(22), 'port', '22'),
-      identity: key(filePath.optional(), 'private key file', 'the keys that ssh uses by default'),
-      known_hosts: key(
-        filePath.optional(),
-        'file that contains the host keys of the nodes',
-        'a new key is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key is always refused',
-      ),
-    }).prefault({}),
+    declareSshKeys(filePath, 'user of the ssh connection; a user other than root needs `sudo` without a password'),
     'the ssh connection to the nodes',
     'as root at port 22',
   ),

@@ -7,7 +7,6 @@ import { isOwnAddress } from './network/own-addresses.ts';
 import { localExec } from './processes/local.ts';
 import {
   openSshConnections,
-  buildSshTarget,
   remoteArgv,
   sshArgv,
   type SshSettings,
@@ -82,7 +81,7 @@ export function connectHosts(
 ): Connections {
   const login = resolveSshFiles(ssh, folder);
   const connections = openConnections(
-    nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : buildSshTarget(address, login)]),
+    nodes.map(({ name, address }) => [name, isOwnAddress(address) ? 'this host' : { ...login, address }]),
     mode === 'patient' ? {} : { aliveSeconds: 2, aliveCount: 2 },
   );
   const prefix: Argv = [...usualSettingsArgv, ...(mode === 'patient' ? runLockedArgv : [])];
@@ -102,6 +101,6 @@ type NodeLogin = Readonly<{ address: string; ssh: SshSettings; folder: string }>
 /** Returns the command line that runs a program on a node, over a connection that ends with the program, or after 30 s of silence. */
 export function buildNodeArgv({ address, ssh, folder }: NodeLogin, argv: Argv): Argv {
   if (isOwnAddress(address)) return argv;
-  const target = { ...buildSshTarget(address, resolveSshFiles(ssh, folder)), aliveSeconds: 5, aliveCount: 5 };
+  const target = { ...resolveSshFiles(ssh, folder), address, aliveSeconds: 5, aliveCount: 5 };
   return sshArgv(target, 'none', remoteArgv(ssh.user, { argv }));
 }

@@ -10,6 +10,7 @@ import { completeRegionFile, type RegionFile } from '../../bootstrap/region-file
 import { regionFileSchema, usesTls, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
 import { fencingSchema } from '../../bootstrap/region-file/schema/fencing.ts';
 import { listSchemaProblems, parseYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
+import type { SshSettings } from '../../lib/host/processes/ssh.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
 import { findKeyConflicts, readVoterSecret } from '../config/pair-file.ts';
 import type { PairSpec } from '../config/schema.ts';
@@ -122,7 +123,12 @@ export function formatPairConfig(spec: PairRegionSpec, layout: NodeLayout): stri
       ca: usesTls(spec) ? authorityFilePath(layout) : undefined,
     } satisfies Partial<PairSpec['database']>,
     postgres: { programs: layout.bindir, data: layout.data, port: postgres.port, service: serviceName },
-    ssh: { user: ssh.user, port: ssh.port, identity: login === 'create' ? siteKeyPath : undefined },
+    ssh: {
+      user: ssh.user,
+      port: ssh.port,
+      identity: login === 'create' ? siteKeyPath : undefined,
+      known_hosts: undefined, // that file is on the administrator's host
+    } satisfies Record<keyof SshSettings, unknown>,
     witnesses: witnesses && { ...witnesses, secret: { file: voterSecretPath } },
     failover,
     archive,

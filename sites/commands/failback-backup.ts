@@ -8,7 +8,7 @@ import { asUserArgv } from '../../lib/host/identity.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { openRegularFile, hashOpenFile } from '../../lib/host/files/open-file.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
-import { sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { sshArgv } from '../../lib/host/processes/ssh.ts';
 import { buildDataPaths, hasVolumes } from '../../lib/postgres/data/data-directory.ts';
 import { runProgram } from '../site/programs.ts';
 import { findTarProblem, listTarMembersArgv } from './failback-tar-check.ts';
@@ -25,7 +25,7 @@ const daySeconds = 86_400;
 
 /** Runs `cfha sites receive-backup` on the first site, over ssh. `inputHandle`: the file descriptor of the backup to send. */
 async function runReceiveBackup(site: Site, call: BackupCall, inputHandle?: number): Promise<void> {
-  const target = buildSshTarget(site.spec.first.address, site.spec.ssh);
+  const target = { ...site.spec.ssh, address: site.spec.first.address };
   const remote = siteCallArgv(target.user, call);
   const argv = sshArgv(target, 'none', remote);
   expectSuccess(

@@ -5,7 +5,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
-import { sshArgv, buildSshTarget } from '../../lib/host/processes/ssh.ts';
+import { sshArgv } from '../../lib/host/processes/ssh.ts';
 import { findShutdownCheckpoint } from '../../lib/postgres/data/controldata.ts';
 import { controlDataArgv } from '../../lib/postgres/data/controldata.ts';
 import { formatLsn, parseLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
@@ -42,7 +42,7 @@ async function findOtherSshAddress(site: Site): Promise<string> {
 export async function runOnOtherSite(site: Site, command: SiteCall, seconds: number): Promise<Result> {
   const { ssh } = site.spec;
   const remote = siteCallArgv(ssh.user, command);
-  const target = buildSshTarget(await findOtherSshAddress(site), ssh);
+  const target = { ...ssh, address: await findOtherSshAddress(site) };
   return localExec({ argv: sshArgv(target, 'none', remote), timeoutMs: seconds * 1000 });
 }
 

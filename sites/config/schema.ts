@@ -1,5 +1,6 @@
 // Declares the keys of /etc/cfha/global.yaml, the configuration of a pair of sites. docs/sites.md describes them.
 import * as z from 'zod';
+import { declareSshKeys, userNameSchema } from '../../lib/config-file/ssh-values.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
 import { fenceAgentName, fenceOptions, machinesByNode } from '../../lib/config-file/fence-values.ts';
@@ -21,7 +22,6 @@ const hostNameSchema = text(
   'a host name in lower case',
   /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/,
 );
-const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);
 const serviceNameDescription = 'the name of a systemd service without .service';
 
 export const serverSection = mapping({
@@ -117,17 +117,6 @@ const gateSection = mapping({
   ),
 });
 
-const sshSection = mapping({
-  user: key(userNameSchema.default('root'), 'root, or a user who may run `sudo cfha` without a password', 'root'),
-  port: key(integer(1, 65535).default(22), 'port of sshd', '22'),
-  identity: key(absolutePath.optional(), 'private key file', 'the default keys of ssh'),
-  known_hosts: key(
-    absolutePath.optional(),
-    'file that must contain the other site’s host key',
-    'an unknown host key is accepted, a changed one is refused',
-  ),
-});
-
 const failbackSection = mapping({
   folder: key(
     absolutePath.default('/var/lib/cfha/failback'),
@@ -173,7 +162,7 @@ export const pairSchema = mapping({
   archive: key(archiveSection.optional(), 'the WAL archives of both sites', 'no archive'),
   gate: key(gateSection.prefault({}), 'the packet filter for PostgreSQL’s port', sectionDefaultsText),
   ssh: key(
-    sshSection.prefault({}),
+    declareSshKeys(absolutePath, 'root, or a user who may run `sudo cfha` without a password'),
     'login on the other site, for `switchover` and `standby-release`',
     sectionDefaultsText,
   ),

@@ -4,7 +4,6 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
-import { buildSshTarget } from '../../lib/host/processes/ssh.ts';
 import { limits } from '../../lib/limits.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
 import { siteNames } from '../config/site-name.ts';
@@ -21,7 +20,7 @@ export async function withBothSites<T>(
   const local = own !== undefined && getOwnIdentity().uid === 0 ? findOwnHost({ spec, site: own }).host : undefined;
   const hosts = siteNames.flatMap((site) => listSiteHosts(spec[site]));
   const connections = openConnections(
-    hosts.map(({ host, address }) => [host, host === local ? 'this host' : buildSshTarget(address, spec.ssh)]),
+    hosts.map(({ host, address }) => [host, host === local ? 'this host' : { ...spec.ssh, address }]),
     { aliveSeconds: 2, aliveCount: 5 },
   );
   return work(connections).finally(connections.close);

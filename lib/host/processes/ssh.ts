@@ -8,8 +8,8 @@ import { localExec, type CommandWithInputFile, type ExecWithInputFile } from './
 import { formatCommandLine, buildEnvArgv } from './shell.ts';
 import { formatSshPath, listVariableWords } from './ssh-paths.ts';
 
-export type SshTarget = {
-  readonly address: string;
+/** The settings under `ssh` in the configuration file of a region or of a pair of sites. */
+export type SshSettings = {
   readonly user: string;
   readonly port: number;
   readonly identity?: string | undefined;
@@ -17,7 +17,11 @@ export type SshTarget = {
    * A known_hosts file that must contain the host's key. Without such a file, a new key is accepted, unless ssh_config forbids that. A
    * changed key is never accepted.
    */
-  readonly knownHosts?: string | undefined;
+  readonly known_hosts?: string | undefined;
+};
+
+export type SshTarget = SshSettings & {
+  readonly address: string;
   /** The file that replaces the ssh_config of the user and of the system. */
   readonly configFile?: string | undefined;
   /** The interval of keep-alive messages in seconds. After `aliveCount` messages without an answer, ssh closes the connection. */
@@ -29,22 +33,6 @@ export type KeepAlive = Pick<SshTarget, 'aliveSeconds' | 'aliveCount'>;
 
 /** The exit code of ssh if ssh itself failed, and not the command on the host. */
 export const sshFailureCode = 255;
-
-/** The settings under `ssh` in the configuration file of a region or of a pair of sites. */
-export type SshSettings = {
-  readonly user: string;
-  readonly port: number;
-  readonly identity?: string | undefined;
-  readonly known_hosts?: string | undefined;
-};
-
-/** Returns the ssh target for an address, with the settings under the key `ssh` of the configuration file. */
-export function buildSshTarget(
-  address: string,
-  { user, port, identity, known_hosts: knownHosts }: SshSettings,
-): SshTarget {
-  return { address, user, port, identity, knownHosts };
-}
 
 /**
  * Options that disable all forwarding. No command needs a forwarded connection, and an attacker who controls a host could use forwarding to
@@ -76,9 +64,9 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
     LogLevel: 'ERROR',
     ...noForwardingOptions,
     StrictHostKeyChecking: selectHostKeyChecking(target),
-    ...(target.knownHosts === undefined
+    ...(target.known_hosts === undefined
       ? {}
-      : { UserKnownHostsFile: formatSshPath('UserKnownHostsFile', target.knownHosts) }),
+      : { UserKnownHostsFile: formatSshPath('UserKnownHostsFile', target.known_hosts) }),
     ...(target.identity === undefined
       ? {}
       : { IdentityFile: formatSshPath('IdentityFile', target.identity), IdentitiesOnly: 'yes' }),
@@ -106,7 +94,7 @@ const hostKeyCheckingCache = new Map<string, 'yes' | 'accept-new'>();
  * default, `ask`, also becomes `accept-new`, because cfha cannot answer a prompt.
  */
 function selectHostKeyChecking(target: SshTarget): 'yes' | 'accept-new' {
-  if (target.knownHosts !== undefined) return 'yes';
+  if (target.known_hosts !== undefined) return 'yes';
   const words = buildDestinationOptions(target);
   const key = words.join(' ');
   const found = hostKeyCheckingCache.get(key) ?? readHostKeyChecking(words);
@@ -171,21 +159,9 @@ export function openSshConnections(alive: KeepAlive): {
       };
     },
     close: async () => {
-      const leave = (t: SshTarget) =>
+      const leave = (target: SshTarget) =>
         localExec({
-          argv: [
-            'ssh',
-            '-o',
-            `ControlPath=${controlPath}`,
-            '-p',
-            String(t.port),
-            '-l',
-            t.user,
-            '-O',
-            'exit',
-            '--',
-            t.address,
-          ],
+          argv: ['ssh', '-o', `ControlPath=${controlPath}`, '-O', 'exit', ...buildDestinationOptions(target)],
         });
       await Promise.all([...opened.values()].map(leave));
       rmSync(folder, { recursive: true, force: true });

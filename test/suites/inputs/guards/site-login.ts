@@ -5,7 +5,7 @@ import { executablePath } from '../../../../bootstrap/inventory/paths.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { findOwnExecutable } from '../../../../lib/host/processes/own-executable.ts';
 import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
-import { buildSshTarget, remoteArgv, sshArgv } from '../../../../lib/host/processes/ssh.ts';
+import { remoteArgv, sshArgv } from '../../../../lib/host/processes/ssh.ts';
 import type { PairContext } from '../../../../sites/bootstrap/context.ts';
 import type { MemberFacts, PairFacts } from '../../../../sites/bootstrap/facts.ts';
 import { parseMemberFacts } from '../../../../sites/bootstrap/look.ts';
@@ -62,7 +62,7 @@ async function reachLoginGoal(sites: Sites): Promise<void> {
 }
 
 function callFirstSite({ db2, context: { config } }: Sites, remote: readonly string[], input = ''): Promise<Outcome> {
-  return db2.run(sshArgv(buildSshTarget(config.first.address, config.ssh), 'none', remote), { input });
+  return db2.run(sshArgv({ ...config.ssh, address: config.first.address }, 'none', remote), { input });
 }
 
 async function expectRefusals(sites: Sites): Promise<void> {

@@ -15,7 +15,7 @@ async function showKnownHosts({ root }: Server): Promise<void> {
   for (const folder of folders) {
     const file = join(root, folder);
     writeFileSync(file, '');
-    const [program, ...words] = sshArgv({ ...host, identity: file, knownHosts: file }, 'none', ['true']);
+    const [program, ...words] = sshArgv({ ...host, identity: file, known_hosts: file }, 'none', ['true']);
     const shown = await must([program, ...words.toSpliced(words.indexOf('-T'), 0, '-G')]);
     expectEqual(/^userknownhostsfile (.*)$/m.exec(shown)?.[1], file, 'the file that ssh shows');
   }
@@ -41,7 +41,7 @@ async function logIn({ root }: Server): Promise<void> {
     copyFileSync(key, identity);
     writeFileSync(knownHosts, `db1 ${readFileSync(`${key}.pub`, 'utf8')}`);
     for (const file of [identity, join(root, '%h.key')])
-      await must(sshArgv({ ...host, configFile, identity: file, knownHosts }, 'none', ['true']));
+      await must(sshArgv({ ...host, configFile, identity: file, known_hosts: knownHosts }, 'none', ['true']));
   }
 }
 

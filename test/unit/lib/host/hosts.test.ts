@@ -15,7 +15,7 @@ import {
 import { localExec } from '../../../../lib/host/processes/local.ts';
 import { openLogFile, maskSecrets } from '../../../../lib/host/log.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
-import { remoteArgv, sshArgv, buildSshTarget, type SshTarget } from '../../../../lib/host/processes/ssh.ts';
+import { remoteArgv, sshArgv, type SshTarget } from '../../../../lib/host/processes/ssh.ts';
 import { parsePairSpec } from '../../../../sites/config/pair-file.ts';
 import { aGlobalFile } from '../../sites/pretend-sites.ts';
 
@@ -96,7 +96,7 @@ describe('ssh', () => {
   });
 
   it('requires a known host if a file of known hosts is given', () => {
-    const argv = sshArgv({ ...target, knownHosts: '/k', identity: '/i' }, '/c', ['true']);
+    const argv = sshArgv({ ...target, known_hosts: '/k', identity: '/i' }, '/c', ['true']);
     expect(argv).toEqual(
       expect.arrayContaining(['StrictHostKeyChecking=yes', 'UserKnownHostsFile=/k', 'IdentityFile=/i']),
     );
@@ -115,14 +115,14 @@ describe('ssh', () => {
 
   it('with known_hosts, ssh applies yes whatever ssh_config allows', () => {
     const configFile = writeConfig('known', 'StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\n');
-    const options = effectiveOptions({ ...target, configFile, knownHosts: '/etc/cfha/hosts' });
+    const options = effectiveOptions({ ...target, configFile, known_hosts: '/etc/cfha/hosts' });
     expect(options).toMatchObject({ stricthostkeychecking: 'true', userknownhostsfile: '/etc/cfha/hosts' });
   });
 
   it('applies the known_hosts of global.yaml', () => {
     const read = parsePairSpec(stringify({ ...aGlobalFile, ssh: { known_hosts: '/etc/cfha/hosts' } }));
     if ('problems' in read) throw new Error(JSON.stringify(read.problems));
-    const options = effectiveOptions(buildSshTarget(target.address, read.spec.ssh));
+    const options = effectiveOptions({ ...read.spec.ssh, address: target.address });
     expect(options).toMatchObject({ stricthostkeychecking: 'true', userknownhostsfile: '/etc/cfha/hosts' });
   });
 

@@ -1,0 +1,20 @@
+// Declares the keys below `ssh`, for the region file, the sites file and global.yaml.
+import type * as z from 'zod';
+import type { SshSettings } from '../host/processes/ssh.ts';
+import { integer, key, mapping, text } from './values.ts';
+
+export const userNameSchema = text('the name of a user', /^[a-z_][a-z0-9_.-]{0,31}$/);
+
+/** `path`: the type of the keys that name a file. `user`: the description of that key, with the rights that the user needs. */
+export function declareSshKeys(path: z.ZodType<string, string>, user: string) {
+  return mapping({
+    user: key(userNameSchema.default('root'), user, 'root'),
+    port: key(integer(1, 65535).default(22), 'port of sshd', '22'),
+    identity: key(path.optional(), 'private key file', 'the keys that ssh uses by default'),
+    known_hosts: key(
+      path.optional(),
+      'file that must contain the key of each host',
+      'a new key is accepted, unless ssh_config has `StrictHostKeyChecking yes`; a changed key is always refused',
+    ),
+  } satisfies Record<keyof SshSettings, z.ZodType>).prefault({});
+}
