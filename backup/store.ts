@@ -1,6 +1,7 @@
 // Selects the backup tool that the region file names, lists its backups, and finds the timeline that a restore must reach.
 import { join } from 'node:path';
 import { OperationalError } from '../lib/host/processes/exec.ts';
+import { findExternalTool } from '../lib/jobs/external-tools.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import type { BackupSettings } from '../lib/jobs/settings.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
@@ -49,10 +50,11 @@ export async function openBackupStore(job: Job, timeline?: number): Promise<Back
   return { tool, backups: orderBackups(backups, lineage), lineage, primaryTimeline };
 }
 
+const openers = { pgbackrest: openPgbackrest, barman: openBarman };
+
 function openTool(job: Job): BackupTool {
-  const { pgbackrest, barman } = getBackupSettings(job);
-  if (pgbackrest !== undefined) return openPgbackrest(job, pgbackrest);
-  if (barman !== undefined) return openBarman(job, barman);
+  const external = findExternalTool(getBackupSettings(job));
+  if (external !== undefined) return openers[external.tool](job, external.name);
   if (job.settings.archive === undefined)
     throw new OperationalError('backups need postgres.archive.directory in the region file');
   const { mirror, ...archive } = job.settings.archive;

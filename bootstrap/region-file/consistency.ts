@@ -2,6 +2,7 @@
 // once.
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
+import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findAgentProblems } from './consistency/agent.ts';
@@ -121,7 +122,7 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
 function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
   const backup = toMapping(top['backup']);
-  const tools = ['pgbackrest', 'barman'].filter((name) => getOwn(backup, name) !== undefined);
+  const tools = externalTools.filter((name) => getOwn(backup, name) !== undefined);
   const needed = tools.length === 0 ? 'directory' : 'archive_command';
   const checks = [
     [tools.length > 1, { path: 'backup', given: tools.join(' and '), expected: 'at most one of them' }],

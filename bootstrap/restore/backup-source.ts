@@ -1,4 +1,5 @@
 // Where the backups of `postgres.source.backup` are, and whether the new region would write to the same place.
+import { findExternalTool, type ExternalTool } from '../../lib/jobs/external-tools.ts';
 import { findWalArchive } from '../files/wal-archive.ts';
 import { buildArchiveMount, findArchiveMount, type Mount } from '../inventory/mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -6,7 +7,7 @@ import type { BackupSourceKeys } from '../region-file/schema/backup-source.ts';
 
 /** An archive of `cfha wal` with its directory as `name`, a stanza of pgBackRest, or a server of Barman. */
 export type BackupPlace = {
-  readonly tool: 'cfha' | 'pgbackrest' | 'barman';
+  readonly tool: 'cfha' | ExternalTool;
   readonly name: string;
   /** The file system of the directory, if the region file names it. */
   readonly mount?: Mount | undefined;
@@ -37,7 +38,7 @@ export function findBackupSource(spec: RegionSpec): BackupSource | undefined {
 }
 
 function findNamedPlace(spec: RegionSpec, { directory, mount, ...tools }: BackupSourceKeys): BackupPlace | undefined {
-  if (directory === undefined) return findToolPlace(tools);
+  if (directory === undefined) return findExternalTool(tools);
   if (mount !== undefined) return { tool: 'cfha', name: directory, mount: buildArchiveMount(directory, mount) };
   return directory === spec.postgres.archive?.directory ? findOwnPlace(spec) : { tool: 'cfha', name: directory };
 }
@@ -45,16 +46,8 @@ function findNamedPlace(spec: RegionSpec, { directory, mount, ...tools }: Backup
 /** Returns where the region itself stores its WAL and backups; undefined if cfha knows no such place. */
 export function findOwnPlace(spec: RegionSpec): BackupPlace | undefined {
   const directory = spec.postgres.archive?.directory;
-  if (directory === undefined) return findToolPlace(spec.backup ?? {});
+  if (directory === undefined) return findExternalTool(spec.backup);
   return { tool: 'cfha', name: directory, mount: findArchiveMount(spec) };
-}
-
-function findToolPlace({
-  pgbackrest,
-  barman,
-}: Pick<BackupSourceKeys, 'pgbackrest' | 'barman'>): BackupPlace | undefined {
-  if (pgbackrest !== undefined) return { tool: 'pgbackrest', name: pgbackrest };
-  return barman === undefined ? undefined : { tool: 'barman', name: barman };
 }
 
 export const describePlace = ({ tool, name }: BackupPlace): string =>

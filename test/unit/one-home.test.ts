@@ -1,9 +1,13 @@
-// Finds a second copy of a fact that has one home.
+// Finds a second copy of a fact that has one home, and the places that must follow a change of such a fact.
 import { expect, test } from '@jest/globals';
+import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
+import { listFileKeys } from '../../lib/config-file/key-list.ts';
+import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
 import { productSources } from './product-sources.ts';
 
 const { from, to } = supportedVersions;
+const regionKeys = listFileKeys(regionFileSchema).map(({ path }) => path);
 
 const facts = [
   {
@@ -30,4 +34,14 @@ test.each(facts)('no file repeats what $home says', ({ home, pattern, copies }) 
   expect(productSources.map(({ path }) => path)).toContain(home);
   const repeating = productSources.filter(({ path, code }) => path !== home && pattern.test(code));
   expect(repeating.map(({ path }) => path)).toEqual([]);
+});
+
+test('a file that chooses among the backup tools knows each', () => {
+  const incomplete = productSources.filter(({ code }) => {
+    const known = externalTools.filter((tool) => new RegExp(`\\b${tool}\\b`).test(code));
+    return known.length > 1 && known.length < externalTools.length;
+  });
+  expect(incomplete.map(({ path }) => path)).toEqual([]);
+  const keys = externalTools.flatMap((tool) => [`backup.${tool}`, `postgres.source.backup.${tool}`]);
+  expect(regionKeys).toEqual(expect.arrayContaining(keys));
 });

@@ -1,5 +1,6 @@
 // Checks that `postgres.source.backup` names one place with backups, and one target.
 import { findValueAt, type Problem } from '../../../lib/config-file/yaml-file.ts';
+import { externalTools } from '../../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { toMapping, toText, type UntypedMapping } from './untyped-values.ts';
 
@@ -10,8 +11,8 @@ export function findBackupSourceProblems(top: UntypedMapping): Problem[] {
   if (at(path) === undefined) return [];
   const source = toMapping(at(path));
   const listGiven = (...names: readonly string[]) => names.filter((name) => getOwn(source, name) !== undefined);
-  const places = listGiven('directory', 'pgbackrest', 'barman');
-  const defaults = ['postgres.archive.directory', 'backup.pgbackrest', 'backup.barman'];
+  const places = listGiven('directory', ...externalTools);
+  const defaults = ['postgres.archive.directory', ...externalTools.map((tool) => `backup.${tool}`)];
   const own = toText(at('postgres.archive.directory')) ?? '';
   const checks = [
     [places.length > 1, { path, given: places.join(' and '), expected: 'at most one of them' }],
@@ -21,7 +22,7 @@ export function findBackupSourceProblems(top: UntypedMapping): Problem[] {
       {
         path,
         given: 'no place with backups',
-        expected: `directory, pgbackrest or barman here, or one of ${defaults.join(', ')}`,
+        expected: `directory, ${externalTools.join(' or ')} here, or one of ${defaults.join(', ')}`,
       },
     ],
     [

@@ -1,4 +1,5 @@
 // The goal that a region with the key `backup` has a backup. Without one, the archived WAL cannot be restored.
+import { findExternalTool } from '../../../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 import { findNewestJobResult } from '../../../../meta/job-results.ts';
 import type { RegionContext } from '../../../context.ts';
@@ -52,21 +53,22 @@ function listBackupCommands(context: RegionContext, primary: string): Command[] 
     showsProgress: true,
     run: ['sh', '-euc', afterTimerProgram, 'backup', executablePath, 'backup', command],
   });
+  const external = findExternalTool(context.spec.backup);
   return [
-    ...listToolPreparations(context, primary),
+    ...(external === undefined ? [] : [{ on: primary, ...toolPreparations[external.tool](external.name) }]),
     runBackup(source, 'take the first backup', 'take'),
     ...(source === primary ? [] : [runBackup(primary, 'archive the WAL up to now', 'run')]),
   ];
 }
 
-/** Both tools refuse a first backup until they have seen the running server. Each command can be repeated. */
-function listToolPreparations({ spec: { backup } }: RegionContext, on: string): Command[] {
-  const { pgbackrest, barman } = backup ?? {};
-  if (pgbackrest !== undefined) {
-    const run = asServiceUserArgv('pgbackrest', `--stanza=${pgbackrest}`, 'stanza-create');
-    return [{ on, summary: `create the stanza ${pgbackrest}, if it is missing`, run }];
-  }
-  if (barman === undefined) return [];
-  const run = asServiceUserArgv('barman', 'switch-wal', '--force', '--archive', '--archive-timeout=300', barman);
-  return [{ on, summary: 'let Barman receive a WAL segment', run }];
-}
+/** The tools refuse a first backup until they have seen the running server. Each command can be repeated. */
+const toolPreparations = {
+  pgbackrest: (stanza: string) => ({
+    summary: `create the stanza ${stanza}, if it is missing`,
+    run: asServiceUserArgv('pgbackrest', `--stanza=${stanza}`, 'stanza-create'),
+  }),
+  barman: (server: string) => ({
+    summary: 'let Barman receive a WAL segment',
+    run: asServiceUserArgv('barman', 'switch-wal', '--force', '--archive', '--archive-timeout=300', server),
+  }),
+};
