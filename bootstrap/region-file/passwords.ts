@@ -5,12 +5,12 @@ import type { SecretInput } from '../../lib/host/secret-input.ts';
 import { formatKeyPath, findValueAt, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { singleDeviceName } from '../inventory/fence-devices.ts';
 import {
-  buildDevicePasswordKeyPath,
-  buildRolePasswordKeyPath,
-  listAccessPasswordKeyPaths,
   singleDevicePasswordKeyPath,
   passwordKeyPaths,
   type KeyPath,
+  listEntryPaths,
+  listPasswordKeyPaths,
+  passwordLists,
 } from './secret-paths.ts';
 import { findDroppedCharacter, isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { describeCharacter } from '../../lib/host/files/saved-text.ts';
@@ -47,28 +47,16 @@ const sshFileKeys = [
 
 /** Returns the key paths of `ca`, `cert` and `key` in each `nodes[].tls`. */
 function listCertificateKeyPaths(file: unknown): readonly KeyPath[] {
-  const nodes = findValueAt(file, ['nodes']);
-  return (Array.isArray(nodes) ? nodes : []).flatMap((_, i) =>
-    ['ca', 'cert', 'key'].map((name) => ['nodes', i, 'tls', name]),
-  );
+  return listEntryPaths(file, ['nodes']).flatMap((node) => ['ca', 'cert', 'key'].map((name) => [...node, 'tls', name]));
 }
 
-/** Returns the name of each fence device, with the key path of its password in the region file. */
-function listDevicePasswordKeys(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
-  const devices = findValueAt(file, ['fencing', 'devices']);
-  if (!Array.isArray(devices)) return [[singleDeviceName, singleDevicePasswordKeyPath]];
-  return devices.map((_, i) => [
-    String(findValueAt(file, ['fencing', 'devices', i, 'name'])),
-    buildDevicePasswordKeyPath(i),
-  ]);
-}
+type NamedKey = readonly [name: string, path: KeyPath];
 
-/** Returns the name of each role in `postgres.roles`, with the key path of its password in the region file. */
-function listRolePasswordKeys(file: unknown): readonly (readonly [name: string, path: KeyPath])[] {
-  const roles = findValueAt(file, ['postgres', 'roles']);
-  return (Array.isArray(roles) ? roles : []).map((_, i) => [
-    String(findValueAt(file, ['postgres', 'roles', i, 'name'])),
-    buildRolePasswordKeyPath(i),
+/** Returns the name of each entry of a list, with the key path of its password. */
+function listNamedPasswordKeys(file: unknown, list: KeyPath): readonly NamedKey[] {
+  return listEntryPaths(file, list).map((entry) => [
+    String(findValueAt(file, [...entry, 'name'])),
+    [...entry, 'password'],
   ]);
 }
 
@@ -95,22 +83,16 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     else if ('problem' in read) problems.push({ ...read.problem, path: `${key}.${read.problem.path}` });
     else found.set(key, read.text);
   };
-  const devices = listDevicePasswordKeys(file);
-  const roles = listRolePasswordKeys(file);
-  const access = listAccessPasswordKeyPaths(file);
-  for (const path of [
-    ...[...devices, ...roles].map(([, where]) => where),
-    ...access,
-    ...Object.values(passwordKeyPaths),
-  ])
-    secret(path);
+  for (const path of listPasswordKeyPaths(file)) secret(path);
+  const devices = listNamedPasswordKeys(file, passwordLists.devices);
+  const roles = listNamedPasswordKeys(file, passwordLists.roles);
   problems.push(
     ...[...sshFileKeys, ...listCertificateKeyPaths(file)].flatMap((path) =>
       findUnreadableFileProblems(file, path, folder),
     ),
   );
   const taken = (path: KeyPath): string => found.get(formatKeyPath(path)) ?? '';
-  const named = (all: typeof devices) =>
+  const named = (all: readonly NamedKey[]) =>
     Object.fromEntries(all.flatMap(([name, path]) => (found.has(formatKeyPath(path)) ? [[name, taken(path)]] : [])));
   const passwords = () => {
     for (const key of toAsk) {
@@ -130,9 +112,9 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
     const [problem] = ofRoles.flatMap((path) => findVerifierProblems(path, taken(path)));
     if (problem !== undefined) return { problem };
     return {
-      fencing: named(devices),
+      fencing: named(devices.length > 0 ? devices : [[singleDeviceName, singleDevicePasswordKeyPath]]),
       roles: named(roles),
-      access: access.map(taken),
+      access: listEntryPaths(file, passwordLists.access).map((rule) => taken([...rule, 'password'])),
       replication: taken(passwordKeyPaths.replication),
       owner: taken(passwordKeyPaths.owner),
       source: taken(passwordKeyPaths.source) || taken(passwordKeyPaths.dump),

@@ -15,14 +15,25 @@ export const passwordKeyPaths = {
 /** Key path of the fence device's password if the region file has only one device. */
 export const singleDevicePasswordKeyPath: KeyPath = ['fencing', 'password'];
 
-/** Returns the key path of a role's password. `index`: the role's position in `postgres.roles`. */
-export const buildRolePasswordKeyPath = (index: number): KeyPath => ['postgres', 'roles', index, 'password'];
+/** The lists in which each entry has the key `password`. */
+export const passwordLists = {
+  devices: ['fencing', 'devices'],
+  roles: ['postgres', 'roles'],
+  access: ['postgres', 'access'],
+} as const satisfies Record<string, KeyPath>;
 
-/** Returns the key path of a fence device's password. `index`: the device's position in `fencing.devices`. */
-export const buildDevicePasswordKeyPath = (index: number): KeyPath => ['fencing', 'devices', index, 'password'];
+/** Returns the key path of each entry of a list. */
+export function listEntryPaths(file: unknown, list: KeyPath): readonly KeyPath[] {
+  const entries = findValueAt(file, list);
+  return Array.isArray(entries) ? entries.map((_, index) => [...list, index]) : [];
+}
 
-/** Returns the key path of the password of each rule in `postgres.access`. */
-export function listAccessPasswordKeyPaths(file: unknown): readonly KeyPath[] {
-  const rules = findValueAt(file, ['postgres', 'access']);
-  return (Array.isArray(rules) ? rules : []).map((_, index) => ['postgres', 'access', index, 'password']);
+/** Returns each key path at which this file may have a password. */
+export function listPasswordKeyPaths(file: unknown): readonly KeyPath[] {
+  const entries = Object.values(passwordLists).flatMap((list) => listEntryPaths(file, list));
+  return [
+    singleDevicePasswordKeyPath,
+    ...entries.map((entry) => [...entry, 'password']),
+    ...Object.values(passwordKeyPaths),
+  ];
 }

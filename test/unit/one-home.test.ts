@@ -1,5 +1,6 @@
 // Finds a second copy of a fact that has one home, and the places that must follow a change of such a fact.
 import { expect, test } from '@jest/globals';
+import { listPasswords, readSecrets } from '../../bootstrap/region-file/passwords.ts';
 import { regionFileSchema } from '../../bootstrap/region-file/schema.ts';
 import { listFileKeys } from '../../lib/config-file/key-list.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
@@ -44,4 +45,17 @@ test('a file that chooses among the backup tools knows each', () => {
   expect(incomplete.map(({ path }) => path)).toEqual([]);
   const keys = externalTools.flatMap((tool) => [`backup.${tool}`, `postgres.source.backup.${tool}`]);
   expect(regionKeys).toEqual(expect.arrayContaining(keys));
+});
+
+test('each password of the region file is read, and listed for masking', () => {
+  const paths = regionKeys.flatMap((path) => /^(.+)\.prompt$/.exec(path)?.[1] ?? []);
+  expect(paths).toContain('postgres.roles[].password');
+  const missed = paths.filter((path) => {
+    const file = path
+      .split(/\.|(?=\[)/)
+      .reduceRight<unknown>((inner, name) => (name === '[]' ? [inner] : { [name]: inner }), { prompt: true });
+    const read = readSecrets(file, '/', { fromEnvironment: () => undefined, ask: () => 'typed' }).passwords();
+    return 'problem' in read || !listPasswords(read).includes('typed');
+  });
+  expect(missed).toEqual([]);
 });

@@ -1,20 +1,11 @@
 // Checks that each password of the region file has exactly one source: `file`, `env` or `prompt`.
 import { formatKeyPath, findValueAt, type Problem } from '../../../lib/config-file/yaml-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import {
-  buildDevicePasswordKeyPath,
-  buildRolePasswordKeyPath,
-  listAccessPasswordKeyPaths,
-  singleDevicePasswordKeyPath,
-  passwordKeyPaths,
-} from '../secret-paths.ts';
-import { toList, toMapping, type UntypedMapping } from './untyped-values.ts';
+import { listPasswordKeyPaths } from '../secret-paths.ts';
+import { toMapping, type UntypedMapping } from './untyped-values.ts';
 
 export function findSecretProblems(top: UntypedMapping): Problem[] {
-  const devices = toList(toMapping(top['fencing'])['devices']).map((_, i) => buildDevicePasswordKeyPath(i));
-  const roles = toList(toMapping(top['postgres'])['roles']).map((_, i) => buildRolePasswordKeyPath(i));
-  const listed = [...devices, ...roles, ...listAccessPasswordKeyPaths(top)];
-  return [singleDevicePasswordKeyPath, ...listed, ...Object.values(passwordKeyPaths)].flatMap((path) => {
+  return listPasswordKeyPaths(top).flatMap((path) => {
     const secret = findValueAt(top, path);
     const ways = ['file', 'env', 'prompt'].filter((way) => getOwn(toMapping(secret), way) !== undefined);
     // A password that is missing or is not a mapping is skipped here, because the validation against `regionFileSchema` reports it.
