@@ -1,6 +1,6 @@
 // cfha migrate
 import { declareCommand } from '../declaration.ts';
-import { planOptions } from '../options/shared.ts';
+import { changeOptions } from '../options/shared.ts';
 import { declareSwitch, declareText } from '../options/values.ts';
 
 export const migrateDeclaration = declareCommand({
@@ -14,21 +14,20 @@ export const migrateDeclaration = declareCommand({
   },
   options: {
     back: declareSwitch('Replace cfpgsql by pgsql'),
-    plan: planOptions.plan,
-    yes: declareSwitch('Perform the steps'),
+    ...changeOptions,
     configuration: { ...declareText('Directory with the CIB files of cfha adopt'), hidden: true },
   },
   examples: [
     ['cfha migrate postgresql --plan', 'see the steps'],
-    ['cfha migrate postgresql --yes', 'on one node of the region, as root'],
+    ['cfha migrate postgresql', 'on one node of the region, as root; asks for confirmation'],
   ],
   exitCodes: {
     0: 'done, or nothing to do',
     1: 'failed; the old agent is in place again, or the message asks you to run the command again',
     2: 'refused; nothing was changed',
   },
-  run: async ({ resource, back, plan, yes, configuration }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { migrateCommand } = await import('../../operate/migration/command.ts');
-    return migrateCommand({ resource, back, plan, yes, configuration }, terminal());
+    return migrateCommand(options, terminal());
   },
 });

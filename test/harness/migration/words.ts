@@ -115,7 +115,8 @@ export async function migrate(
   for (const stream of [child.stdout, child.stderr])
     stream?.setEncoding('utf8').on('data', (said: string) => {
       text += said;
-      if (until !== undefined && text.includes(until)) passSignal(child, 'SIGKILL');
+      const afterPlan = text.replaceAll(/^\d+\. .*/gm, '');
+      if (until !== undefined && afterPlan.includes(until)) passSignal(child, 'SIGKILL');
     });
   const code = await new Promise<number>((resolve) => child.once('close', (c) => resolve(c ?? -1)));
   return { code, text };
