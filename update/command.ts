@@ -1,4 +1,7 @@
 // Runs `cfha update` and `cfha backup restore-region`: prints the plan, asks for confirmation, and runs the steps.
+import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../lib/command/change.ts';
+import { createReporter, printPlan, type Report } from '../lib/command/plan.ts';
+import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
 import { readRegionFileWithoutPasswords } from '../bootstrap/region-file/file-without-passwords.ts';
@@ -6,37 +9,36 @@ import { connectHosts } from '../lib/host/connections.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { isOwnAddress } from '../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
+import type { Output } from '../lib/host/terminal.ts';
 import { createDryRunStep } from './major.ts';
 import { planProcedure, type ProcedurePlan, type ProcedureRequest } from './plan.ts';
 import { listRemainingSteps, runRemainingSteps } from './procedure.ts';
 import { listNodes, type ConnectedRegion } from './region.ts';
 
 type ProcedureOptions = ProcedureRequest &
-  Readonly<Record<'yes' | 'json' | 'plan', boolean>> & { readonly file: string; readonly dryRun?: boolean | undefined };
+  ChangeOptions & { readonly file: string; readonly dryRun?: boolean | undefined };
 
 /**
  * Starts, continues or ends an update, a major upgrade or a restore. Exit code 0: done; 1: a step has failed; 2: refused, and nothing was
  * changed.
  */
-export async function procedureCommand(options: ProcedureOptions, terminal: Terminal): Promise<number> {
+export async function procedureCommand(options: ProcedureOptions, terminal: ChangeTerminal): Promise<number> {
   const spec = readValidRegionFile(options, terminal);
   if (spec === undefined) return 2;
-  const report = (line: string) =>
-    terminal.out(`${options.json ? JSON.stringify({ says: line }) : cleanLine(line, 1000)}\n`);
+  const report = createLinePrinter('progress', createReporter(options.json, terminal));
   const region = { spec, report, hosts: connectHosts(spec, dirname(resolve(options.file))) };
   const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
-  try {
+  // The names of the former data contain this time, so the plan after the question must use the same.
+  const startMs = timeOfDayMs();
+  const propose = async (): Promise<Proposal> => {
     if (!('release' in lock))
       throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
-    const plan = await planProcedure(region, options);
-    return await (options.dryRun === true
-      ? performDryRun(region, plan)
-      : performPlan(region, plan, { options, terminal }));
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    terminal.err(`cfha: ${cleanLine(error.message, 1000)}\nNothing was changed.\n`);
-    return 2;
+    const plan = await planProcedure(region, options, startMs);
+    return options.dryRun === true ? proposeDryRun(region, plan, terminal) : proposeSteps(region, plan);
+  };
+  const plan = () => propose().catch((error: unknown) => refuse(error, terminal));
+  try {
+    return await performChange(options.dryRun === true ? { plan, consent: 'implied' } : { plan }, options, terminal);
   } finally {
     if ('release' in lock) await lock.release();
     await region.hosts.close();
@@ -46,7 +48,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Term
 /** Returns the parsed region file. Prints an error and returns undefined if the file is invalid, or if --reboot would reboot this host. */
 function readValidRegionFile(
   { file, reboot }: ProcedureOptions,
-  terminal: Terminal,
+  terminal: Output,
 ): ConnectedRegion['spec'] | undefined {
   const spec = readRegionFileWithoutPasswords(file, terminal)?.spec;
   const own = reboot === true ? spec?.nodes.find(({ address }) => isOwnAddress(address)) : undefined;
@@ -57,41 +59,63 @@ function readValidRegionFile(
   return undefined;
 }
 
+function createLinePrinter(event: 'plan' | 'progress' | 'end', report: Report): (says: string) => void {
+  return (says) => report(event, { says }, cleanLine(says, 1000));
+}
+
+function describeFailure(error: unknown): string {
+  if (!(error instanceof OperationalError)) throw error;
+  return cleanLine(error.message, 1000);
+}
+
+/** A refusal is text on stderr even with --json, where each line has `says`. */
+function refuse(error: unknown, output: Output) {
+  const refused = describeFailure(error);
+  return { refused, print: () => printPlan({ refused }, false, output) };
+}
+
 /** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
-async function performDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan): Promise<0> {
+function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, output: Output): Proposal {
   if (procedure.kind !== 'major upgrade' || procedure.finished.length > 0)
     throw new OperationalError(
       '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
     );
-  const { says, run } = createDryRunStep(region, procedure);
-  region.report(says);
-  await run();
-  region.report('The new version accepts the data and the settings.');
-  return 0;
+  const step = createDryRunStep(region, procedure);
+  return {
+    plan: [step.says],
+    print: (report) => createLinePrinter('plan', report)(step.says),
+    run: async (report) => {
+      try {
+        await step.run();
+      } catch (error) {
+        refuse(error, output).print();
+        return 2;
+      }
+      createLinePrinter('end', report)('The new version accepts the data and the settings.');
+      return 0;
+    },
+  };
 }
 
-async function performPlan(
-  region: ConnectedRegion,
-  plan: ProcedurePlan,
-  { options, terminal }: { options: ProcedureOptions; terminal: Terminal },
-): Promise<number> {
-  const { procedure, steps, losses, next } = plan;
-  [
-    `The ${procedure.kind} of ${region.spec.region} has these remaining steps:`,
-    ...listRemainingSteps(procedure, steps).map(({ says }) => `- ${says}`),
-    ...losses,
-  ].forEach(region.report);
-  if (options.plan) return 0;
-  if (!(await askToContinue(options.yes, terminal, 'After an interruption, the same command continues.'))) return 2;
-  try {
-    await runRemainingSteps(region, plan);
-    region.report(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
-    return 0;
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    terminal.err(
-      `cfha: ${cleanLine(error.message, 1000)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.\n`,
-    );
-    return 1;
-  }
+function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan): Proposal {
+  const { procedure, steps, losses, next } = planned;
+  const plan = listRemainingSteps(procedure, steps).map(({ says }) => says);
+  const subject = `${procedure.kind} of ${region.spec.region}`;
+  const lines = [`The ${subject} has these remaining steps:`, ...plan.map((says) => `- ${says}`), ...losses];
+  return {
+    plan,
+    summary: `${subject}: ${plan[0] ?? 'no steps remain'}`,
+    // The losses name sizes, which change while clients write.
+    identity: [procedure, plan, losses.length],
+    print: (report) => lines.forEach(createLinePrinter('plan', report)),
+    run: async (report) => {
+      await runRemainingSteps(region, planned).catch((error: unknown) => {
+        throw new OperationalError(
+          `${describeFailure(error)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.`,
+        );
+      });
+      createLinePrinter('end', report)(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
+      return 0;
+    },
+  };
 }

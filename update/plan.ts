@@ -61,14 +61,18 @@ function refuseIf(holds: boolean, because: string): void {
 const joinTarget = ({ restore }: ProcedureRequest): string => restore?.target.join() ?? '';
 
 /** Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or ends that one. */
-export async function planProcedure(region: ConnectedRegion, request: ProcedureRequest): Promise<ProcedurePlan> {
+export async function planProcedure(
+  region: ConnectedRegion,
+  request: ProcedureRequest,
+  startMs = timeOfDayMs(),
+): Promise<ProcedurePlan> {
   const recorded = await readProcedure(region);
   if (recorded === undefined) {
     refuseIf(
       request.back === true || request.accept === true,
       'no update or restore is in progress or waiting for --accept',
     );
-    return planForward(region, await planNewProcedure(region, request), request);
+    return planForward(region, await planNewProcedure(region, request, startMs), request);
   }
   const { kind, rolledBack, target } = recorded;
   refuseIf(
@@ -85,7 +89,11 @@ export async function planProcedure(region: ConnectedRegion, request: ProcedureR
   return planForward(region, recorded, request);
 }
 
-async function planNewProcedure(region: ConnectedRegion, { restore }: ProcedureRequest): Promise<Procedure> {
+async function planNewProcedure(
+  region: ConnectedRegion,
+  { restore }: ProcedureRequest,
+  startMs: number,
+): Promise<Procedure> {
   const view = await readView(region);
   expectOnlineAndUnpaused(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
@@ -104,7 +112,7 @@ async function planNewProcedure(region: ConnectedRegion, { restore }: ProcedureR
     settings: [],
     finished: [],
     awaitsAccept: false,
-    stamp: new Date(timeOfDayMs()).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
+    stamp: new Date(startMs).toISOString().replaceAll(/[-:]|\.\d+/g, ''),
   };
   const procedure: Procedure =
     restore === undefined

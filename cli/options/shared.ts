@@ -14,6 +14,7 @@ export const jsonLinesOption = declareSwitch('Print JSON lines');
 /** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
 export const planOptions = {
   plan: declareSwitch('Print the steps and change nothing'),
+  yes: declareSwitch('Has no effect: this command does not ask for confirmation'),
   accept: {
     type: 'array',
     string: true,
@@ -42,7 +43,7 @@ export const relayOptions = {
 export const regionChange = {
   target: 'one node',
   effect: 'changes data',
-  options: { resource: resourceOption, plan: planOptions.plan, yes: yesOption, json: jsonLinesOption },
+  options: { resource: resourceOption, ...changeOptions },
   exitCodes: {
     0: 'done, or nothing to do',
     1: 'failed, or not finished in time',
@@ -59,12 +60,11 @@ export const procedureOptions = {
   },
   accept: {
     type: 'boolean',
+    alias: 'finish',
     conflicts: 'back',
     describe: 'Remove the data from before the upgrade or restore; after that, --back is impossible',
   },
-  yes: yesOption,
-  plan: planOptions.plan,
-  json: jsonLinesOption,
+  ...changeOptions,
 } as const;
 
 export const procedureExitCodes = {

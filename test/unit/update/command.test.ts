@@ -1,0 +1,59 @@
+import { expect, it, jest } from '@jest/globals';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { aSpec } from '../bootstrap/pretend-hosts.ts';
+
+const resolve = () => Promise.resolve();
+const run = jest.fn(resolve);
+const step = { id: 'accept', says: 'a step', run };
+const planProcedure = jest.fn<(...given: unknown[]) => Promise<object>>();
+const hosts = {
+  run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }),
+  hold: () => Promise.resolve({ release: resolve }),
+  close: resolve,
+};
+jest.unstable_mockModule('../../../lib/host/connections.ts', () => ({ connectHosts: () => hosts }));
+jest.unstable_mockModule('../../../bootstrap/region-file/file-without-passwords.ts', () => ({
+  readRegionFileWithoutPasswords: () => ({ spec: aSpec() }),
+}));
+jest.unstable_mockModule('../../../update/plan.ts', () => ({ planProcedure }));
+jest.unstable_mockModule('../../../update/major.ts', () => ({ createDryRunStep: () => step }));
+const { procedureCommand } = await import('../../../update/command.ts');
+
+/** `primaries`: what each plan finds. The administrator confirms. */
+async function update(options: object, primaries: string[]) {
+  run.mockClear();
+  planProcedure.mockImplementation((_region, _request, stamp) => {
+    const primary = primaries.shift();
+    if (primary === undefined) throw new OperationalError('no primary');
+    const procedure = { kind: 'major upgrade', primary, stamp, finished: [], settings: [] };
+    return Promise.resolve({ procedure, steps: [step], losses: [`${primaries.length} MB`] });
+  });
+  const code = await procedureCommand(
+    { file: 'region.yaml', plan: false, yes: false, json: true, ...options },
+    {
+      out: (line) => expect(Object.keys(JSON.parse(line) as object)).toEqual(['event', 'says']),
+      err: () => undefined,
+      ask: () => Promise.resolve(true),
+    },
+  );
+  return { code, runs: run.mock.calls.length };
+}
+
+it.each([
+  [{}, ['db1', 'db1'], { code: 0, runs: 1 }],
+  [{}, ['db1', 'db2'], { code: 2, runs: 0 }],
+  [{}, [], { code: 2, runs: 0 }],
+  [{ plan: true, yes: true }, ['db1'], { code: 0, runs: 0 }],
+  [{ dryRun: true }, ['db1'], { code: 0, runs: 1 }],
+  [{ dryRun: true, plan: true }, ['db1'], { code: 0, runs: 0 }],
+])('cfha update with %j and the primaries %j: %j', async (options, primaries, expected) => {
+  expect(await update(options, primaries)).toEqual(expected);
+});
+
+it.each([
+  [{ yes: true }, 1],
+  [{ dryRun: true }, 2],
+])('a failed step with %j exits with %d', async (options, code) => {
+  run.mockRejectedValueOnce(new OperationalError('no room'));
+  expect(await update(options, ['db1'])).toEqual({ code, runs: 1 });
+});
