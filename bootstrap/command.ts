@@ -1,11 +1,12 @@
 // The command `cfha bootstrap FILE`: reads its options and the region file, and starts the run.
+import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/command/change.ts';
 import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { ExitCode } from './apply/run-result.ts';
 import { bootstrapRegion } from './run.ts';
-import type { BootstrapRequest } from './request.ts';
+import type { BootstrapRequest, GoalChange } from './request.ts';
 import type { AdoptionMode } from './context.ts';
-import { createPrinter, type PrinterOutput } from './apply/printer.ts';
+import { createPrinter } from './apply/printer.ts';
 import { fingerprintFile, readSmallFile } from '../lib/host/files/transfer.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 
@@ -27,7 +28,7 @@ export type BootstrapOptions = {
  * The process that runs the command: its output, processor architecture, privileges and process id, and whether an administrator
  * interrupted it.
  */
-export type BootstrapProcess = Pick<PrinterOutput, 'out' | 'err'> & {
+export type BootstrapProcess = ChangeTerminal & {
   readonly arch: string;
   readonly root: boolean;
   readonly pid: number;
@@ -80,5 +81,16 @@ export async function bootstrapCommand(
     logFile: terminal.root ? '/var/log/cfha/bootstrap.log' : undefined,
     printer,
     shouldStop: terminal.stopping,
+    perform: (goals) => performGoals(goals, { plan, json, yes: false }, terminal),
   });
+}
+
+async function performGoals(
+  { summary, printPlan, run }: GoalChange,
+  options: ChangeOptions,
+  terminal: ChangeTerminal,
+): Promise<ExitCode> {
+  if (options.plan) await printPlan();
+  const work = { plan: [summary], print: () => undefined, run };
+  return (await performChange({ plan: () => work, consent: 'implied' }, options, terminal)) as ExitCode;
 }

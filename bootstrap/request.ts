@@ -40,6 +40,16 @@ export type BootstrapRequest = {
   readonly logFile: string | undefined;
   readonly printer: Printer;
   readonly shouldStop: () => boolean;
+  /** Hands goals to the front end of all changes, once their preflight has passed. */
+  readonly perform: (goals: GoalChange) => Promise<ExitCode>;
+};
+
+export type GoalChange = {
+  /** The text of the journal line. */
+  readonly summary: string;
+  /** Called only for --plan: a run prints each goal when it gets there. */
+  readonly printPlan: () => Promise<void> | void;
+  readonly run: () => Promise<ExitCode>;
 };
 
 export type BootstrapRunContext = {

@@ -224,10 +224,15 @@ export async function runPreflightAndGoals<F extends Facts>(
   }
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);
-  if (request.mode === 'plan') return printPlan(run, facts, steps.listGoals(context));
-  const lock = await lockIdleNodes(hosts, request, steps.hostNames);
-  if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
-  return reachGoalsUnderLock(run, steps, accepted).finally(lock.release);
+  return request.perform({
+    summary: `${request.adoption ?? 'bootstrap'} ${describeRegion(context.spec)} with ${request.file.name}`,
+    printPlan: () => printPlan(run, facts, steps.listGoals(context)),
+    run: async () => {
+      const lock = await lockIdleNodes(hosts, request, steps.hostNames);
+      if ('code' in lock) return reportFailedPreflight(run, classifyFindings([lock], []));
+      return reachGoalsUnderLock(run, steps, accepted).finally(lock.release);
+    },
+  });
 }
 
 /**

@@ -49,16 +49,21 @@ export async function surveyAndInstall(
   const unreached = findUnreachedGoals(buildPackagesInstalledGoals(spec), first);
   if (unreached.length === 0 || request.mode === 'check' || forbids(listFindingsNotFixedByPackages(given, surveys)))
     return { surveys, installedPackages: false };
-  if (request.mode === 'plan') {
+  const printPlan = (): void => {
     request.printer.plan(
       unreached.map((one) => ({ ...one, commands: one.goal.commands(first) })),
       undefined,
     );
     const says = `${describeRegion(spec)}: packages are missing, and the other goals can be planned only after their installation; nothing was changed`;
     request.printer.end('plan', says, { goals: unreached.length });
-    return { ended: 0 };
-  }
-  return installPackages(given, first);
+  };
+  let outcome: SurveyOutcome | undefined;
+  const run = async (): Promise<ExitCode> => {
+    outcome = await installPackages(given, first);
+    return 'ended' in outcome ? outcome.ended : 0;
+  };
+  const ended = await request.perform({ summary: `install packages for ${describeRegion(spec)}`, printPlan, run });
+  return outcome ?? { ended };
 }
 
 function refuse({ printer, file }: BootstrapRequest, message: Message): SurveyOutcome {

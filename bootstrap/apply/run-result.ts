@@ -56,7 +56,7 @@ export async function printPlan<F extends Facts>(
   { request, context, hosts }: BootstrapRunContext,
   facts: F,
   goals: readonly Goal<F>[],
-): Promise<ExitCode> {
+): Promise<void> {
   const unreached = findUnreachedGoals(goals, facts);
   // `cfha adopt` prints no CIB difference, because pcs can compute the difference only with cfha's resource agent, which is not installed
   // yet. The plan lists the agent's parameters under the goal `adopt/agent`.
@@ -78,7 +78,6 @@ export async function printPlan<F extends Facts>(
       : `${subject}: ${String(unreached.length)} of ${String(goals.length)} goals to reach; nothing was changed`,
     { goals: unreached.length },
   );
-  return 0;
 }
 
 const isCibGoal = ({ id }: Pick<Goal, 'id'>): boolean => id === 'cluster/configured' || id === 'cluster/parameters';

@@ -18,11 +18,9 @@ export const adoptDeclaration = declareCommand({
     },
   },
   options: {
-    plan: planOptions.plan,
     restart: declareSwitch('Allow a restart of PostgreSQL for settings that need one'),
-    release: declareSwitch('Restore Pacemaker’s configuration from before the adoption'),
-    accept: planOptions.accept,
-    json: planOptions.json,
+    release: { ...declareSwitch('Restore Pacemaker’s configuration from before the adoption'), alias: 'back' },
+    ...planOptions,
   },
   examples: [
     ['cfha init --from-cluster -o region.yaml', 'describe the running cluster; on a node, as root'],

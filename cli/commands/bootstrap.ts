@@ -16,14 +16,12 @@ export const bootstrapDeclaration = declareCommand({
   effect: 'changes data',
   positionals: { file: regionFilePositional },
   options: {
-    plan: planOptions.plan,
     check: declareSwitch('Print the differences between the region and its file, and change nothing'),
     restart: declareSwitch('Allow a restart of PostgreSQL and of the virtual IP'),
     switchover: declareSwitch('For settings that need a restart: restart the standbys, then switch over'),
     'remove-foreign': buildRemoveForeignOption('region file'),
     replace: declareText('Lost node to replace by a new machine with the same name and address'),
-    accept: planOptions.accept,
-    json: planOptions.json,
+    ...planOptions,
   },
   examples: [
     ['cfha bootstrap region.yaml --plan', 'see the steps'],
@@ -55,11 +53,9 @@ export const sitesBootstrapDeclaration = declareCommand({
   effect: 'changes data',
   positionals: { file: { type: 'string', demandOption: true, describe: 'Sites file (YAML)' } },
   options: {
-    plan: planOptions.plan,
     check: declareSwitch('Print the differences between the pair and its file, and change nothing'),
     'remove-foreign': buildRemoveForeignOption('sites file'),
-    accept: planOptions.accept,
-    json: planOptions.json,
+    ...planOptions,
   },
   examples: [
     ['cfha sites bootstrap sites.yaml --plan', 'see the steps'],

@@ -44,12 +44,17 @@ async function checkAndUpgrade(run: BootstrapRunContext): Promise<ExitCode> {
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
   request.printer.notes(findings);
   const goals = listNodesWithPrimaryLast(context, facts).flatMap((node) => listUpgradeGoals(context, node));
-  if (request.mode === 'plan') return printPlan(run, facts, goals);
-  if (findUnreachedGoals(goals, facts).length === 0) return reportUpgrade(run, { facts, executed: 0 });
-  log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
-  const outcome = await upgradeNodes(context, facts, sideEffects);
-  log.write('end', { outcome: outcome.ended });
-  return outcome.ended === 'done' ? reportUpgrade(run, outcome) : reportUnfinished(request, context.spec, outcome);
+  return request.perform({
+    summary: `upgrade cfha in region ${context.spec.region}`,
+    printPlan: () => printPlan(run, facts, goals),
+    run: async () => {
+      if (findUnreachedGoals(goals, facts).length === 0) return reportUpgrade(run, { facts, executed: 0 });
+      log.write('begin', { region: context.spec.region, file: request.file.name, accepted, upgrade: true });
+      const outcome = await upgradeNodes(context, facts, sideEffects);
+      log.write('end', { outcome: outcome.ended });
+      return outcome.ended === 'done' ? reportUpgrade(run, outcome) : reportUnfinished(request, context.spec, outcome);
+    },
+  });
 }
 
 async function collectUpgradeFindings({ context, hosts }: BootstrapRunContext, facts: Facts): Promise<Message[]> {

@@ -111,3 +111,30 @@ it.each(calls)('cfha %s --plan prints the plan, asks nothing and writes nothing'
 it('without --plan, the writes are recorded', async () => {
   expect((await run('standby db2 --yes', {})).writes).toHaveLength(2);
 });
+
+it('cfha migrate looks before it asks, and --plan writes nothing', async () => {
+  const [, resource = ''] = /<primitive [^>]*id="([^"]+)"[^>]*type="cfpgsql"/.exec(cib) ?? [];
+  expect(await run(`migrate ${resource}`, {})).toEqual({
+    code: 0,
+    printed: expect.stringContaining('already has the agent'),
+    writes: [],
+  });
+  expect(await run(`migrate ${resource} --back --plan --yes --json`, {})).toEqual({
+    code: 0,
+    printed: expect.stringMatching(/^\{"event":"plan","plan":/),
+    writes: [],
+  });
+});
+
+it.each([
+  ['update r.yaml --finish', { accept: true }],
+  ['backup restore-region r.yaml --finish', { accept: true }],
+  ['adopt r.yaml --back --yes', { release: true }],
+  ['adopt r.yaml', { release: false }],
+])('cfha %s means %j', (line, values) => {
+  expect(parseCommandLine(createParser('1'), line.split(' ')).values).toMatchObject(values);
+});
+
+it.each(['--back', '--dry-run'])('cfha update --finish excludes %s', (flag) => {
+  expect(() => parseCommandLine(createParser('1'), ['update', 'r.yaml', '--finish', flag])).toThrow('exclusive');
+});
