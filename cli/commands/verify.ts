@@ -53,12 +53,12 @@ type VerifyOptions = {
   readonly junit: string | undefined;
   readonly html: string | undefined;
   readonly loss: boolean;
-} & Readonly<Record<'static' | 'all' | 'json' | 'yes' | 'list' | 'undo', boolean>>;
+} & Readonly<Record<'static' | 'all' | 'json' | 'plan' | 'yes' | 'list' | 'undo', boolean>>;
 
 async function runVerify(options: VerifyOptions, terminal: DrillTerminal): Promise<number> {
   if (options.list || options.undo) {
     const { listDrillsCommand, undoDrillsCommand } = await import('../../verify/region/command.ts');
-    return options.list ? listDrillsCommand(terminal) : undoDrillsCommand(options.file, terminal);
+    return options.list ? listDrillsCommand(terminal) : undoDrillsCommand(options.file, options, terminal);
   }
   if (!options.static && options.cib === undefined) return runDrills(options, terminal);
   const { staticChecksCommand } = await import('../../verify/static/command.ts');

@@ -18,6 +18,7 @@ export const drillOptions = {
     defaultDescription: 'all',
     describe: 'Run only these drills: names, separated by commas',
   },
+  plan: declareSwitch('Print the drills that would run, or the steps of --undo, and change nothing'),
   yes: declareSwitch('Do not ask for confirmation before the drills'),
   undo: declareSwitch('Undo the changes of an interrupted run'),
   'max-gap': {

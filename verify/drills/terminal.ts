@@ -1,4 +1,13 @@
-// Prints the progress of drills and asks for confirmation, for a region and for a pair of sites.
+// Hands drills and their undoing to the front end of all changes, for a region and for a pair of sites.
+import {
+  performChange,
+  type Change,
+  type ChangeOptions,
+  type ChangeTerminal,
+  type Proposal,
+} from '../../lib/command/change.ts';
+import type { Report } from '../../lib/command/plan.ts';
+import type { VerificationResult } from '../verification-result.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import type { Drill } from './drill.ts';
@@ -12,40 +21,85 @@ export function createTimedLog({ err }: Pick<Output, 'err'>): (line: string) => 
   return (line) => err(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
 }
 
-type ConfirmationOptions = {
-  readonly heading: string;
-  /** What a change of the primary would lose. */
-  readonly losses: readonly string[];
-  /** The name that the administrator must type. */
-  readonly name: string;
-  readonly prompt: string;
-  /** True with --yes: the administrator is not asked. */
-  readonly yes: boolean;
+/** The result of the static checks. `ready` is missing if they allow no drill; `checked.refused` then has the reason. */
+export type DrillPlan<Result> = {
+  readonly checked: Result;
+  readonly ready?: {
+    /** Names the primary. */
+    readonly heading: string;
+    /** What a change of the primary would lose. */
+    readonly losses: readonly string[];
+    readonly run: () => Promise<Result>;
+  };
 };
 
-/** Lists the drills, and returns true if the administrator types `name` or has passed --yes. */
-export async function confirmDrills(
-  drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[],
-  { heading, losses, name, prompt, yes }: ConfirmationOptions,
-  { err, line }: DrillTerminal,
-): Promise<boolean> {
-  err(`${heading}\n`);
-  for (const drill of drills)
-    err(`  ${drill.name.padEnd(18)} breaks: ${drill.breaks}; clients wait: ${drill.clients}\n`);
-  for (const loss of losses) err(`cfha: warning: in each drill that moves or crashes the primary, ${loss}\n`);
-  if (yes) return true;
-  if (line === undefined) err('cfha: there is no terminal to confirm the drills: add --yes\n');
-  return line !== undefined && (await line(prompt)).trim() === name;
+type DrillSeries<Result> = Required<Pick<Change, 'consent'>> & {
+  readonly drills: readonly Pick<Drill<never, never>, 'name' | 'breaks' | 'clients'>[];
+  readonly warning?: string | undefined;
+  readonly plan: () => Promise<DrillPlan<Result>>;
+  /** Returns the exit code. */
+  readonly printReport: (result: Result) => number;
+};
+
+/** Except with --plan, stdout has only the report, which is also printed if the drills are refused or not confirmed. */
+export async function performDrills<Result extends VerificationResult>(
+  series: DrillSeries<Result>,
+  options: ChangeOptions,
+  terminal: ChangeTerminal,
+): Promise<number> {
+  const { drills, warning = [], consent, printReport } = series;
+  const results: Result[] = [];
+  const plan = async (): Promise<Proposal> => {
+    const { checked, ready } = await series.plan();
+    const { refused = 'not confirmed' } = checked;
+    results.push({ ...checked, refused });
+    if (ready === undefined) return { refused };
+    const losses = ready.losses.map((loss) => `in each drill that moves or crashes the primary, ${loss}`);
+    return {
+      plan: drills.map(({ name, breaks, clients }) => `${name}: breaks: ${breaks}; clients wait: ${clients}`),
+      warnings: [ready.heading, ...[warning, losses].flat().map((text) => `warning: ${text}`)],
+      // The losses name sizes, which change while clients write.
+      identity: [ready.heading, losses.length],
+      summary: `run the drills ${drills.map(({ name }) => name).join(', ')}`,
+      run: async () => {
+        results.push(await ready.run());
+        return 0;
+      },
+    };
+  };
+  const code = await (options.plan
+    ? performChange({ plan, consent }, options, terminal)
+    : performChange({ plan, consent }, { ...options, json: false }, { ...terminal, out: terminal.err }));
+  const result = results.at(-1);
+  // An error exits with 2, because 1 means that a check or a drill has failed.
+  if (code === 1 || result === undefined) return 2;
+  return options.plan ? code : printReport(result);
 }
 
-/** Runs on every host the stored script that undoes a drill's failure. Returns false if the script failed on any host. */
-export async function undoOnHosts(hosts: Hosts, { out, err }: Output): Promise<boolean> {
-  const results = await Promise.all(
-    hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),
-  );
-  for (const { host, code, stdout, stderr } of results) {
-    if (code !== 0) err(`cfha: ${host}: not undone: ${stderr.trim() || 'no answer'}\n`);
-    else out(stdout.includes('undone') ? `${host}: undone\n` : `${host}: nothing to undo\n`);
-  }
-  return results.every(({ code }) => code === 0);
+/** `dropSchema` throws `OperationalError` if the schema of the drills' client remains. */
+type Undo = { readonly hosts: Hosts; readonly dropSchema?: (report: Report) => Promise<void> };
+
+/** Runs on every host the stored script that undoes a drill's failure. */
+export function performUndo(
+  { hosts, dropSchema }: Undo,
+  options: ChangeOptions,
+  terminal: ChangeTerminal,
+): Promise<number> {
+  const plan = [
+    `undo what an interrupted drill has left on ${hosts.names.join(', ')}`,
+    ...(dropSchema === undefined ? [] : ['drop the schema cfha_verify']),
+  ];
+  const run = async (report: Report): Promise<0 | 1> => {
+    const results = await Promise.all(
+      hosts.names.map(async (host) => ({ host, ...(await runRecordedUndo(hosts, host)) })),
+    );
+    for (const { host, code, stdout, stderr } of results) {
+      const undone = stdout.includes('undone');
+      if (code !== 0) terminal.err(`cfha: ${host}: not undone: ${stderr.trim() || 'no answer'}\n`);
+      else report('undo', { host, undone }, `${host}: ${undone ? 'undone' : 'nothing to undo'}`);
+    }
+    await dropSchema?.(report);
+    return results.some(({ code }) => code !== 0) ? 1 : 0;
+  };
+  return performChange({ plan: () => ({ plan, run }), consent: 'implied' }, options, terminal);
 }

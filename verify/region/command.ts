@@ -1,4 +1,5 @@
 // cfha verify for a region: runs the drills, lists them, or undoes the failures that an interrupted run has left.
+import type { ChangeOptions } from '../../lib/command/change.ts';
 import { findDrift, type Differences } from '../../bootstrap/apply/drift.ts';
 import type { RegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { listAgentParameters, type RegionSpec } from '../../bootstrap/region-file/schema.ts';
@@ -16,24 +17,22 @@ import type { DrillContext } from '../drills/system.ts';
 import { createRegionPage } from '../report/html.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
-import { verifyRegion } from './verify.ts';
+import { planRegionDrills, type RegionVerificationResult, type VerifyRegionOptions } from './verify.ts';
 import type { DatabaseTarget } from '../client/session.ts';
-import { confirmDrills, createTimedLog, undoOnHosts, type DrillTerminal } from '../drills/terminal.ts';
+import { createTimedLog, performDrills, performUndo, type DrillTerminal } from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
 import { readRegionFile, type VerifyExitCode, requireOwnNode } from '../static/command.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
-import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 
-export type DrillOptions = ReportPaths & {
-  readonly file: string;
-  readonly resource: string | undefined;
-  readonly only: readonly string[];
-  readonly yes: boolean;
-  readonly json: boolean;
-  readonly maxGapSeconds: number | undefined;
-  readonly noLoss: boolean;
-};
+export type DrillOptions = ReportPaths &
+  ChangeOptions & {
+    readonly file: string;
+    readonly resource: string | undefined;
+    readonly only: readonly string[];
+    readonly maxGapSeconds: number | undefined;
+    readonly noLoss: boolean;
+  };
 
 type RegionFileContent = Pick<RegionFile, 'spec' | 'passwords' | 'certificates'> & { readonly folder: string };
 
@@ -42,7 +41,7 @@ export function listDrillsCommand({ out }: Pick<Output, 'out'>): VerifyExitCode 
   return 0;
 }
 
-export async function runDrillsCommand(options: DrillOptions, terminal: DrillTerminal): Promise<VerifyExitCode> {
+export async function runDrillsCommand(options: DrillOptions, terminal: DrillTerminal): Promise<number> {
   const selected = selectRegionDrills(options.only);
   if ('unknown' in selected) {
     terminal.err(`cfha: there is no drill ${selected.unknown}: run cfha verify --list\n`);
@@ -68,9 +67,10 @@ async function verifyWithDrills(
   options: DrillOptions,
   region: RegionWithDrills,
   terminal: DrillTerminal,
-): Promise<VerifyExitCode> {
+): Promise<number> {
   const { spec, drills: selected, hosts } = region;
-  const findings = await verifyRegion({
+  const verification: VerifyRegionOptions = {
+    region: spec.region,
     drills: selected.map((drill) => ({ ...drill, seconds: spec.verify.max_recovery ?? drill.seconds })),
     resource: options.resource,
     database: spec.postgres.database.name,
@@ -78,20 +78,17 @@ async function verifyWithDrills(
     context: createDrillContext(region, hosts, terminal),
     limits: selectGapAndLossLimits(options, spec),
     onNode: findOwnNode(spec),
-    confirm: async ({ primary, place }) => {
-      const server = { data: place.pgdata, bindir: place.bindir, user: place.pgdba };
-      const losses = await findUnloggedLossOnHost((command) => hosts.run(primary, command), server);
-      const warning = findUntestedFencingWarning(selected);
-      if (warning !== undefined) terminal.err(`cfha: warning: ${warning}\n`);
-      const heading = `Region ${spec.region}: the primary is ${primary}. These drills will run one after the other:`;
-      const prompt = 'Type the name of the region to start: ';
-      return confirmDrills(selected, { heading, losses, prompt, name: spec.region, yes: options.yes }, terminal);
-    },
     progress: (result) => terminal.err(formatDrillResult(result)),
-  });
-  if (!writeReports(findings, { ...options, page: createRegionPage(findings, spec.region) }, terminal.err)) return 2;
-  terminal.out(options.json ? formatJsonReport(findings) : formatVerificationResult(findings));
-  return terminal.stopping() ? 130 : judgeVerification(findings).code;
+  };
+  const printReport = (findings: RegionVerificationResult): VerifyExitCode => {
+    if (!writeReports(findings, { ...options, page: createRegionPage(findings, spec.region) }, terminal.err)) return 2;
+    terminal.out(options.json ? formatJsonReport(findings) : formatVerificationResult(findings));
+    return terminal.stopping() ? 130 : judgeVerification(findings).code;
+  };
+  const consent = { prompt: 'Type the name of the region to start: ', answer: spec.region };
+  const warning = findUntestedFencingWarning(selected);
+  const plan = () => planRegionDrills(verification);
+  return performDrills({ drills: selected, warning, consent, plan, printReport }, options, terminal);
 }
 
 /**
@@ -150,20 +147,20 @@ function findOwnNode(spec: RegionSpec): string | undefined {
 }
 
 /** Undoes the failures that an interrupted drill has left, on the nodes of the region file; without a file, on this node alone. */
-export async function undoDrillsCommand(file: string | undefined, output: Output): Promise<VerifyExitCode> {
-  if (file === undefined) return (await undoOnHosts(await requireOwnNode(), output)) ? 0 : 1;
-  const region = readRegionFile(file, output.err);
+export async function undoDrillsCommand(
+  file: string | undefined,
+  options: ChangeOptions,
+  terminal: Terminal,
+): Promise<number> {
+  if (file === undefined) return performUndo({ hosts: await requireOwnNode() }, options, terminal);
+  const region = readRegionFile(file, terminal.err);
   if (region === undefined) return 2;
   const hosts = connectHosts(region.spec, region.folder, 'impatient');
-  try {
-    const isUndone = await undoOnHosts(hosts, output);
-    const isDropped = await dropDrillSchema(buildDatabaseTarget(region, region.spec.vip.address));
-    if (!isDropped)
-      output.err(
-        'cfha: the schema cfha_verify was not dropped: no server accepts writes. Run the same command again when cfha status shows a primary\n',
+  const dropSchema = async (): Promise<void> => {
+    if (!(await dropDrillSchema(buildDatabaseTarget(region, region.spec.vip.address))))
+      throw new OperationalError(
+        'the schema cfha_verify was not dropped: no server accepts writes. Run the same command again when cfha status shows a primary',
       );
-    return isUndone && isDropped ? 0 : 1;
-  } finally {
-    await hosts.close();
-  }
+  };
+  return performUndo({ hosts, dropSchema }, options, terminal).finally(() => hosts.close());
 }

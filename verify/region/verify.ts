@@ -1,5 +1,7 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
 // drills.
+import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
+import type { DrillPlan } from '../drills/terminal.ts';
 import { runScript } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
@@ -25,27 +27,48 @@ export type VerifyRegionOptions = {
   readonly onNode: string | undefined;
   readonly resource: string | undefined;
   readonly differences: Pick<VerifyFacts, 'drift' | 'offers'>;
-  /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
-  readonly confirm: (baseline: RegionBaseline) => Promise<boolean>;
+  readonly region: string;
   readonly progress: (result: DrillResult) => void;
 };
 
 export type RegionVerificationResult = VerificationResult & { readonly facts: Omit<VerifyFacts, 'drift'> };
 
-export async function verifyRegion(verification: VerifyRegionOptions): Promise<RegionVerificationResult> {
+export async function planRegionDrills(
+  verification: VerifyRegionOptions,
+): Promise<DrillPlan<RegionVerificationResult>> {
   const beganMs = timeOfDayMs();
   const { context, resource, differences } = verification;
   const facts = await collectFacts(context.hosts, resource);
-  const checked = {
+  const checked: RegionVerificationResult = {
     subject: 'region',
     checks: judgeStaticChecks({ ...facts, ...differences }),
     facts,
     beganMs,
-  } as const;
+    endedMs: timeOfDayMs(),
+    drills: [],
+    refused: undefined,
+    changed: undefined,
+  };
   const baseline = buildRegionBaseline({ ...facts, ...verification });
-  const refusal = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification, baseline));
-  if (refusal !== undefined || baseline === undefined)
-    return { ...checked, refused: refusal, drills: [], changed: undefined, endedMs: timeOfDayMs() };
+  const refused = describeCriticalProblem(checked);
+  if (refused !== undefined || baseline === undefined)
+    return { checked: { ...checked, refused: refused ?? 'there is no primary with a standby' } };
+  const { primary, place } = baseline;
+  const server = { data: place.pgdata, bindir: place.bindir, user: place.pgdba };
+  const losses = await findUnloggedLossOnHost((command) => context.hosts.run(primary, command), server);
+  const heading = `Region ${verification.region}: the primary is ${primary}. These drills will run one after the other.`;
+  return { checked, ready: { heading, losses, run: () => runRegionDrills(verification, checked, baseline) } };
+}
+
+async function runRegionDrills(
+  verification: VerifyRegionOptions,
+  checked: RegionVerificationResult,
+  baseline: RegionBaseline,
+): Promise<RegionVerificationResult> {
+  const { context } = verification;
+  const { facts } = checked;
+  const problem = await createDrillSchema(context.writeTargets);
+  if (problem !== undefined) return { ...checked, refused: `the client cannot write to the virtual IP: ${problem}` };
   const system = createRegionSystem(verification, facts.cib);
   const before = await readRegionInventory(context.hosts, facts.cib);
   const drills = await runDrills(verification.drills.map(addOwnNodeRefusal), system, {
@@ -53,18 +76,7 @@ export async function verifyRegion(verification: VerifyRegionOptions): Promise<R
     first: baseline,
   });
   const changed = await cleanUpAfterDrills(system, baseline, before);
-  return { ...checked, drills, changed, refused: undefined, endedMs: timeOfDayMs() };
-}
-
-/** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
-async function confirmAndPrepareDrills(
-  { confirm, context }: VerifyRegionOptions,
-  baseline: RegionBaseline | undefined,
-): Promise<string | undefined> {
-  if (baseline === undefined) return 'there is no primary with a standby';
-  if (!(await confirm(baseline))) return 'not confirmed';
-  const problem = await createDrillSchema(context.writeTargets);
-  return problem === undefined ? undefined : `the client cannot write to the virtual IP: ${problem}`;
+  return { ...checked, drills, changed, endedMs: timeOfDayMs() };
 }
 
 /** Returns a copy of the drill with one more reason for refusal: the drill could power off the node on which cfha runs. */

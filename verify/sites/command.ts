@@ -1,6 +1,7 @@
 // cfha sites verify. Each site has a packet filter, the gate, which blocks clients unless the site is the primary. The filter always admits
 // connections from the two sites, so only a third host is treated like a client. If cfha runs on a site, it refuses the drills in which the
 // filter must block the test client.
+import type { Report } from '../../lib/command/plan.ts';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Hosts } from '../../lib/host/hosts.ts';
@@ -22,25 +23,24 @@ import { usesFenceDevice } from './site-loss-drills.ts';
 import { readFenceDevice } from './fence-device.ts';
 import { readSiteStatuses } from './pair-facts.ts';
 import { createPairPage } from './report-page.ts';
-import { checkPair, verifyPair, type PairVerificationResult } from './verify.ts';
+import { checkPair, planPairDrills, type VerifyPairOptions, type PairVerificationResult } from './verify.ts';
 import type { DrillContext } from '../drills/system.ts';
 import { formatJsonReport } from '../report/json.ts';
 import { formatDrillList, formatVerificationResult, formatDrillResult, judgeVerification } from '../report/text.ts';
 import type { DatabaseTarget } from '../client/session.ts';
 import { formatChecks } from '../report/static-text.ts';
 import { isFailedCheck } from '../static/checks.ts';
-import { confirmDrills, createTimedLog, undoOnHosts, type DrillTerminal } from '../drills/terminal.ts';
+import { createTimedLog, performDrills, performUndo, type DrillTerminal } from '../drills/terminal.ts';
 import { dropDrillSchema } from '../client/writer.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { writeReports, type ReportPaths } from '../report-files.ts';
-import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 
 export type VerifyPairCommandOptions = ReportPaths & {
   readonly config: string | undefined;
   readonly passfile: string | undefined;
   readonly only: readonly string[];
   readonly maxGapSeconds: number | undefined;
-} & Readonly<Record<'static' | 'list' | 'undo' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
+} & Readonly<Record<'static' | 'list' | 'undo' | 'plan' | 'yes' | 'json' | 'all' | 'noLoss', boolean>>;
 
 type PairHosts = PairHost & { readonly hosts: Hosts };
 type DatabaseTargets = Readonly<Record<string, DatabaseTarget>>;
@@ -79,31 +79,24 @@ async function runVerification(
   const found = findDatabaseTargets(spec, options.passfile);
   if ('problem' in found) return printRefusal(terminal, found.problem);
   const { targets } = found;
-  if (options.undo) return undoDrills(hosts, targets, terminal);
+  if (options.undo)
+    return performUndo({ hosts, dropSchema: (report) => finishUndo(hosts, targets, report) }, options, terminal);
   const runsOnSite = site !== undefined;
   const fencing =
     !runsOnSite && drills.some(usesFenceDevice) ? readFenceDeviceOrThrow(spec, options.config) : undefined;
-  const { host } = spec.first;
-  const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again:`;
-  const findings = await verifyPair({
+  const verification: VerifyPairOptions = {
     spec,
     drills,
     fencing,
     runsOnSite,
     context: createDrillContext(hosts, targets, terminal),
     limits: { maxGapSeconds: options.maxGapSeconds, noLoss: options.noLoss },
-    confirm: async () => {
-      const { data, programs: bindir, user } = spec.postgres;
-      const losses = await findUnloggedLossOnHost((command) => hosts.run(host, command), { data, bindir, user });
-      return confirmDrills(
-        drills,
-        { heading, losses, prompt: `Type ${host} to start: `, name: host, yes: options.yes },
-        terminal,
-      );
-    },
     progress: (result) => terminal.err(formatDrillResult(result)),
-  });
-  return printReport(findings, { options, spec, terminal });
+  };
+  const consent = { prompt: `Type ${spec.first.host} to start: `, answer: spec.first.host };
+  const plan = () => planPairDrills(verification);
+  const print = (findings: PairVerificationResult) => printReport(findings, { options, spec, terminal });
+  return performDrills({ drills, consent, plan, printReport: print }, options, terminal);
 }
 
 /** Throws `OperationalError` if a site accepts only the calls between the sites. A site that does not answer is left to the checks. */
@@ -192,18 +185,13 @@ function printReport(
   return options.static ? Number(findings.checks.some(isFailedCheck)) : judgeVerification(findings).code;
 }
 
-/**
- * Runs the stored scripts that undo the failures of an interrupted drill. The scripts do not revert a failover, so this function also
- * prints the command that each site's status recommends.
- */
-async function undoDrills(hosts: Hosts, targets: DatabaseTargets, { out, err }: Terminal): Promise<0 | 1> {
-  const isUndone = await undoOnHosts(hosts, { out, err });
+/** Drops the schema. The undo scripts do not revert a failover, so this first prints the command that each site's status recommends. */
+async function finishUndo(hosts: Hosts, targets: DatabaseTargets, report: Report): Promise<void> {
   for (const [host, status] of Object.entries(await readSiteStatuses(hosts)))
-    if (status !== undefined && status.todo !== 'nothing') out(`${host}: to do: ${status.todo}\n`);
-  const isDropped = await dropDrillSchema(Object.values(targets));
-  if (!isDropped)
-    err(
-      'cfha: the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha sites status shows a site that accepts writes\n',
+    if (status !== undefined && status.todo !== 'nothing')
+      report('todo', { host, todo: status.todo }, `${host}: to do: ${status.todo}`);
+  if (!(await dropDrillSchema(Object.values(targets))))
+    throw new OperationalError(
+      'the schema cfha_verify was not dropped: no site accepts writes. Run the same command again when cfha sites status shows a site that accepts writes',
     );
-  return isUndone && isDropped ? 0 : 1;
 }

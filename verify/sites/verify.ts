@@ -1,4 +1,6 @@
 // Verifies a pair of sites: checks, then the drills, then a comparison of the state before and after the drills.
+import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
+import type { DrillPlan } from '../drills/terminal.ts';
 import { runScript, type Hosts } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
 import type { GapAndLossLimits, DrillResult } from '../drills/result.ts';
@@ -20,8 +22,6 @@ export type VerifyPairOptions = Pick<PairBaseline, 'fencing' | 'runsOnSite'> & {
   readonly context: DrillContext;
   readonly drills: readonly PairDrill[];
   readonly limits: GapAndLossLimits;
-  /** Asks the administrator to confirm the drills, if no critical check has failed. If the result is false, no drill runs. */
-  readonly confirm: () => Promise<boolean>;
   readonly progress: (result: DrillResult) => void;
 };
 
@@ -44,12 +44,27 @@ export async function checkPair(hosts: Hosts, spec: PairSpec): Promise<PairVerif
   };
 }
 
-export async function verifyPair(verification: VerifyPairOptions): Promise<PairVerificationResult> {
+export async function planPairDrills(verification: VerifyPairOptions): Promise<DrillPlan<PairVerificationResult>> {
+  const { context, spec } = verification;
+  const checked = await checkPair(context.hosts, spec);
+  const refused = describeCriticalProblem(checked);
+  if (refused !== undefined) return { checked: { ...checked, refused } };
+  const { host } = spec.first;
+  const { data, programs: bindir, user } = spec.postgres;
+  const losses = await findUnloggedLossOnHost((command) => context.hosts.run(host, command), { data, bindir, user });
+  const heading = `The primary is ${host}. These drills will run one after the other, and after each drill ${host} becomes the primary again.`;
+  return { checked, ready: { heading, losses, run: () => runPairDrills(verification, checked) } };
+}
+
+async function runPairDrills(
+  verification: VerifyPairOptions,
+  checked: PairVerificationResult,
+): Promise<PairVerificationResult> {
   const { context, spec, drills } = verification;
   const { hosts, writeTargets, log } = context;
-  const checked = await checkPair(hosts, spec);
-  const refused = describeCriticalProblem(checked) ?? (await confirmAndPrepareDrills(verification));
-  if (refused !== undefined) return { ...checked, refused, endedMs: timeOfDayMs() };
+  const problem = await createDrillSchema(writeTargets);
+  if (problem !== undefined)
+    return { ...checked, refused: `the client cannot write to ${spec.first.host}: ${problem}` };
   const before = await readPairInventory(hosts);
   const first = buildPairBaseline(verification);
   const results = await runDrills(drills, createPairSystem(context, first), { ...verification, first });
@@ -60,13 +75,6 @@ export async function verifyPair(verification: VerifyPairOptions): Promise<PairV
     ...listStateDifferences(before, await readPairInventory(hosts)),
   ];
   return { ...checked, drills: results, changed, endedMs: timeOfDayMs() };
-}
-
-/** Asks for confirmation and creates the schema `cfha_verify`. Returns why the drills cannot start; undefined if they can. */
-async function confirmAndPrepareDrills({ confirm, context, spec }: VerifyPairOptions): Promise<string | undefined> {
-  if (!(await confirm())) return 'not confirmed';
-  const problem = await createDrillSchema(context.writeTargets);
-  return problem === undefined ? undefined : `the client cannot write to ${spec.first.host}: ${problem}`;
 }
 
 function buildPairBaseline({ spec, fencing, runsOnSite }: VerifyPairOptions): PairBaseline {
