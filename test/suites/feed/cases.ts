@@ -1,18 +1,10 @@
 // What cfha feed must do with real servers, of Debian's version and of a newer one.
 import { readFileSync, writeFileSync } from 'node:fs';
+import { mustFeed, runFeed } from '../../harness/feed/command.ts';
+import { addressOf, passwords, type World } from '../../harness/feed/servers.ts';
 import { readLog, sql, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import {
-  addressOf,
-  createLogins,
-  mustFeed,
-  passwords,
-  runFeed,
-  startFeed,
-  tableCount,
-  type Feed,
-  type World,
-} from './servers.ts';
+import { createLogins, startFeed, tableCount, type Feed } from './servers.ts';
 
 export const unless = (holds: boolean, problem: string): string[] => (holds ? [] : [problem]);
 

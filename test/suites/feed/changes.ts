@@ -3,12 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mustFeed, runFeed } from '../../harness/feed/command.ts';
+import type { World } from '../../harness/feed/servers.ts';
 import { cfha } from '../../harness/health/site.ts';
 import { port, promote, sql, start, stop, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { readValue } from './cases.ts';
-import { createLogins, mustFeed, runFeed, startFeed, type Feed, type World } from './servers.ts';
+import { createLogins, startFeed, type Feed } from './servers.ts';
 
 async function startStreaming(world: World): Promise<Feed & { readonly first: Instance; readonly second: Instance }> {
   const feed = await startFeed(world, 15);

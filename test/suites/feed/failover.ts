@@ -4,10 +4,12 @@ import { createServer, connect } from 'node:net';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { mustFeed, runFeed } from '../../harness/feed/command.ts';
+import { addressOf, type World } from '../../harness/feed/servers.ts';
 import { port, promote, sql, start, stop, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { unless } from './cases.ts';
-import { addressOf, createLogins, mustFeed, runFeed, startFeed, type World } from './servers.ts';
+import { createLogins, startFeed } from './servers.ts';
 
 const run = promisify(execFile);
 

@@ -2,10 +2,12 @@
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { runFeed } from '../../harness/feed/command.ts';
+import { addressOf, passwords, type World } from '../../harness/feed/servers.ts';
 import { sql, start, stop, type Instance } from '../../harness/postgres/instance.ts';
 import { say, type Case } from '../../harness/suite/case.ts';
 import { expect } from '../../harness/waiting.ts';
-import { addressOf, createLogins, passwords, runFeed, startFeed, tableCount, type World } from './servers.ts';
+import { createLogins, startFeed, tableCount } from './servers.ts';
 
 const rowsPerTable = 50_000;
 const base = 10_000_000_000_000;

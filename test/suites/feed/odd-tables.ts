@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import { mustFeed, runFeed } from '../../harness/feed/command.ts';
+import { startServer, type World } from '../../harness/feed/servers.ts';
 import { must, port, type Instance } from '../../harness/postgres/instance.ts';
 import type { Case } from '../../harness/suite/case.ts';
-import { mustFeed, runFeed, startServer, type World } from './servers.ts';
 
 const database = 'My data, 1';
 const table = `it's "a" \\ $$ %s`;

@@ -1,4 +1,5 @@
 // cfha feed with real servers: regions, their standbys and a global database.
+import { makeWorld, stopWorld } from '../../harness/feed/servers.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { cases } from './cases.ts';
@@ -6,7 +7,6 @@ import { changeCases } from './changes.ts';
 import { failoverCases } from './failover.ts';
 import { largeCase } from './large.ts';
 import { oddTableCase } from './odd-tables.ts';
-import { makeWorld, stopWorld } from './servers.ts';
 
 await runSuite({
   cases: [...cases, ...changeCases, ...failoverCases, oddTableCase, largeCase],

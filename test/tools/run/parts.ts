@@ -143,6 +143,7 @@ export const parts: readonly Part[] = [
     'the evidence about a former primary, against PostgreSQL’s own word on random histories; rejoins killed anywhere',
   ),
   suite('feed', 'cfha feed with real servers: two regions, a global database, a failover'),
+  suite('manageiq', 'cfha feed with tables and migrations in the shapes of ManageIQ'),
   suite('bring', 'databases of other major versions become those of a region'),
   suite('access', 'access rules, roles and databases of a region file on a real server'),
   suite('inputs', 'files and options as people write them, against the programs that read them'),

@@ -1,0 +1,10 @@
+// cfha with real servers, and with tables and migrations in the shapes of ManageIQ.
+import { makeWorld, stopWorld } from '../../harness/feed/servers.ts';
+import { onServers } from '../../harness/suite/on-servers.ts';
+import { runSuite } from '../../harness/suite/suite.ts';
+import { migrationCases } from './migrations.ts';
+
+await runSuite({
+  cases: [...migrationCases],
+  play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),
+});
