@@ -76,15 +76,35 @@ export function formatNames(names: readonly string[]): string {
 export function findGlobalProblems(facts: GlobalFacts, regions: number): readonly Finding[] {
   const at = (level: Finding['level']) => createFindingConverter(level, 'global');
   const errors = [
-    ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'correct global.host: the address must lead to the primary'),
+    ...unless(
+      !facts.inRecovery,
+      'NOT_PRIMARY',
+      'the server is a standby',
+      'correct global.host: the address must lead to the primary',
+    ),
     ...findVersionProblem(facts.version),
-    ...unless(facts.isSuperuser, 'RIGHTS', 'the role is not a superuser, and only a superuser can subscribe with a password file', 'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user'),
-  ]; // prettier-ignore
+    ...unless(
+      facts.isSuperuser,
+      'RIGHTS',
+      'the role is not a superuser, and only a superuser can subscribe with a password file',
+      'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user',
+    ),
+  ];
   const needed = regions + 1;
   const warnings = [
-    ...unless(facts.maxWorkers >= needed && facts.maxOrigins >= needed, 'WORKERS', `${regions} regions need ${needed} workers and replication origins; the server has ${facts.maxWorkers} and ${facts.maxOrigins}`, `set max_logical_replication_workers and max_replication_slots to at least ${needed + 2}, and restart the server`),
-    ...unless(facts.standbys !== 'asynchronous', 'STANDBYS', 'the standbys are asynchronous: a failover of the global database can lose rows that the regions do not send again', 'replicate synchronously (rep_mode=sync), or compare all rows after each failover: cfha feed repair'),
-  ]; // prettier-ignore
+    ...unless(
+      facts.maxWorkers >= needed && facts.maxOrigins >= needed,
+      'WORKERS',
+      `${regions} regions need ${needed} workers and replication origins; the server has ${facts.maxWorkers} and ${facts.maxOrigins}`,
+      `set max_logical_replication_workers and max_replication_slots to at least ${needed + 2}, and restart the server`,
+    ),
+    ...unless(
+      facts.standbys !== 'asynchronous',
+      'STANDBYS',
+      'the standbys are asynchronous: a failover of the global database can lose rows that the regions do not send again',
+      'replicate synchronously (rep_mode=sync), or compare all rows after each failover: cfha feed repair',
+    ),
+  ];
   return [...errors.map(at('error')), ...warnings.map(at('warning'))];
 }
 
@@ -114,10 +134,12 @@ export function findAddedTableProblems(region: InspectedRegion, global: GlobalFa
   if (region.tables.length === 0) return [];
   const { errors, warnings } = collectTableProblems(region, global);
   return [
-    ...[...findPublicationProblems(region), ...findInitialCopyProblems(region), ...errors].map(createFindingConverter('error', `region ${region.number}`)),
+    ...[...findPublicationProblems(region), ...findInitialCopyProblems(region), ...errors].map(
+      createFindingConverter('error', `region ${region.number}`),
+    ),
     ...warnings.map(createFindingConverter('warning', `region ${region.number}`)),
   ];
-} // prettier-ignore
+}
 
 type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
 
@@ -151,29 +173,59 @@ function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
   return [
     ...unless(!facts.inRecovery, 'NOT_PRIMARY', 'the server is a standby', 'use the virtual IP of the region as host'),
     ...findVersionProblem(facts.version),
-    ...unless(facts.walLevel === 'logical', 'WAL_LEVEL', `wal_level is ${facts.walLevel}`, 'set wal_level to logical and restart the servers of the region; in a region file: postgres.settings.wal_level'),
-  ]; // prettier-ignore
+    ...unless(
+      facts.walLevel === 'logical',
+      'WAL_LEVEL',
+      `wal_level is ${facts.walLevel}`,
+      'set wal_level to logical and restart the servers of the region; in a region file: postgres.settings.wal_level',
+    ),
+  ];
 }
 
 /** Returns the problems that prevent creating the subscription and its slot. */
 function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[] {
   const { facts, merge, name, login } = region;
   return [
-    ...unless(facts.freeSlots > 1 && facts.freeSenders > 1, 'SLOTS', `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`, 'raise max_replication_slots and max_wal_senders, and restart the servers of the region'),
-    ...unless(!facts.slots.some((slot) => slot.name === name), 'SLOT_TAKEN', `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`, `choose another name with the region’s key subscription in the feed file, or drop the slot in the region: select pg_drop_replication_slot('${name}')`),
+    ...unless(
+      facts.freeSlots > 1 && facts.freeSenders > 1,
+      'SLOTS',
+      `the subscription and its initial copy need two replication slots and two WAL senders; ${facts.freeSlots} and ${facts.freeSenders} are free`,
+      'raise max_replication_slots and max_wal_senders, and restart the servers of the region',
+    ),
+    ...unless(
+      !facts.slots.some((slot) => slot.name === name),
+      'SLOT_TAKEN',
+      `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`,
+      `choose another name with the region’s key subscription in the feed file, or drop the slot in the region: select pg_drop_replication_slot('${name}')`,
+    ),
     ...findLoginProblems(region),
     ...findPublicationProblems(region),
-    ...unless(merge.loginFailure === undefined, 'LOGIN', `the global server cannot log in as ${login}: ${merge.loginFailure}`, 'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password'),
+    ...unless(
+      merge.loginFailure === undefined,
+      'LOGIN',
+      `the global server cannot log in as ${login}: ${merge.loginFailure}`,
+      'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password',
+    ),
     ...findInitialCopyProblems(region),
-  ]; // prettier-ignore
+  ];
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
 function findInitialCopyProblems({ merge, mayReplace, number }: InspectedRegion): readonly FeedProblem[] {
   return [
-    ...unless(merge.occupied.length === 0 || mayReplace, 'OCCUPIED', `the global database already has rows of the region in ${formatNames(merge.occupied)}`, `add --replace-region ${number} to delete these rows from the global database and copy them again`),
-    ...unless(merge.unclear.length === 0, 'OCCUPIED', `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`, 'exclude these tables, or delete their rows in the global database'),
-  ]; // prettier-ignore
+    ...unless(
+      merge.occupied.length === 0 || mayReplace,
+      'OCCUPIED',
+      `the global database already has rows of the region in ${formatNames(merge.occupied)}`,
+      `add --replace-region ${number} to delete these rows from the global database and copy them again`,
+    ),
+    ...unless(
+      merge.unclear.length === 0,
+      'OCCUPIED',
+      `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`,
+      'exclude these tables, or delete their rows in the global database',
+    ),
+  ];
 }
 
 /** Returns problems if cfha's role lacks the privileges to create the publication, or to grant the global server access to the tables. */
@@ -182,18 +234,38 @@ function findPublicationProblems({ facts, tables, login, user }: InspectedRegion
   if (facts.publication !== undefined && login === user) return [];
   const remedy = 'in the feed file, set the region’s user to the owner of the database and its tables';
   return [
-    ...unless(facts.publication !== undefined || facts.may.publish, 'RIGHTS', `the role ${user} is not allowed to create a publication`, remedy),
+    ...unless(
+      facts.publication !== undefined || facts.may.publish,
+      'RIGHTS',
+      `the role ${user} is not allowed to create a publication`,
+      remedy,
+    ),
     ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, remedy),
-  ]; // prettier-ignore
+  ];
 }
 
 function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): readonly FeedProblem[] {
   const byHand = `as a superuser: create role "${login}" login replication password '…'; in a region file: postgres.roles`;
   return [
-    ...unless(facts.login !== undefined || facts.may.createLogin, 'LOGIN', `the role ${login} does not exist, and cfha needs a superuser to create it`, byHand),
-    ...unless(facts.login === undefined || (facts.login.canLogin && facts.login.canReplicate), 'LOGIN', `the role ${login} lacks the attribute LOGIN or REPLICATION`, `as a superuser: alter role "${login}" login replication`),
-    ...unless(hasPassword, 'LOGIN', `the password file has no password for ${login}`, `add the line HOST:PORT:DATABASE:${login}:PASSWORD`),
-  ]; // prettier-ignore
+    ...unless(
+      facts.login !== undefined || facts.may.createLogin,
+      'LOGIN',
+      `the role ${login} does not exist, and cfha needs a superuser to create it`,
+      byHand,
+    ),
+    ...unless(
+      facts.login === undefined || (facts.login.canLogin && facts.login.canReplicate),
+      'LOGIN',
+      `the role ${login} lacks the attribute LOGIN or REPLICATION`,
+      `as a superuser: alter role "${login}" login replication`,
+    ),
+    ...unless(
+      hasPassword,
+      'LOGIN',
+      `the password file has no password for ${login}`,
+      `add the line HOST:PORT:DATABASE:${login}:PASSWORD`,
+    ),
+  ];
 }
 
 /**
@@ -204,17 +276,32 @@ function findSlotProblems({ facts, name, number }: InspectedRegion, existing: Su
   const slot = facts.slots.find((one) => one.name === existing.slot);
   const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
   return [
-    ...unless(slot !== undefined, 'SLOT_LOST', `the subscription ${name} exists, but its slot ${existing.slot ?? ''} does not: rows are missing in the global database`, again),
-    ...unless(slot?.walStatus !== 'lost', 'SLOT_LOST', `the slot ${existing.slot ?? ''} has exceeded max_slot_wal_keep_size: rows are missing in the global database`, again),
-  ]; // prettier-ignore
+    ...unless(
+      slot !== undefined,
+      'SLOT_LOST',
+      `the subscription ${name} exists, but its slot ${existing.slot ?? ''} does not: rows are missing in the global database`,
+      again,
+    ),
+    ...unless(
+      slot?.walStatus !== 'lost',
+      'SLOT_LOST',
+      `the slot ${existing.slot ?? ''} has exceeded max_slot_wal_keep_size: rows are missing in the global database`,
+      again,
+    ),
+  ];
 }
 
 /** Returns a problem if the subscription is disabled, for example after an interrupted command. */
 function findPausedProblem({ name, number }: InspectedRegion, { isEnabled }: Subscription): readonly FeedProblem[] {
   return [
-    ...unless(isEnabled, 'PAUSED', `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`, `enable it: cfha feed resume --region ${number}`),
-  ]; // prettier-ignore
-} // prettier-ignore
+    ...unless(
+      isEnabled,
+      'PAUSED',
+      `the subscription ${name} is disabled: the global database gets no changes, and the region retains its WAL`,
+      `enable it: cfha feed resume --region ${number}`,
+    ),
+  ];
+}
 
 function findTableProblems({ facts, tables, number, filters, publication }: InspectedRegion): readonly FeedProblem[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
@@ -222,11 +309,31 @@ function findTableProblems({ facts, tables, number, filters, publication }: Insp
   const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
   return [
     ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
-    ...unless(anonymous.length === 0, 'IDENTITY', `without a primary key, an UPDATE or DELETE in the region would fail: ${names(anonymous)}`, 'add a primary key, set a replica identity (alter table … replica identity full), or exclude the tables'),
-    ...unless(strays.length === 0, 'IDS', `IDs do not belong to the region: ${formatNames(strays.map(([name, range]) => `${name} (${range?.join(' to ')})`))}`, 'correct the number of the region; two regions with the same IDs cannot be merged'),
-    ...unless(Object.keys(filters).length === 0 || facts.version >= 150000, 'ROW_FILTER', 'row filters need PostgreSQL 15', 'remove row_filters, or upgrade the region'),
-    ...unless(facts.rejection === undefined || facts.version < 150000, 'ROW_FILTER', `the server rejects the row filters: ${facts.rejection}`, 'use only columns of the primary key, or set replica identity full for the table'),
-  ]; // prettier-ignore
+    ...unless(
+      anonymous.length === 0,
+      'IDENTITY',
+      `without a primary key, an UPDATE or DELETE in the region would fail: ${names(anonymous)}`,
+      'add a primary key, set a replica identity (alter table … replica identity full), or exclude the tables',
+    ),
+    ...unless(
+      strays.length === 0,
+      'IDS',
+      `IDs do not belong to the region: ${formatNames(strays.map(([name, range]) => `${name} (${range?.join(' to ')})`))}`,
+      'correct the number of the region; two regions with the same IDs cannot be merged',
+    ),
+    ...unless(
+      Object.keys(filters).length === 0 || facts.version >= 150000,
+      'ROW_FILTER',
+      'row filters need PostgreSQL 15',
+      'remove row_filters, or upgrade the region',
+    ),
+    ...unless(
+      facts.rejection === undefined || facts.version < 150000,
+      'ROW_FILTER',
+      `the server rejects the row filters: ${facts.rejection}`,
+      'use only columns of the primary key, or set replica identity full for the table',
+    ),
+  ];
 }
 
 function isRangeInRegion(range: IdRange, region: number): boolean {
@@ -238,11 +345,31 @@ function findRegionWarnings(
   global: GlobalFacts,
 ): readonly FeedProblem[] {
   return [
-    ...unless(facts.walLimitBytes !== undefined, 'WAL_LIMIT', 'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region', 'set max_slot_wal_keep_size, for example to 4GB'),
-    ...unless(Math.min(facts.version, global.version) >= 170000, 'FAILOVER', 'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that', `after each failover: cfha feed repair --region ${number}`),
-    ...unless(facts.publication?.truncates !== true, 'TRUNCATE', `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`, `in the region: alter publication ${quoteIdentifier(publication)} set (${publishWithoutTruncateOption})`),
-    ...unless(added.length + removed.length === 0, 'TABLES', `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`, 'correct exclude_tables, or change the publication: cfha feed init --update-tables'),
-  ]; // prettier-ignore
+    ...unless(
+      facts.walLimitBytes !== undefined,
+      'WAL_LIMIT',
+      'max_slot_wal_keep_size has no limit: while the global database is unreachable, WAL can fill the disk of the region',
+      'set max_slot_wal_keep_size, for example to 4GB',
+    ),
+    ...unless(
+      Math.min(facts.version, global.version) >= 170000,
+      'FAILOVER',
+      'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that',
+      `after each failover: cfha feed repair --region ${number}`,
+    ),
+    ...unless(
+      facts.publication?.truncates !== true,
+      'TRUNCATE',
+      `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`,
+      `in the region: alter publication ${quoteIdentifier(publication)} set (${publishWithoutTruncateOption})`,
+    ),
+    ...unless(
+      added.length + removed.length === 0,
+      'TABLES',
+      `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`,
+      'correct exclude_tables, or change the publication: cfha feed init --update-tables',
+    ),
+  ];
 }
 
 /** With a misspelt name, the feed would send the rows that an administrator wanted to leave out. */
@@ -260,13 +387,28 @@ function findUnknownTables({ facts, excludedByName, filters }: InspectedRegion):
 
 function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
   return [
-    ...unless(wanted.address === present.address, 'ADDRESS', `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`, `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`),
-    ...unless(present.isVerified, 'TLS', 'the global server does not verify the certificate of the region, and may receive the rows in clear text', 'set ca for the region in the feed file before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection'),
-  ]; // prettier-ignore
+    ...unless(
+      wanted.address === present.address,
+      'ADDRESS',
+      `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`,
+      `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`,
+    ),
+    ...unless(
+      present.isVerified,
+      'TLS',
+      'the global server does not verify the certificate of the region, and may receive the rows in clear text',
+      'set ca for the region in the feed file before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection',
+    ),
+  ];
 }
 
 function findUniqueIndexRisks({ tables }: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
   const unique = tables.filter(({ name }) => (getOwn(global.uniqueWithoutId, name) ?? []).length > 0);
   const names = unique.map(({ name }) => `${name} (${getOwn(global.uniqueWithoutId, name)?.join(', ')})`);
-  return unless(unique.length === 0, 'UNIQUE', `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`, 'make sure that the values differ, or drop these indexes in the global database');
-} // prettier-ignore
+  return unless(
+    unique.length === 0,
+    'UNIQUE',
+    `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`,
+    'make sure that the values differ, or drop these indexes in the global database',
+  );
+}

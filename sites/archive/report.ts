@@ -115,7 +115,9 @@ function listOwnRemedies({ own, freeBytes, systemId, nowMs, ...facts }: ArchiveF
  */
 function listMirrorRemedies({ site, mirror, systemId }: ArchiveFacts): readonly string[] {
   if ('problem' in mirror)
-    return site === 'first' ? [] : [`mount the mirror at ${mirror.directory}: this site cannot read the first site’s WAL`]; // prettier-ignore
+    return site === 'first'
+      ? []
+      : [`mount the mirror at ${mirror.directory}: this site cannot read the first site’s WAL`];
   return mirror.systemId === systemId
     ? []
     : [`update the mirror at ${mirror.directory}: its files belong to system ${mirror.systemId}, and are not used`];

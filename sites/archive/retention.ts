@@ -17,7 +17,10 @@ export type SitePruningFacts = Pick<PruningFacts, 'listing' | 'catalog' | 'serve
 export function selectSiteFilesToPrune(found: SitePruningFacts, days: number): PruningDecision {
   const { listing, catalog, history, mirrored } = found;
   // The age counts from the newest file, so that no file expires only because the clock has jumped ahead.
-  const nowMs = Math.min(found.nowMs, listing.files.reduce((newest, { at }) => Math.max(newest, at), 0)); // prettier-ignore
+  const nowMs = Math.min(
+    found.nowMs,
+    listing.files.reduce((newest, { at }) => Math.max(newest, at), 0),
+  );
   // If the other site is lost, nothing removes its old backups from the mirror, this site's copy of its archive. So this site decides
   // itself which of these backups have expired. Otherwise this site would retain their WAL for ever.
   const all = [...catalog.backups, ...mirrored].toSorted((a, b) => a.id.localeCompare(b.id));

@@ -66,7 +66,10 @@ function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
     return files.length === 0 ? undefined : moveFormerFiles(own.directory, files, timeOfDayMs());
   });
   if (folder !== undefined)
-    site.log(['WARNING', `The archive had WAL that the primary’s data do not descend from. That WAL is now in ${folder}`]); // prettier-ignore
+    site.log([
+      'WARNING',
+      `The archive had WAL that the primary’s data do not descend from. That WAL is now in ${folder}`,
+    ]);
 }
 
 /** Throws if the mirror, which is unreadable now, has ever had a backup. A restore of that backup may need old WAL of this site. */

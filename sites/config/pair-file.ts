@@ -73,7 +73,9 @@ function findRegionConflicts(spec: PairSpec): readonly Problem[] {
   const { witnesses, archive, fencing } = spec;
   const unsupported = Object.entries({ archive, fencing }).filter(([, value]) => value !== undefined);
   return [
-    ...(witnesses === undefined ? [{ path: 'witnesses', given: 'nothing', expected: 'witnesses, because a site is a region' }] : []), // prettier-ignore
+    ...(witnesses === undefined
+      ? [{ path: 'witnesses', given: 'nothing', expected: 'witnesses, because a site is a region' }]
+      : []),
     ...unsupported.map(([path]) => ({ path, given: 'a mapping', expected: 'no such key, because a site is a region' })),
     ...findRepeatedNodeValues(spec),
   ];

@@ -54,7 +54,11 @@ function groupByVoter(
   [own, ...answers]: readonly (VoterAnswer | undefined)[],
   { others, witnesses }: { others: number; witnesses: number },
 ): VoterAnswers {
-  return { own, other: combineSiteAnswers(answers.slice(0, others)), witnesses: answers.slice(others, others + witnesses) }; // prettier-ignore
+  return {
+    own,
+    other: combineSiteAnswers(answers.slice(0, others)),
+    witnesses: answers.slice(others, others + witnesses),
+  };
 }
 
 /** The last logged problem of each voter, by host. The same problem is logged again only after the voter has answered. */

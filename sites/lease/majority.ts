@@ -129,7 +129,8 @@ export function isHolderByMajority({ witnesses }: VoterReports, site: SiteName, 
  * renewal proves that the epoch was granted and can no longer be cancelled.
  */
 export function findRenewedEpoch({ own, witnesses }: VoterReports, site: SiteName): number {
-  const renewed = (report: VoterReport | undefined): number => (report?.holder === site && report.renewed ? report.epoch : 0); // prettier-ignore
+  const renewed = (report: VoterReport | undefined): number =>
+    report?.holder === site && report.renewed ? report.epoch : 0;
   const epochs = witnesses.map(renewed);
   const agreed = epochs.find((epoch) => isMajority(epochs.filter((one) => one === epoch).length, epochs.length));
   return Math.max(renewed(own), agreed ?? 0);

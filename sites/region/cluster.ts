@@ -69,7 +69,10 @@ export async function setNodeAttributes(
     for (const [key, value] of Object.entries(values(node.name)) as [AttributeKey, string | undefined][]) {
       const { name, lifetime } = attributes[key];
       if (getAttribute(view, node, key) !== value)
-        await runClusterProgram(site, writeAttributeArgv({ node: node.name, name: name(view.resource), lifetime, value })); // prettier-ignore
+        await runClusterProgram(
+          site,
+          writeAttributeArgv({ node: node.name, name: name(view.resource), lifetime, value }),
+        );
     }
 }
 
@@ -82,7 +85,10 @@ export function expectUnpaused({ maintenance }: View): void {
 export async function stopRegion(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
   expectUnpaused(view);
-  await runClusterProgram(site, cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped')); // prettier-ignore
+  await runClusterProgram(
+    site,
+    cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
+  );
   const isStopped = async () =>
     (await readRegionView(site)).nodes.every(
       ({ online, lost, role, pendingOperation }) => !lost && (!online || (role ?? pendingOperation) === undefined),
@@ -96,7 +102,10 @@ export async function stopRegion(site: RegionSite): Promise<void> {
 
 /** Lets Pacemaker start PostgreSQL on all nodes, and returns without waiting. */
 export async function startRegion(site: RegionSite): Promise<void> {
-  await runClusterProgram(site, cloneResourceArgv(await readRegionView(site), '--meta', '--delete-parameter=target-role')); // prettier-ignore
+  await runClusterProgram(
+    site,
+    cloneResourceArgv(await readRegionView(site), '--meta', '--delete-parameter=target-role'),
+  );
 }
 
 /**

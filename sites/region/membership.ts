@@ -14,7 +14,9 @@ export async function findRegionProblems(site: RegionSite | undefined): Promise<
     return listRegionDifferences(await readRegionView(site), site);
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
-    return [`${site.site}.nodes makes this site a region, but its cluster does not answer (${error.message}): run cfha status`]; // prettier-ignore
+    return [
+      `${site.site}.nodes makes this site a region, but its cluster does not answer (${error.message}): run cfha status`,
+    ];
   }
 }
 

@@ -50,7 +50,10 @@ export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
   const records = { timeline: undefined, promoting: undefined, handover: undefined, dataStatus: 'DISCONNECT' };
   await setNodeAttributes(site, view, () => ({ ...records, rejoinConsent: clone ? 'clone' : 'rewind,clone' }));
   await runClusterProgram(site, cloneResourceArgv(view, '--cleanup'));
-  site.log(['INFO', 'Starting the nodes as standbys of the other site. cfha status shows the progress of a rewind or clone']); // prettier-ignore
+  site.log([
+    'INFO',
+    'Starting the nodes as standbys of the other site. cfha status shows the progress of a rewind or clone',
+  ]);
   await startRegion(site);
   await waitUntilAllStream(site);
 }

@@ -233,7 +233,12 @@ export function listPossibleHostFiles({
 export function listHostFiles(wanted: HostFileOptions): readonly HostFile[] {
   if (wanted.host === 'witness') return [buildVoterUnit(wanted), logrotateFile];
   if (wanted.isRegionNode === true)
-    return [buildGateUnit({ ...wanted, service: 'pacemaker' }), buildVoterUnit(wanted), buildWatchUnit(wanted), logrotateFile]; // prettier-ignore
+    return [
+      buildGateUnit({ ...wanted, service: 'pacemaker' }),
+      buildVoterUnit(wanted),
+      buildWatchUnit(wanted),
+      logrotateFile,
+    ];
   return [
     buildGateUnit(wanted),
     ...(wanted.hasWitnesses ? [buildVoterUnit(wanted)] : []),

@@ -53,7 +53,11 @@ export function findRegionSituation(facts: Facts): RegionSituation | 'primary' |
 function isBlockedByOtherRegion(facts: Facts): boolean {
   const { isOtherRegion, server, reports, site, state } = facts;
   if (isOtherRegion !== true || server !== 'primary' || reports === undefined) return false;
-  return isHolderByMajority(reports, findOtherSite(site), state.epoch) && reports.other?.holder === findOtherSite(site) && !isSupersededByOtherSite(facts); // prettier-ignore
+  return (
+    isHolderByMajority(reports, findOtherSite(site), state.epoch) &&
+    reports.other?.holder === findOtherSite(site) &&
+    !isSupersededByOtherSite(facts)
+  );
 }
 
 function findPrimarySituation(
@@ -168,7 +172,10 @@ function listOwnRegionHints(facts: Facts): readonly ActionHint[] {
     [server === 'stopped', `cfha status shows why PostgreSQL does not run on ${node}`],
     [isPeerAcceptingClients(facts), selectActionForRegionStandby(facts, reports)],
     [region.isPaused === true && role === 'following', 'cfha resume: a paused region does not take over'],
-    [isStandbyWithinRegion(facts), `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`], // prettier-ignore
+    [
+      isStandbyWithinRegion(facts),
+      `no node of ${hosts[site]} renews the lease: run cfha status, and cfha sites status on the primary`,
+    ],
   ];
 }
 

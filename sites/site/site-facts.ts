@@ -105,7 +105,9 @@ async function lookAtHostServer(site: Site, host: SiteHost): Promise<OtherServer
 export async function lookAtOtherHosts(site: Site): Promise<{ host: SiteHost; server: OtherServer }> {
   const hosts = listSiteHosts(getOtherSiteSpec(site));
   const checks = hosts.map((host) => lookAtHostServer(site, host));
-  const answers = await waitForEnoughAnswers(checks, (all) => all.some((one) => one?.answers === true && !one.inRecovery)); // prettier-ignore
+  const answers = await waitForEnoughAnswers(checks, (all) =>
+    all.some((one) => one?.answers === true && !one.inRecovery),
+  );
   const server = selectRepresentativeAnswer(answers);
   return { host: hosts[answers.indexOf(server)] ?? getOtherSiteSpec(site), server };
 }

@@ -33,7 +33,6 @@ table ip ${firewallTable} {
 }
 E`;
 
-// prettier-ignore
 export const pairDrills: readonly PairDrill[] = [
   {
     name: 'switchover',
@@ -42,7 +41,17 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'a few seconds, twice: the drill switches back',
     undone: 'a second switchover makes the first site the primary again',
     source: 'CloudForms reference architecture, 5.1.3',
-    steps: (s) => [{ do: 'run', on: s.standby, says: `cfha sites switchover on ${s.standby}`, breaks: true, seconds: 300, script: `${remoteCommand.join(' ')} switchover --yes` }, buildPromotionWaitStep(s)],
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.standby,
+        says: `cfha sites switchover on ${s.standby}`,
+        breaks: true,
+        seconds: 300,
+        script: `${remoteCommand.join(' ')} switchover --yes`,
+      },
+      buildPromotionWaitStep(s),
+    ],
     undo: listNoUndoScripts,
     expected: { ...roleChangeOutcome, loss: 'never', gapSeconds: 30 },
   },
@@ -50,11 +59,21 @@ export const pairDrills: readonly PairDrill[] = [
     name: 'stop',
     says: 'an administrator stops PostgreSQL on the primary, and the standby is promoted',
     breaks: 'the primary’s service is stopped',
-    clients: 'until the standby’s checks of the primary have failed often enough (failover.failures, failover.interval), and the primary’s lease, its right to accept clients, has expired',
+    clients:
+      'until the standby’s checks of the primary have failed often enough (failover.failures, failover.interval), and the primary’s lease, its right to accept clients, has expired',
     undone: 'the first site rejoins, and a switchover makes it the primary again',
     source: 'CloudForms reference architecture, 5.1.3.3',
     refuse: refuseWithoutAutomaticFailover,
-    steps: (s) => [{ do: 'run', on: s.primary, says: `${s.service} is stopped on ${s.primary}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, buildPromotionWaitStep(s)],
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.primary,
+        says: `${s.service} is stopped on ${s.primary}`,
+        breaks: true,
+        script: `systemctl stop ${quoted(s.service)}`,
+      },
+      buildPromotionWaitStep(s),
+    ],
     undo: listNoUndoScripts,
     expected: { ...roleChangeOutcome, loss: 'async' },
   },
@@ -66,7 +85,16 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'the first site rejoins, and a switchover makes it the primary again',
     source: 'other failover managers test a killed postmaster too',
     refuse: refuseWithoutAutomaticFailover,
-    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is killed`, breaks: true, script: `pkill -KILL -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.primary,
+        says: `PostgreSQL on ${s.primary} is killed`,
+        breaks: true,
+        script: `pkill -KILL -u ${quoted(s.user)} postgres`,
+      },
+      buildPromotionWaitStep(s),
+    ],
     undo: listNoUndoScripts,
     expected: { ...roleChangeOutcome, loss: 'async' },
   },
@@ -77,8 +105,20 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'for the same time as in the drill "stop"',
     undone: 'SIGCONT to these processes; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md',
-    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses nothing closes the frozen primary’s gate (its packet filter for clients), so that server could accept writes after SIGCONT'),
-    steps: (s) => [{ do: 'run', on: s.primary, says: `PostgreSQL on ${s.primary} is frozen`, breaks: true, script: `pkill -STOP -u ${quoted(s.user)} postgres` }, buildPromotionWaitStep(s)],
+    refuse: (s) =>
+      s.hasWitnesses
+        ? refuseIfRunningOnSite(s)
+        : 'without witnesses nothing closes the frozen primary’s gate (its packet filter for clients), so that server could accept writes after SIGCONT',
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.primary,
+        says: `PostgreSQL on ${s.primary} is frozen`,
+        breaks: true,
+        script: `pkill -STOP -u ${quoted(s.user)} postgres`,
+      },
+      buildPromotionWaitStep(s),
+    ],
     undo: (s) => [{ on: s.primary, ...buildServerThaw(s.user) }],
     expected: { ...roleChangeOutcome, loss: 'async' },
   },
@@ -90,8 +130,19 @@ export const pairDrills: readonly PairDrill[] = [
     undone: 'cfha sites watch creates the packet filter again',
     source: 'docs/sites.md, The gate',
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the gate of ${s.primary}, its packet filter for clients, is removed`, breaks: true, script: 'nft delete table inet cfha_global' },
-      { do: 'wait', says: 'the gate exists again and is open', seconds: s.failoverSeconds + 30, until: ({ states }) => getOwn(states, s.primary)?.here.gate === 'open' },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `the gate of ${s.primary}, its packet filter for clients, is removed`,
+        breaks: true,
+        script: 'nft delete table inet cfha_global',
+      },
+      {
+        do: 'wait',
+        says: 'the gate exists again and is open',
+        seconds: s.failoverSeconds + 30,
+        until: ({ states }) => getOwn(states, s.primary)?.here.gate === 'open',
+      },
     ],
     undo: listNoUndoScripts,
     expected: { ...unchangedRolesOutcome, gapSeconds: 15 },
@@ -103,8 +154,19 @@ export const pairDrills: readonly PairDrill[] = [
     clients: 'not at all',
     undone: 'the service is started',
     source: 'CloudForms reference architecture, 5.1.3.1',
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.service} is stopped on ${s.standby}`, breaks: true, script: `systemctl stop ${quoted(s.service)}` }, buildStaysWritableStep(s, 10)],
-    undo: (s) => [{ on: s.standby, script: `systemctl start ${quoted(s.service)}`, problem: `${s.service} has not started` }],
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.standby,
+        says: `${s.service} is stopped on ${s.standby}`,
+        breaks: true,
+        script: `systemctl stop ${quoted(s.service)}`,
+      },
+      buildStaysWritableStep(s, 10),
+    ],
+    undo: (s) => [
+      { on: s.standby, script: `systemctl start ${quoted(s.service)}`, problem: `${s.service} has not started` },
+    ],
     expected: { ...unchangedRolesOutcome, gapSeconds: 5 },
   },
   {
@@ -112,10 +174,21 @@ export const pairDrills: readonly PairDrill[] = [
     says: 'the network link between the sites is cut: the witnesses’ votes let the primary continue to accept clients, and no standby is promoted',
     breaks: 'packets between the sites are dropped (not those of ssh), by a separate nftables table on the standby',
     clients: 'not at all',
-    undone: 'the table is deleted; if cfha is killed, a timer on the site deletes it twenty minutes after the start of the drill',
+    undone:
+      'the table is deleted; if cfha is killed, a timer on the site deletes it twenty minutes after the start of the drill',
     source: 'docs/sites.md, Split brain',
-    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
-    steps: (s) => [{ do: 'run', on: s.standby, says: `${s.standby} and ${s.primary} do not reach each other`, breaks: true, script: buildCutLinkCommand(getOwn(s.addresses, s.primary) ?? '', s.sshPort) }, buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds))],
+    refuse: (s) =>
+      s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries',
+    steps: (s) => [
+      {
+        do: 'run',
+        on: s.standby,
+        says: `${s.standby} and ${s.primary} do not reach each other`,
+        breaks: true,
+        script: buildCutLinkCommand(getOwn(s.addresses, s.primary) ?? '', s.sshPort),
+      },
+      buildStaysWritableStep(s, Math.max(10, 2 * s.failoverSeconds)),
+    ],
     undo: (s) => [{ on: s.standby, ...buildTableRemoval(`ip ${firewallTable}`) }],
     expected: { ...unchangedRolesOutcome, gapSeconds: 10 },
   },

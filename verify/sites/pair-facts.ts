@@ -15,8 +15,18 @@ import { createSiteScript } from './site-script.ts';
 
 const bootIdFile = '/proc/sys/kernel/random/boot_id';
 
-// prettier-ignore
-const siteScriptKeys = ['cfha', 'server', 'system', 'watch', 'cron', 'boot', 'passfile', 'archived', 'readable', 'bytes'] as const;
+const siteScriptKeys = [
+  'cfha',
+  'server',
+  'system',
+  'watch',
+  'cron',
+  'boot',
+  'passfile',
+  'archived',
+  'readable',
+  'bytes',
+] as const;
 
 /** Returns the scripts that `readPairFacts` runs on a site. */
 export function listFactScripts({ spec, site }: PairHost): readonly string[] {

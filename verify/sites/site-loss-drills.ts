@@ -89,20 +89,33 @@ const siteLossOutcome = {
   gapSeconds: ({ failoverSeconds }: PairBaseline) => failoverSeconds + 60,
 } as const;
 
-// prettier-ignore
 export const siteLossDrills: readonly PairDrill[] = [
   {
     name: 'isolation',
     says: 'the first site loses its whole network: its packet filter (gate) blocks clients, and the standby is promoted',
     breaks: 'all packets of the primary are dropped (not those of ssh logins), by a separate nftables table',
     clients: 'for the same time as in the drill "stop"',
-    undone: 'the table is deleted, by cfha or, if cfha is killed, by a timer twenty minutes after the start of the drill; then a rejoin and a switchover on the first site',
+    undone:
+      'the table is deleted, by cfha or, if cfha is killed, by a timer twenty minutes after the start of the drill; then a rejoin and a switchover on the first site',
     source: 'docs/sites.md, Split brain',
-    refuse: (s) => (s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries'),
+    refuse: (s) =>
+      s.hasWitnesses ? refuseIfRunningOnSite(s) : 'without witnesses the drill would result in two primaries',
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `${s.primary} reaches no other host`, breaks: true, script: buildIsolationCommand(s.sshPort) },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `${s.primary} reaches no other host`,
+        breaks: true,
+        script: buildIsolationCommand(s.sshPort),
+      },
       buildPromotionWaitStep(s),
-      { do: 'wait', says: `${s.primary} reports a closed gate: it blocks clients`, seconds: 60, until: ({ states }) => getOwn(states, s.primary)?.here.gate === 'closed' && acceptsWrites(getOwn(states, s.standby)) },
+      {
+        do: 'wait',
+        says: `${s.primary} reports a closed gate: it blocks clients`,
+        seconds: 60,
+        until: ({ states }) =>
+          getOwn(states, s.primary)?.here.gate === 'closed' && acceptsWrites(getOwn(states, s.standby)),
+      },
     ],
     undo: (s) => [{ on: s.primary, ...buildTableRemoval(`inet ${firewallTable}`) }],
     expected: { ...siteLossOutcome, rebooted: () => [] },
@@ -117,10 +130,28 @@ export const siteLossDrills: readonly PairDrill[] = [
     refuse: refuseWithoutFenceDevice,
     steps: (s) => [
       buildFenceDeviceTestStep(s),
-      { do: 'run', on: s.primary, says: `${s.primary} shuts down`, breaks: true, mayFail: true, seconds: 60, script: 'systemctl poweroff' },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `${s.primary} shuts down`,
+        breaks: true,
+        mayFail: true,
+        seconds: 60,
+        script: 'systemctl poweroff',
+      },
       buildPromotionWaitStep(s),
       buildPrimaryDownWaitStep(s),
-      { do: 'run', on: s.standby, says: `the fence device reports ${s.primary}’s machine as off`, seconds: 600, script: buildWaitForPowerOffScript(buildFenceCommand(s, s.primary, 'status'), buildFenceCommand(s, s.standby, 'status'), 'fencing.hosts') },
+      {
+        do: 'run',
+        on: s.standby,
+        says: `the fence device reports ${s.primary}’s machine as off`,
+        seconds: 600,
+        script: buildWaitForPowerOffScript(
+          buildFenceCommand(s, s.primary, 'status'),
+          buildFenceCommand(s, s.standby, 'status'),
+          'fencing.hosts',
+        ),
+      },
       ...buildPowerOnSteps(s),
     ],
     undo: listPowerOnScripts,
@@ -138,7 +169,14 @@ export const siteLossDrills: readonly PairDrill[] = [
     refuse: refuseWithoutFenceDevice,
     steps: (s) => [
       buildFenceDeviceTestStep(s),
-      { do: 'run', on: s.standby, says: `the fence device cuts the power of ${s.primary}`, breaks: true, seconds: 90, script: `${buildFenceCommand(s, s.primary, 'off')} 2>&1` },
+      {
+        do: 'run',
+        on: s.standby,
+        says: `the fence device cuts the power of ${s.primary}`,
+        breaks: true,
+        seconds: 90,
+        script: `${buildFenceCommand(s, s.primary, 'off')} 2>&1`,
+      },
       buildPromotionWaitStep(s),
       buildPrimaryDownWaitStep(s),
       ...buildPowerOnSteps(s),

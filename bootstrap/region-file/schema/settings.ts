@@ -5,7 +5,6 @@ import { valueMap, scalarWith } from '../../../lib/config-file/values.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 
 /** The settings that `postgres.settings` refuses, each with the region-file key or the program that determines its value. */
-// prettier-ignore
 export const reservedSettings: Readonly<Record<string, string>> = {
   port: 'postgres.port',
   listen_addresses: 'cfha: clients connect to the virtual IP, and `firewall` and `postgres.clients` limit the access',

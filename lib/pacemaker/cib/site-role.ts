@@ -65,7 +65,12 @@ export function setUpstreamArgv(resource: string, address: string): Argv {
     ([name, value]) => `<nvpair id="${upstreamId}-${name}" name="${name}" value="${escapeXml(value)}"/>`,
   );
   const set = `<instance_attributes id="${upstreamId}" score="INFINITY">${pairs.join('')}</instance_attributes>`;
-  return ['cibadmin', '--modify', '--scope=resources', `--xml-text=<primitive id="${escapeXml(resource)}">${set}</primitive>`]; // prettier-ignore
+  return [
+    'cibadmin',
+    '--modify',
+    '--scope=resources',
+    `--xml-text=<primitive id="${escapeXml(resource)}">${set}</primitive>`,
+  ];
 }
 
 /** The command that makes the nodes follow the region's own primary again. The command also succeeds if they do so already. */

@@ -21,7 +21,6 @@ const killAgentScript = `end=$(($(date +%s) + 150))
 while [ "$(date +%s)" -lt $end ]; do pkill -KILL -f '^/usr/lib/ocf/resource.d/[a-z]*/(cf)?pgsql ' && echo killed && exit 0; sleep 0.01; done
 echo 'no agent ran within 150 s'`;
 
-// prettier-ignore
 export const serverFailureDrills: readonly RegionDrill[] = [
   {
     name: 'stop',
@@ -32,7 +31,17 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     source: 'SUSE’s cluster test suite SAPHanaSR-tester (kill instance); fault 6 in docs/faults.md',
     faults: [6],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `pg_ctl stop on ${s.primary}`, breaks: true, seconds: 90, script: wrapAsServiceUser(s, `${quoted(s.place.bindir)}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`) },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `pg_ctl stop on ${s.primary}`,
+        breaks: true,
+        seconds: 90,
+        script: wrapAsServiceUser(
+          s,
+          `${quoted(s.place.bindir)}/pg_ctl -D ${quoted(s.place.pgdata)} -w -t 60 -m fast stop`,
+        ),
+      },
       buildWriteWaitStep(),
     ],
     undo: () => [],
@@ -44,7 +53,8 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     breaks: 'kill -9 to the primary’s postmaster',
     clients: 'about two seconds; up to fifteen without cfha-watcher.service',
     undone: 'the cluster starts the server again as a standby, after failure-timeout (60 s)',
-    source: 'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/faults.md; measured with the pgsql agent: 16.1 s',
+    source:
+      'SUSE’s cluster test suite SAPHanaSR-tester; fault 1 in docs/faults.md; measured with the pgsql agent: 16.1 s',
     faults: [1],
     steps: (s) => [buildKillPostmasterStep(s), buildFailoverWaitStep(s), buildWriteWaitStep()],
     undo: () => [],
@@ -60,8 +70,19 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     faults: [3, 14],
     losesNode: true,
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the server of ${s.primary} is frozen (SIGSTOP)`, breaks: true, script: buildSignalCommand(s, 'STOP', 'all') },
-      { do: 'wait', says: `a node other than ${s.primary} is the primary`, seconds: 300, until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)) },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `the server of ${s.primary} is frozen (SIGSTOP)`,
+        breaks: true,
+        script: buildSignalCommand(s, 'STOP', 'all'),
+      },
+      {
+        do: 'wait',
+        says: `a node other than ${s.primary} is the primary`,
+        seconds: 300,
+        until: (observation) => s.standbys.some((name) => isPrimaryInAnyCib(observation, name)),
+      },
       buildWriteWaitStep(),
     ],
     undo: (s) => [{ on: s.primary, ...buildServerThaw(s.place.pgdba) }],
@@ -77,8 +98,21 @@ export const serverFailureDrills: readonly RegionDrill[] = [
     source: 'the test ComponentFail of Pacemaker’s test suite; fault 13 in docs/faults.md',
     faults: [13],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the agent on ${s.primary} is killed`, breaks: true, seconds: 160, script: killAgentScript, expects: /^killed$/m },
-      { do: 'stays', says: 'no node is fenced', seconds: 8, while: (observation) => s.nodes.every((name) => !hasRebooted(observation, name)) },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `the agent on ${s.primary} is killed`,
+        breaks: true,
+        seconds: 160,
+        script: killAgentScript,
+        expects: /^killed$/m,
+      },
+      {
+        do: 'stays',
+        says: 'no node is fenced',
+        seconds: 8,
+        while: (observation) => s.nodes.every((name) => !hasRebooted(observation, name)),
+      },
       buildWriteWaitStep(),
     ],
     undo: () => [],

@@ -98,15 +98,16 @@ function refuseWithoutPowerSwitch(s: RegionBaseline): string | undefined {
   return isMissing ? 'not every node has a fence device that switches its power off and on' : undefined;
 }
 
-// prettier-ignore
 export const nodeFailureDrills: readonly RegionDrill[] = [
   {
     name: 'fence',
     says: 'pcmk_host_map names the right machines; then each node is fenced by another node, and reboots. The standbys come first, so that a wrong map is found before the primary is fenced',
-    breaks: 'each standby shuts down, and the device switches it on; then Pacemaker fences every node, one after the other',
+    breaks:
+      'each standby shuts down, and the device switches it on; then Pacemaker fences every node, one after the other',
     clients: 'not at all for a standby; ten to twenty seconds for the primary',
     undone: 'the device starts the node again',
-    source: 'CloudForms reference architecture, 4.4: on both systems, verify that fencing works; OpenShift’s fencing test, fencing_validator',
+    source:
+      'CloudForms reference architecture, 4.4: on both systems, verify that fencing works; OpenShift’s fencing test, fencing_validator',
     faults: [33],
     losesNode: true,
     steps: (s) => [
@@ -121,7 +122,12 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       ...s.nodes.flatMap((node) => listPowerOnScripts(s, s.primary, node)),
       ...s.nodes.map((on) => ({ on, script: startPacemakerIfStoppedCommand, problem: 'Pacemaker does not run' })),
     ],
-    expected: { primary: 'moves', rebooted: ({ nodes }) => nodes, loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
+    expected: {
+      primary: 'moves',
+      rebooted: ({ nodes }) => nodes,
+      loss: 'async',
+      gapSeconds: (s) => s.gapLimits.nodeLoss,
+    },
   },
   {
     name: 'power',
@@ -144,7 +150,12 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
       buildWriteWaitStep(),
     ],
     undo: (s) => listPowerOnScripts(s, s.standby, s.primary),
-    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
+    expected: {
+      primary: 'moves',
+      rebooted: ({ primary }) => [primary],
+      loss: 'async',
+      gapSeconds: (s) => s.gapLimits.nodeLoss,
+    },
   },
   {
     name: 'panic',
@@ -155,15 +166,31 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     source: 'CloudForms reference architecture, C.5',
     faults: [18],
     losesNode: true,
-    refuse: ({ containers, primary }) => (getOwn(containers, primary) === undefined ? undefined : `${primary} is a container without its own kernel (${getOwn(containers, primary) ?? ''}): a panic would stop its host`),
+    refuse: ({ containers, primary }) =>
+      getOwn(containers, primary) === undefined
+        ? undefined
+        : `${primary} is a container without its own kernel (${getOwn(containers, primary) ?? ''}): a panic would stop its host`,
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `the kernel of ${s.primary} panics`, breaks: true, mayFail: true, seconds: 10, script: 'sync; echo 1 >/proc/sys/kernel/sysrq; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &' },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `the kernel of ${s.primary} panics`,
+        breaks: true,
+        mayFail: true,
+        seconds: 10,
+        script: 'sync; echo 1 >/proc/sys/kernel/sysrq; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &',
+      },
       buildFailoverWaitStep(s),
       buildWriteWaitStep(),
       buildRebootWaitStep(s.primary),
     ],
     undo: () => [],
-    expected: { primary: 'moves', rebooted: ({ primary }) => [primary], loss: 'async', gapSeconds: (s) => s.gapLimits.nodeLoss },
+    expected: {
+      primary: 'moves',
+      rebooted: ({ primary }) => [primary],
+      loss: 'async',
+      gapSeconds: (s) => s.gapLimits.nodeLoss,
+    },
   },
   {
     name: 'reboot',
@@ -175,7 +202,15 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     faults: [20, 22],
     losesNode: true,
     steps: (s) => [
-      { do: 'run', on: s.primary, says: `${s.primary} reboots`, breaks: true, mayFail: true, seconds: 20, script: 'systemctl reboot' },
+      {
+        do: 'run',
+        on: s.primary,
+        says: `${s.primary} reboots`,
+        breaks: true,
+        mayFail: true,
+        seconds: 20,
+        script: 'systemctl reboot',
+      },
       buildFailoverWaitStep(s),
       buildWriteWaitStep(),
       buildRebootWaitStep(s.primary),
@@ -193,13 +228,32 @@ export const nodeFailureDrills: readonly RegionDrill[] = [
     source: 'SUSE’s cluster test suite SAPHanaSR-tester (restart cluster); ClusterLabs/resource-agents#699',
     faults: [17, 46],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: 'the cluster stops on all nodes', breaks: true, seconds: 180, script: 'pcs cluster stop --all 2>&1' },
-      { do: 'wait', says: 'clients cannot write', seconds: 30, until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000 },
+      {
+        do: 'run',
+        on: s.primary,
+        says: 'the cluster stops on all nodes',
+        breaks: true,
+        seconds: 180,
+        script: 'pcs cluster stop --all 2>&1',
+      },
+      {
+        do: 'wait',
+        says: 'clients cannot write',
+        seconds: 30,
+        until: ({ sinceAcknowledgedMs }) => sinceAcknowledgedMs > 1000,
+      },
       { do: 'undo', says: 'the cluster starts' },
-      { do: 'wait', says: 'there is a primary', seconds: 180, until: ({ states }) => findAgreedPrimary(states) !== undefined },
+      {
+        do: 'wait',
+        says: 'there is a primary',
+        seconds: 180,
+        until: ({ states }) => findAgreedPrimary(states) !== undefined,
+      },
       buildWriteWaitStep(),
     ],
-    undo: (s) => [{ on: s.primary, script: 'pcs cluster start --all', problem: 'the cluster has not started on all nodes' }],
+    undo: (s) => [
+      { on: s.primary, script: 'pcs cluster start --all', problem: 'the cluster has not started on all nodes' },
+    ],
     expected: { primary: 'either', rebooted: () => [], loss: 'never', gapSeconds: 300 },
   },
 ];

@@ -7,10 +7,26 @@ import { nodeFailureDrills } from './machines.ts';
 import { networkDiskAndLoadDrills } from './network.ts';
 import { plannedDrills } from './planned.ts';
 
-// prettier-ignore
 const drillOrder = [
-  'replication', 'archive', 'switchover', 'vip', 'standby', 'fence', 'stop', 'crash', 'agent', 'power', 'reboot',
-  'partition', 'fence-unreachable', 'host', 'freeze', 'restart', 'disk', 'load', 'panic',
+  'replication',
+  'archive',
+  'switchover',
+  'vip',
+  'standby',
+  'fence',
+  'stop',
+  'crash',
+  'agent',
+  'power',
+  'reboot',
+  'partition',
+  'fence-unreachable',
+  'host',
+  'freeze',
+  'restart',
+  'disk',
+  'load',
+  'panic',
 ] as const;
 
 const drillPositions: ReadonlyMap<string, number> = new Map(drillOrder.map((name, place) => [name, place]));

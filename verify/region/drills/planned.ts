@@ -61,7 +61,6 @@ const switchoverOutcome = {
 } as const;
 const unchangedPrimaryOutcome = { primary: 'stays', rebooted: () => [], loss: 'never', gapSeconds: 5 } as const;
 
-// prettier-ignore
 export const plannedDrills: readonly RegionDrill[] = [
   {
     name: 'replication',
@@ -72,12 +71,38 @@ export const plannedDrills: readonly RegionDrill[] = [
     source: 'CloudForms reference architecture, C.1',
     faults: [56],
     steps: (s) => [
-      { do: 'run', on: s.primary, says: 'the primary accepts a row', script: buildPsqlCommand(s, 'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)') },
+      {
+        do: 'run',
+        on: s.primary,
+        says: 'the primary accepts a row',
+        script: buildPsqlCommand(
+          s,
+          'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)',
+        ),
+      },
       ...s.standbys.flatMap((on): RegionStep[] => [
-        { do: 'poll', on, says: `${on} has the row`, script: buildPsqlCommand(s, 'select count(*) from cfha_verify.readwrite'), expects: /^1$/m, seconds: 30 },
-        { do: 'run', on, says: `${on} refuses a row`, script: `${buildPsqlCommand(s, 'insert into cfha_verify.readwrite values (current_timestamp)')} || true`, expects: /read-only transaction/ },
+        {
+          do: 'poll',
+          on,
+          says: `${on} has the row`,
+          script: buildPsqlCommand(s, 'select count(*) from cfha_verify.readwrite'),
+          expects: /^1$/m,
+          seconds: 30,
+        },
+        {
+          do: 'run',
+          on,
+          says: `${on} refuses a row`,
+          script: `${buildPsqlCommand(s, 'insert into cfha_verify.readwrite values (current_timestamp)')} || true`,
+          expects: /read-only transaction/,
+        },
       ]),
-      { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.readwrite') },
+      {
+        do: 'run',
+        on: s.primary,
+        says: 'the table is dropped',
+        script: buildPsqlCommand(s, 'drop table cfha_verify.readwrite'),
+      },
     ],
     undo: () => [],
     expected: unchangedPrimaryOutcome,
@@ -90,10 +115,19 @@ export const plannedDrills: readonly RegionDrill[] = [
     undone: 'nothing to undo',
     source: 'CloudForms reference architecture, C.1 and C.4',
     faults: [39, 45],
-    refuse: ({ archive }) => (archive.configured ? (archive.restoreCommand === '' ? 'the standbys have no restore_command' : undefined) : 'no archive is configured: archive_mode is off, or archive_command and archive_library are empty'),
+    refuse: ({ archive }) =>
+      archive.configured
+        ? archive.restoreCommand === ''
+          ? 'the standbys have no restore_command'
+          : undefined
+        : 'no archive is configured: archive_mode is off, or archive_command and archive_library are empty',
     steps: (s) => [
       {
-        do: 'run', on: s.primary, says: 'a WAL segment is completed and archived', seconds: 90, expects: / is archived$/m,
+        do: 'run',
+        on: s.primary,
+        says: 'a WAL segment is completed and archived',
+        seconds: 90,
+        expects: / is archived$/m,
         // shellcheck disable=SC2069,SC3012 -- only errors of psql are shown; dash and bash compare texts with \<
         script: `wal=$( ${buildPsqlCommand(s, 'select pg_walfile_name(pg_current_wal_lsn())')} | tr -cd '0-9A-F' ); ${buildPsqlCommand(s, 'select pg_switch_wal()')} >/dev/null
 hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/pg_wal/"$wal"`)} | cut -d ' ' -f 1 )
@@ -101,8 +135,20 @@ hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/p
 for _ in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
-      ...s.standbys.map((on): RegionStep => ({ do: 'poll', on, says: `${on} restores the segment`, script: buildRestoredWalCheckScript(s), expects: /restored unchanged/, seconds: 30 })),
-      { do: 'run', on: s.primary, says: 'the table is dropped', script: buildPsqlCommand(s, 'drop table cfha_verify.archived') },
+      ...s.standbys.map((on): RegionStep => ({
+        do: 'poll',
+        on,
+        says: `${on} restores the segment`,
+        script: buildRestoredWalCheckScript(s),
+        expects: /restored unchanged/,
+        seconds: 30,
+      })),
+      {
+        do: 'run',
+        on: s.primary,
+        says: 'the table is dropped',
+        script: buildPsqlCommand(s, 'drop table cfha_verify.archived'),
+      },
     ],
     undo: () => [],
     expected: unchangedPrimaryOutcome,
@@ -132,13 +178,33 @@ echo "$wal is not archived after 60 s"`,
       const address = s.cib.view.vip?.address ?? '';
       return [
         // shellcheck disable=SC2046 -- the address and its device are two words
-        { do: 'run', on: s.primary, says: `${address} is deleted on ${s.primary}`, breaks: true, script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"` },
-        { do: 'poll', on: s.primary, says: `the cluster adds ${address} on ${s.primary} again`, seconds: 60, script: `ip -o address show to ${address}`, expects: /\binet6? / },
+        {
+          do: 'run',
+          on: s.primary,
+          says: `${address} is deleted on ${s.primary}`,
+          breaks: true,
+          script: `set -- $(ip -o address show to ${address} | awk '{ print $4, $2 }'); ip address delete "$1" dev "$2"`,
+        },
+        {
+          do: 'poll',
+          on: s.primary,
+          says: `the cluster adds ${address} on ${s.primary} again`,
+          seconds: 60,
+          script: `ip -o address show to ${address}`,
+          expects: /\binet6? /,
+        },
         buildWriteWaitStep(60),
         buildSwitchoverStep(s.standby),
         buildFailoverWaitStep(s),
         buildWriteWaitStep(),
-        { do: 'poll', on: s.primary, says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`, seconds: 30, script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`, expects: new RegExp(getOwn(s.macs, s.standby) ?? 'unknown', 'i') },
+        {
+          do: 'poll',
+          on: s.primary,
+          says: `${s.primary} resolves ${address} to ${s.standby}’s MAC address`,
+          seconds: 30,
+          script: `ping -c 1 -W 1 ${address} >/dev/null; ip neigh show ${address}`,
+          expects: new RegExp(getOwn(s.macs, s.standby) ?? 'unknown', 'i'),
+        },
       ];
     },
     undo: buildSwitchoverUndoScripts,
@@ -153,12 +219,23 @@ echo "$wal is not archived after 60 s"`,
     source: 'CloudForms reference architecture, maintenance; fault 21 in docs/faults.md',
     faults: [21],
     steps: (s) => [
-      { do: 'run', on: s.standby, says: `${s.primary} goes into standby`, breaks: true, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --update=on` },
+      {
+        do: 'run',
+        on: s.standby,
+        says: `${s.primary} goes into standby`,
+        breaks: true,
+        script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --update=on`,
+      },
       buildFailoverWaitStep(s),
       buildWriteWaitStep(),
       { do: 'undo', says: `${s.primary} leaves standby` },
     ],
-    undo: (s) => s.nodes.map((on) => ({ on, script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete`, problem: `${s.primary} may still be in standby mode` })),
+    undo: (s) =>
+      s.nodes.map((on) => ({
+        on,
+        script: `crm_attribute --node=${s.primary} --name=standby --lifetime=forever --delete`,
+        problem: `${s.primary} may still be in standby mode`,
+      })),
     expected: switchoverOutcome,
   },
 ];

@@ -19,7 +19,6 @@ function describeWeakPasswords({ roles, lines }: WeakPasswords): readonly string
   ];
 }
 
-// prettier-ignore
 export const accessChecks: readonly Check[] = [
   {
     code: 'CONFIGURATION_LOADS',
@@ -28,9 +27,13 @@ export const accessChecks: readonly Check[] = [
     says: 'PostgreSQL accepts postgresql.conf, pg_hba.conf and their included files on every node',
     source: 'a running server ignores a file with an error, but its next start fails',
     judge: ({ nodes }) => {
-      const list = (state: 'refused' | 'untested') => nodes.flatMap(({ node, configuration }) => (configuration?.state === state ? `${node}: ${configuration.because}` : []));
+      const list = (state: 'refused' | 'untested') =>
+        nodes.flatMap(({ node, configuration }) =>
+          configuration?.state === state ? `${node}: ${configuration.because}` : [],
+        );
       const isAccepted = nodes.every(({ configuration }) => configuration?.state === 'accepted');
-      if (!isAccepted && list('refused').length === 0) return createUnknownVerdict(`not tested: ${list('untested').join('; ')}`);
+      if (!isAccepted && list('refused').length === 0)
+        return createUnknownVerdict(`not tested: ${list('untested').join('; ')}`);
       return failIfProblems(list('refused'), 'a trial start has loaded the files');
     },
     remedy: 'correct the named file before the server stops, then select pg_reload_conf()',
@@ -44,7 +47,9 @@ export const accessChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
       if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
-      const weaknesses = served.flatMap(({ node, server }) => describeWeakPasswords(server.passwords).map((text) => `${node}: ${text}`));
+      const weaknesses = served.flatMap(({ node, server }) =>
+        describeWeakPasswords(server.passwords).map((text) => `${node}: ${text}`),
+      );
       return failIfProblems(weaknesses, 'only SCRAM is in use');
     },
     remedy:
@@ -61,8 +66,12 @@ export const accessChecks: readonly Check[] = [
       if (units.length === 0) return passCheck('cfha-serve.service is not enabled on any node');
       const owner = cib.postgres.attributes['pgdba'] ?? parameters.pgdba.default;
       const owners = units.filter(({ healthUser }) => healthUser === owner);
-      return failIfProblems(owners.map(({ node }) => `${node}: cfha-serve.service runs as ${owner}, a superuser`), ...units.map(({ node, healthUser }) => `${node}: ${healthUser ?? ''}`));
+      return failIfProblems(
+        owners.map(({ node }) => `${node}: cfha-serve.service runs as ${owner}, a superuser`),
+        ...units.map(({ node, healthUser }) => `${node}: ${healthUser ?? ''}`),
+      );
     },
-    remedy: 'run cfha bootstrap REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
+    remedy:
+      'run cfha bootstrap REGION, which creates the endpoint’s role and its line in pg_hba.conf; then run cfha serve --install on the node, with the options that cfha-serve.service has now',
   },
 ];

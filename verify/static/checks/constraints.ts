@@ -74,7 +74,6 @@ function judgeColocation(cib: CibFacts, names: readonly string[]): CheckVerdict 
 /** Matches the IDs of constraints that `pcs resource move`, `pcs resource ban` or an interrupted `cfha` command has left behind. */
 const temporaryConstraintPattern = /^(cli-(ban|prefer|standby)-|cfha-)/;
 
-// prettier-ignore
 export const constraintChecks: readonly Check[] = [
   {
     code: 'VIP_RESOURCE',
@@ -86,7 +85,10 @@ export const constraintChecks: readonly Check[] = [
       const address = cib.view.parameters['master_ip'];
       if (address === undefined) return createInapplicableVerdict('master_ip is not set');
       const vip = findMasterIp(cib);
-      return passIf(vip !== undefined, vip === undefined ? `no IPaddr2 resource has ip=${address}` : `${vip.id} has ${address}`);
+      return passIf(
+        vip !== undefined,
+        vip === undefined ? `no IPaddr2 resource has ip=${address}` : `${vip.id} has ${address}`,
+      );
     },
     remedy: 'pcs resource create pgvip ocf:heartbeat:IPaddr2 ip=… cidr_netmask=…',
   },
@@ -99,7 +101,10 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) => {
       const monitor = findVip(cib)?.operations.find(({ name }) => name === 'monitor');
       if (findVip(cib) === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
-      return passIf(monitor !== undefined, monitor === undefined ? 'the virtual IP has no monitor operation' : `every ${monitor['interval'] ?? '?'}`);
+      return passIf(
+        monitor !== undefined,
+        monitor === undefined ? 'the virtual IP has no monitor operation' : `every ${monitor['interval'] ?? '?'}`,
+      );
     },
     remedy: 'pcs resource update pgvip op monitor interval=10s timeout=20s',
   },
@@ -123,7 +128,8 @@ export const constraintChecks: readonly Check[] = [
     says: 'a mandatory colocation keeps the virtual IP on the primary’s node',
     source: clusterSetupCitation,
     judge: ({ cib }) => judgeVip(cib, (names) => judgeColocation(cib, names)),
-    remedy: 'pcs constraint colocation add pgvip with Promoted CLONE INFINITY (with pcs 0.10: with Master), and remove the wrong colocation, if there is one',
+    remedy:
+      'pcs constraint colocation add pgvip with Promoted CLONE INFINITY (with pcs 0.10: with Master), and remove the wrong colocation, if there is one',
   },
   {
     code: 'VIP_AFTER_PROMOTE',
@@ -133,8 +139,14 @@ export const constraintChecks: readonly Check[] = [
     source: clusterSetupCitation,
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
-        const found = findOrderConstraints(cib, names, ['promote', 'start']).filter((one) => one['kind'] !== 'Optional');
-        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: promote ${cib.view.clone} then start ${names[0] ?? ''}`);
+        const found = findOrderConstraints(cib, names, ['promote', 'start']).filter(
+          (one) => one['kind'] !== 'Optional',
+        );
+        return passIf(
+          found.length > 0,
+          found.map(describeConstraint)[0] ??
+            `no order constraint: promote ${cib.view.clone} then start ${names[0] ?? ''}`,
+        );
       }),
     remedy: 'pcs constraint order promote CLONE then start pgvip symmetrical=false kind=Mandatory',
   },
@@ -147,7 +159,11 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) =>
       judgeVip(cib, (names) => {
         const found = findOrderConstraints(cib, names, ['demote', 'stop']);
-        return passIf(found.length > 0, found.map(describeConstraint)[0] ?? `no order constraint: demote ${cib.view.clone} then stop ${names[0] ?? ''}`);
+        return passIf(
+          found.length > 0,
+          found.map(describeConstraint)[0] ??
+            `no order constraint: demote ${cib.view.clone} then stop ${names[0] ?? ''}`,
+        );
       }),
     remedy: 'pcs constraint order demote CLONE then stop pgvip symmetrical=false kind=Optional',
   },
@@ -159,7 +175,10 @@ export const constraintChecks: readonly Check[] = [
     source: 'SUSE’s cluster checker Trento (constraints that a move leaves behind); docs/day-two.md',
     judge: ({ cib }) => {
       const found = cib.constraints.filter((one) => temporaryConstraintPattern.test(one['id'] ?? ''));
-      return failIfProblems(found.map((one) => `${one['id'] ?? ''}: ${describeConstraint(one)}`), 'no such constraint');
+      return failIfProblems(
+        found.map((one) => `${one['id'] ?? ''}: ${describeConstraint(one)}`),
+        'no such constraint',
+      );
     },
     remedy: 'pcs resource clear CLONE, or pcs constraint delete ID',
   },
@@ -172,7 +191,11 @@ export const constraintChecks: readonly Check[] = [
     judge: ({ cib }) => {
       const stickiness = parseScore(cib.defaults['resource-stickiness']) ?? 0;
       const preferences = cib.constraints.filter(
-        (one) => one['constraint'] === 'location' && listPostgresResourceIds(cib).includes(one['rsc'] ?? '') && !temporaryConstraintPattern.test(one['id'] ?? '') && (parseScore(one['score']) ?? 0) > stickiness,
+        (one) =>
+          one['constraint'] === 'location' &&
+          listPostgresResourceIds(cib).includes(one['rsc'] ?? '') &&
+          !temporaryConstraintPattern.test(one['id'] ?? '') &&
+          (parseScore(one['score']) ?? 0) > stickiness,
       );
       return failIfProblems(preferences.map(describeConstraint), 'no such constraint');
     },

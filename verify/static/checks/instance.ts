@@ -36,20 +36,24 @@ function judgeEachNode(
   );
 }
 
-// prettier-ignore
 export const instanceChecks: readonly Check[] = [
   {
     code: 'DIRECTORIES_OWN',
     severity: 'critical',
     asks: 'configuration',
     says: 'no two PostgreSQL resources have the same tmpdir or data directory',
-    source: 'ClusterLabs/resource-agents#591: one resource would use the other one’s PGSQL.lock, and continue its unfinished rewind',
+    source:
+      'ClusterLabs/resource-agents#591: one resource would use the other one’s PGSQL.lock, and continue its unfinished rewind',
     judge: ({ cib }) =>
       failIfProblems(
-        [...findSharedValues(cib, 'tmpdir', (one) => readParameter(one, 'rep_mode') !== 'none'), ...findSharedValues(cib, 'pgdata', () => true)],
+        [
+          ...findSharedValues(cib, 'tmpdir', (one) => readParameter(one, 'rep_mode') !== 'none'),
+          ...findSharedValues(cib, 'pgdata', () => true),
+        ],
         'each resource has its own directories',
       ),
-    remedy: 'pcs resource update RESOURCE tmpdir=/var/lib/pgsql/RESOURCE; ignore this if the two never run on the same node',
+    remedy:
+      'pcs resource update RESOURCE tmpdir=/var/lib/pgsql/RESOURCE; ignore this if the two never run on the same node',
   },
   {
     code: 'COPY_POSSIBLE',
@@ -62,7 +66,8 @@ export const instanceChecks: readonly Check[] = [
       if (!ways.includes('clone')) return passCheck('rejoin does not allow clone');
       return judgeEachNode(nodes, ({ copyObstacle }) => copyObstacle, 'nothing prevents a base backup');
     },
-    remedy: 'move the data directory below the mount point; mount a volume for the WAL elsewhere, and make pg_wal a link to it; keep tablespaces outside the data directory. Or set rejoin=rewind, and take base backups by hand',
+    remedy:
+      'move the data directory below the mount point; mount a volume for the WAL elsewhere, and make pg_wal a link to it; keep tablespaces outside the data directory. Or set rejoin=rewind, and take base backups by hand',
   },
   {
     code: 'REMOVE_IPC',
@@ -73,9 +78,17 @@ export const instanceChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const known = nodes.filter(({ ipc }) => ipc !== undefined);
       if (known.length === 0) return createUnknownVerdict('systemd-logind does not report RemoveIPC');
-      return judgeEachNode(known, ({ ipc }) => (ipc !== undefined && ipc.removed && ipc.uid > ipc.systemUidMax ? `RemoveIPC is on, and pgdba (uid ${String(ipc.uid)}) is not a system user` : undefined), 'the service user (pgdba) is a system user, or RemoveIPC is off');
+      return judgeEachNode(
+        known,
+        ({ ipc }) =>
+          ipc !== undefined && ipc.removed && ipc.uid > ipc.systemUidMax
+            ? `RemoveIPC is on, and pgdba (uid ${String(ipc.uid)}) is not a system user`
+            : undefined,
+        'the service user (pgdba) is a system user, or RemoveIPC is off',
+      );
     },
-    remedy: 'set RemoveIPC=no in /etc/systemd/logind.conf, then systemctl restart systemd-logind; or create pgdba with useradd --system',
+    remedy:
+      'set RemoveIPC=no in /etc/systemd/logind.conf, then systemctl restart systemd-logind; or create pgdba with useradd --system',
   },
   {
     code: 'SERVER_ENVIRONMENT',
@@ -84,9 +97,12 @@ export const instanceChecks: readonly Check[] = [
     says: 'PostgreSQL does not depend on Debian’s environment file, which Pacemaker does not read',
     source: 'docs/operations.md, "The environment of the server"',
     judge: ({ nodes }) => {
-      const files = nodes.flatMap(({ node, environmentFiles }) => environmentFiles.map((file) => `${node}: only pg_ctlcluster reads ${file}, and Pacemaker does not`));
+      const files = nodes.flatMap(({ node, environmentFiles }) =>
+        environmentFiles.map((file) => `${node}: only pg_ctlcluster reads ${file}, and Pacemaker does not`),
+      );
       return files.length === 0 ? passCheck('no environment file sets a variable') : failIfProblems(files);
     },
-    remedy: 'write the same lines into /etc/default/pacemaker on every node; then cfha standby NODE, and restart Pacemaker there',
+    remedy:
+      'write the same lines into /etc/default/pacemaker on every node; then cfha standby NODE, and restart Pacemaker there',
   },
 ];

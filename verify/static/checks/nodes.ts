@@ -37,7 +37,6 @@ export function findOwnNetworkDevice(node: NodeFacts): string | undefined {
   return node.addresses.find(({ address }) => own.includes(address.split('/')[0] ?? ''))?.device.replace(/[:@].*$/, '');
 }
 
-// prettier-ignore
 export const nodeChecks: readonly Check[] = [
   {
     code: 'NODES_ANSWER',
@@ -46,7 +45,10 @@ export const nodeChecks: readonly Check[] = [
     says: 'every node answers over ssh',
     source: 'docs/verify.md',
     judge: ({ silent, nodes }) =>
-      failIfProblems(Object.entries(silent).map(([node, why]) => `${node}: ${why}`), ...nodes.map(({ node }) => node)),
+      failIfProblems(
+        Object.entries(silent).map(([node, why]) => `${node}: ${why}`),
+        ...nodes.map(({ node }) => node),
+      ),
     remedy: 'log in to the node by ssh as root; check the section `ssh` of the region file',
   },
   {
@@ -55,8 +57,13 @@ export const nodeChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'every node has the same resource agent',
     source: equalNodesCitation,
-    judge: ({ nodes }) => passIfEqual('SHA-256', listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim())),
-    remedy: 'run cfha upgrade REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
+    judge: ({ nodes }) =>
+      passIfEqual(
+        'SHA-256',
+        listValuesByNode(nodes, ({ agent, versions }) => `${agent.slice(0, 16)} ${versions['cfha'] ?? ''}`.trim()),
+      ),
+    remedy:
+      'run cfha upgrade REGION with the cfha that all nodes should have; versions should differ only during an upgrade',
   },
   ...(['pacemaker', 'corosync', 'postgres'] as const).map((what): Check => ({
     code: `${what.toUpperCase()}_ALIKE`,
@@ -64,7 +71,11 @@ export const nodeChecks: readonly Check[] = [
     asks: 'nodes',
     says: `every node has the same version of ${what === 'postgres' ? 'PostgreSQL' : what}`,
     source: equalNodesCitation,
-    judge: ({ nodes }) => passIfEqual('version', listValuesByNode(nodes, ({ versions }) => versions[what] ?? '')),
+    judge: ({ nodes }) =>
+      passIfEqual(
+        'version',
+        listValuesByNode(nodes, ({ versions }) => versions[what] ?? ''),
+      ),
     remedy: 'update the node with the older version; versions should differ only during an update',
   })),
   {
@@ -97,7 +108,8 @@ export const nodeChecks: readonly Check[] = [
       if (first === undefined || nodes.length < 2) return createInapplicableVerdict('only one node answers');
       const limitMs = (node: NodeFacts) => maxClockSkewMs + node.clockErrorMs + first.clockErrorMs;
       const off = nodes.filter((node) => Math.abs(node.clockMs - first.clockMs) > limitMs(node));
-      const describe = ({ node, clockMs }: NodeFacts) => `${node} and ${first.node} differ by ${((clockMs - first.clockMs) / 1000).toFixed(1)} s`;
+      const describe = ({ node, clockMs }: NodeFacts) =>
+        `${node} and ${first.node} differ by ${((clockMs - first.clockMs) / 1000).toFixed(1)} s`;
       return failIfProblems(off.map(describe), ...nodes.slice(1).map(describe));
     },
     remedy: 'run chrony on every node, and chronyc makestep',
@@ -112,9 +124,13 @@ export const nodeChecks: readonly Check[] = [
       const known = nodes.filter(({ synchronised }) => synchronised !== undefined);
       return known.length === 0
         ? createUnknownVerdict('timedatectl does not report whether the clock is synchronised')
-        : failIfProblems(known.filter(({ synchronised }) => synchronised === false).map(({ node }) => `${node}: not synchronised`), 'all are synchronised');
+        : failIfProblems(
+            known.filter(({ synchronised }) => synchronised === false).map(({ node }) => `${node}: not synchronised`),
+            'all are synchronised',
+          );
     },
-    remedy: 'timedatectl set-ntp true; without chrony or systemd-timesyncd, first apt-get install chrony or dnf install chrony',
+    remedy:
+      'timedatectl set-ntp true; without chrony or systemd-timesyncd, first apt-get install chrony or dnf install chrony',
   },
   {
     code: 'NAMES',
@@ -125,8 +141,12 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes, cib }) => {
       const bad = cib.view.nodes.flatMap(({ name }) => {
         const addresses = nodes.map(({ node, names }) => [node, (getOwn(names, name) ?? []).join(' ')] as const);
-        const different = new Set(addresses.map(([, address]) => address)).size > 1 || addresses.some(([, address]) => address === '' || address.split(' ').some(isLoopback));
-        return different ? addresses.map(([on, address]) => `${name} on ${on}: ${address === '' ? 'unknown' : address}`) : [];
+        const different =
+          new Set(addresses.map(([, address]) => address)).size > 1 ||
+          addresses.some(([, address]) => address === '' || address.split(' ').some(isLoopback));
+        return different
+          ? addresses.map(([on, address]) => `${name} on ${on}: ${address === '' ? 'unknown' : address}`)
+          : [];
       });
       return failIfProblems(bad, 'every name has one address');
     },
@@ -142,10 +162,14 @@ export const nodeChecks: readonly Check[] = [
       const address = cib.view.vip?.address;
       if (address === undefined) return createInapplicableVerdict('there is no virtual IP in the cluster');
       const owners = nodes.filter((node) => findVipDevice(node, address) !== undefined).map(({ node }) => node);
-      if (nodes.length < cib.view.nodes.length && owners.length < 2) return createUnknownVerdict('not every node answers');
-      return owners.length === 1 ? passCheck(`${owners[0] ?? ''} has ${address}`) : failIfProblems([`${address} is on: ${owners.join(', ') || 'no node'}`]);
+      if (nodes.length < cib.view.nodes.length && owners.length < 2)
+        return createUnknownVerdict('not every node answers');
+      return owners.length === 1
+        ? passCheck(`${owners[0] ?? ''} has ${address}`)
+        : failIfProblems([`${address} is on: ${owners.join(', ') || 'no node'}`]);
     },
-    remedy: 'run ip address delete on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
+    remedy:
+      'run ip address delete on each node that has the address and is not the primary; then pcs resource cleanup pgvip',
   },
   {
     code: 'VIP_DEVICE',
@@ -159,7 +183,9 @@ export const nodeChecks: readonly Check[] = [
       if (owner === undefined) return createUnknownVerdict('no node that answers has the virtual IP');
       const [on, own] = [findVipDevice(owner, address), findOwnNetworkDevice(owner)];
       if (own === undefined) return createUnknownVerdict(`${owner.node} has no device with its own address`);
-      return on === own ? passCheck(`${owner.node}: ${own}`) : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, but the node’s own address is on ${own}`]);
+      return on === own
+        ? passCheck(`${owner.node}: ${own}`)
+        : failIfProblems([`${owner.node}: ${address} is on ${on ?? ''}, but the node’s own address is on ${own}`]);
     },
     remedy: 'pcs resource update pgvip nic= (IPaddr2 then finds the device itself), or nic=DEVICE',
   },
@@ -170,9 +196,15 @@ export const nodeChecks: readonly Check[] = [
     says: 'only the primary’s node has PGSQL.lock, the file that blocks the start of a former primary',
     source: 'ClusterLabs/resource-agents#699; docs/operations.md, "A former primary does not start"',
     judge: ({ nodes, cib }) => {
-      const stray = nodes.filter(({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted');
-      return failIfProblems(stray.map(({ node }) => `${node} has ${readParameter(cib.postgres, 'tmpdir')}/PGSQL.lock`), 'no other node has PGSQL.lock');
+      const stray = nodes.filter(
+        ({ node, lock }) => lock && cib.view.nodes.find(({ name }) => isSameNode(name, node))?.role !== 'Promoted',
+      );
+      return failIfProblems(
+        stray.map(({ node }) => `${node} has ${readParameter(cib.postgres, 'tmpdir')}/PGSQL.lock`),
+        'no other node has PGSQL.lock',
+      );
     },
-    remedy: 'run cfha unlock NODE, which shows the data that the lock protects; if that node already streams from the primary, remove the file',
+    remedy:
+      'run cfha unlock NODE, which shows the data that the lock protects; if that node already streams from the primary, remove the file',
   },
 ];

@@ -23,7 +23,6 @@ function describeCollation(node: string, { database, collation, recorded, actual
   return `${node}: database ${database}${collation === undefined ? '' : `, collation ${collation}`}: recorded version ${recorded}, version of this node ${actual ?? 'none'}`;
 }
 
-// prettier-ignore
 export const platformChecks: readonly Check[] = [
   ...(['glibc', 'ICU'] as const).map((library): Check => ({
     code: `${library.toUpperCase()}_ALIKE`,
@@ -31,8 +30,15 @@ export const platformChecks: readonly Check[] = [
     asks: 'nodes',
     says: `every node has the same version of ${library}: another version may sort text differently, and after a failover text indexes would then be corrupt without an error`,
     source: 'wiki.postgresql.org/wiki/Locale_data_changes',
-    judge: ({ nodes }) => (nodes.every(({ platform }) => platform.libraries[library] === undefined) ? createUnknownVerdict(`no node reports a version of ${library}`) : passIfEqual('version', listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''))),
-    remedy: 'install the same release of the operating system on all nodes; if the primary has moved to another node while the versions differed, REINDEX all text indexes',
+    judge: ({ nodes }) =>
+      nodes.every(({ platform }) => platform.libraries[library] === undefined)
+        ? createUnknownVerdict(`no node reports a version of ${library}`)
+        : passIfEqual(
+            'version',
+            listValuesByNode(nodes, ({ platform }) => platform.libraries[library] ?? ''),
+          ),
+    remedy:
+      'install the same release of the operating system on all nodes; if the primary has moved to another node while the versions differed, REINDEX all text indexes',
   })),
   {
     code: 'COLLATIONS',
@@ -42,9 +48,13 @@ export const platformChecks: readonly Check[] = [
     source: collationCitation,
     judge: ({ nodes }) => {
       if (listNodesWithServer(nodes).length === 0) return createUnknownVerdict('no PostgreSQL server answers');
-      return failIfProblems(nodes.flatMap(({ node, platform }) => platform.collations.map((one) => describeCollation(node, one))), 'all versions are the recorded ones');
+      return failIfProblems(
+        nodes.flatMap(({ node, platform }) => platform.collations.map((one) => describeCollation(node, one))),
+        'all versions are the recorded ones',
+      );
     },
-    remedy: 'on the primary, in each listed database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
+    remedy:
+      'on the primary, in each listed database: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION (for a collation: ALTER COLLATION … REFRESH VERSION)',
   },
   {
     code: 'TABLESPACES',
@@ -54,11 +64,17 @@ export const platformChecks: readonly Check[] = [
     source: 'PostgreSQL manual, CREATE TABLESPACE: a standby stops if the directory is missing',
     judge: ({ nodes, cib }) => {
       const all = nodes.flatMap(({ node, platform }) => platform.tablespaces.map((one) => ({ node, ...one })));
-      if (all.length === 0) return listNodesWithServer(nodes).some(({ server }) => !server.standby) ? createInapplicableVerdict('the primary has no tablespaces') : createUnknownVerdict('the primary does not answer');
+      if (all.length === 0)
+        return listNodesWithServer(nodes).some(({ server }) => !server.standby)
+          ? createInapplicableVerdict('the primary has no tablespaces')
+          : createUnknownVerdict('the primary does not answer');
       // An empty tablespace directory is acceptable on a standby, but not on the primary.
       const isPrimary = (name: string) => cib.view.nodes.find((node) => node.name === name)?.role === 'Promoted';
       const bad = all.filter(({ node, state }) => state !== 'ours' && (state !== 'empty' || isPrimary(node)));
-      return failIfProblems(bad.map(({ node, directory, state }) => `${node}: ${directory} is ${state}`), ...all.map(({ node, directory }) => `${node}: ${directory}`));
+      return failIfProblems(
+        bad.map(({ node, directory, state }) => `${node}: ${directory} is ${state}`),
+        ...all.map(({ node, directory }) => `${node}: ${directory}`),
+      );
     },
     remedy: 'run install -d -o postgres -m 700 DIRECTORY on the node; then pcs resource cleanup',
   },
@@ -71,11 +87,14 @@ export const platformChecks: readonly Check[] = [
     judge: ({ nodes, cib }) => {
       const data = readParameter(cib.postgres, 'pgdata');
       return failIfProblems(
-        nodes.flatMap(({ node, platform }) => selectStartersForData(platform.starters, data).map(({ what, command }) => `${node}: ${what}: ${command}`)),
+        nodes.flatMap(({ node, platform }) =>
+          selectStartersForData(platform.starters, data).map(({ what, command }) => `${node}: ${what}: ${command}`),
+        ),
         'nothing else starts PostgreSQL',
       );
     },
-    remedy: 'run systemctl disable UNIT (without --now while its server is in use); write manual into start.conf; remove the cron job',
+    remedy:
+      'run systemctl disable UNIT (without --now while its server is in use); write manual into start.conf; remove the cron job',
   },
   {
     code: 'NEEDRESTART',
@@ -84,11 +103,15 @@ export const platformChecks: readonly Check[] = [
     says: 'needrestart does not restart the cluster’s services after an update: that would fence nodes or stop the primary',
     source: 'docs/operations.md, “Automatic updates”',
     judge: ({ nodes }) => {
-      if (nodes.every(({ platform }) => platform.needrestart === undefined)) return passCheck('needrestart is not installed');
-      const restarts = nodes.flatMap(({ node, platform }) => listAutomaticRestarts(platform).map((what) => `${node}: ${what}`));
+      if (nodes.every(({ platform }) => platform.needrestart === undefined))
+        return passCheck('needrestart is not installed');
+      const restarts = nodes.flatMap(({ node, platform }) =>
+        listAutomaticRestarts(platform).map((what) => `${node}: ${what}`),
+      );
       return failIfProblems(restarts, 'needrestart excludes the cluster’s services');
     },
-    remedy: "write into /etc/needrestart/conf.d/cfha.conf: $nrconf{override_rc}{qr(^(corosync|pacemaker|pcsd)\\b)} = 0;",
+    remedy:
+      'write into /etc/needrestart/conf.d/cfha.conf: $nrconf{override_rc}{qr(^(corosync|pacemaker|pcsd)\\b)} = 0;',
   },
   {
     code: 'UNATTENDED_UPGRADES',
@@ -97,11 +120,17 @@ export const platformChecks: readonly Check[] = [
     says: 'automatic updates exclude Corosync, Pacemaker and PostgreSQL: otherwise all nodes would restart them in the same hour',
     source: 'docs/operations.md, “Automatic updates”',
     judge: ({ nodes, cib }) => {
-      if (nodes.every(({ platform }) => platform.upgrades === undefined)) return passCheck('there are no automatic updates');
-      const bad = nodes.flatMap(({ node, platform, versions }) => listAutomaticInstallations(platform, findServerPackage(cib, versions['postgres'])).map((what) => `${node}: ${what}`));
+      if (nodes.every(({ platform }) => platform.upgrades === undefined))
+        return passCheck('there are no automatic updates');
+      const bad = nodes.flatMap(({ node, platform, versions }) =>
+        listAutomaticInstallations(platform, findServerPackage(cib, versions['postgres'])).map(
+          (what) => `${node}: ${what}`,
+        ),
+      );
       return failIfProblems(bad, 'automatic updates exclude these packages');
     },
-    remedy: 'with apt: Unattended-Upgrade::Package-Blacklist { "corosync"; "pacemaker"; "postgresql"; }; with dnf: excludepkgs=corosync*,pacemaker*,postgresql*',
+    remedy:
+      'with apt: Unattended-Upgrade::Package-Blacklist { "corosync"; "pacemaker"; "postgresql"; }; with dnf: excludepkgs=corosync*,pacemaker*,postgresql*',
   },
 ];
 

@@ -39,7 +39,6 @@ function describeLowerSettings({ settings }: ServerFacts, nodes: readonly NodeFa
     .join('');
 }
 
-// prettier-ignore
 export const replicationChecks: readonly Check[] = [
   {
     code: 'PORTS_OPEN',
@@ -57,7 +56,8 @@ export const replicationChecks: readonly Check[] = [
     says: 'every node can log in for replication on every other node, with its own password',
     source: 'fault 51 in docs/faults.md; the incident GitLab production#1865',
     judge: ({ nodes }) => judgeConnectionTests(nodes, ({ logins }) => logins),
-    remedy: 'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
+    remedy:
+      'run cfha bootstrap REGION, which repairs the passfile that primary_conninfo_opt names, and the other node’s pg_hba.conf',
   },
   {
     code: 'REPLAY',
@@ -70,12 +70,18 @@ export const replicationChecks: readonly Check[] = [
       if (standbys.length === 0) return createUnknownVerdict('no standby answers');
       const bad = standbys.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
-        ...((server.behindBytes ?? 0) > bytesPerGib ? [`${node}: ${formatSize(server.behindBytes ?? 0)} of WAL are not replayed yet`] : []),
+        ...((server.behindBytes ?? 0) > bytesPerGib
+          ? [`${node}: ${formatSize(server.behindBytes ?? 0)} of WAL are not replayed yet`]
+          : []),
         ...(server.streaming ? [] : [`${node}: the WAL receiver is not streaming`]),
       ]);
-      return failIfProblems(bad, ...standbys.map(({ node, server }) => `${node}: ${String(server.behindBytes ?? 0)} bytes to replay`));
+      return failIfProblems(
+        bad,
+        ...standbys.map(({ node, server }) => `${node}: ${String(server.behindBytes ?? 0)} bytes to replay`),
+      );
     },
-    remedy: 'if an administrator paused replay: select pg_wal_replay_resume(). If a setting is lower than the primary’s: cfha restart NODE; in that case pg_wal_replay_resume() would stop the server',
+    remedy:
+      'if an administrator paused replay: select pg_wal_replay_resume(). If a setting is lower than the primary’s: cfha restart NODE; in that case pg_wal_replay_resume() would stop the server',
   },
   {
     code: 'ARCHIVE_WORKS',
@@ -88,8 +94,16 @@ export const replicationChecks: readonly Check[] = [
       if (primary === undefined) return createUnknownVerdict('the primary does not answer');
       const { settings, archiver } = primary.server;
       if (!isArchiveConfigured(settings)) return createInapplicableVerdict('no archive is configured');
-      const stalled = typeof archiver.stalledSeconds === 'number' ? [`${primary.node}: a WAL file has waited ${String(archiver.stalledSeconds)} s to be archived`] : [];
-      return failIfProblems(archiver.failing ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`] : stalled, archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`);
+      const stalled =
+        typeof archiver.stalledSeconds === 'number'
+          ? [`${primary.node}: a WAL file has waited ${String(archiver.stalledSeconds)} s to be archived`]
+          : [];
+      return failIfProblems(
+        archiver.failing
+          ? [`${primary.node}: the last attempt to archive WAL failed (${String(archiver.failed)} failures)`]
+          : stalled,
+        archiver.last === '' ? 'no segment was archived yet' : `last: ${archiver.last}`,
+      );
     },
     remedy: 'read PostgreSQL’s log to find out why archive_command or archive_library failed',
   },
@@ -102,7 +116,10 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, restored }) => (restored === undefined ? [] : [{ node, ...restored }]));
       if (all.length === 0) return createInapplicableVerdict('no archive is configured, or the archive is still empty');
-      return failIfProblems(all.filter(({ ok }) => !ok).map(({ node, says }) => `${node}: ${says}`), ...all.map(({ node, to }) => `${node}: ${to}`));
+      return failIfProblems(
+        all.filter(({ ok }) => !ok).map(({ node, says }) => `${node}: ${says}`),
+        ...all.map(({ node, to }) => `${node}: ${to}`),
+      );
     },
     remedy: 'use one archive that all nodes reach (NFS, a backup server), not a local directory on each node',
   },
@@ -115,7 +132,12 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const all = nodes.flatMap(({ node, certificates }) => certificates.map((one) => ({ node, ...one })));
       if (all.length === 0) return createInapplicableVerdict('no certificate was found');
-      return failIfProblems(all.filter(({ days }) => days < 30).map(({ node, file, days }) => `${node}: ${file} expires in ${String(days)} days`), ...all.map(({ node, file, days }) => `${node}: ${file}: ${String(days)} days`));
+      return failIfProblems(
+        all
+          .filter(({ days }) => days < 30)
+          .map(({ node, file, days }) => `${node}: ${file} expires in ${String(days)} days`),
+        ...all.map(({ node, file, days }) => `${node}: ${file}: ${String(days)} days`),
+      );
     },
     remedy: 'install a new certificate and reload PostgreSQL; for pcsd: pcs pcsd certkey',
   },
@@ -132,7 +154,12 @@ export const replicationChecks: readonly Check[] = [
           .filter(({ freeBytes, bytes }) => freeBytes < bytes / 10 || freeBytes < maxWalBytes)
           .map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`);
       });
-      return failIfProblems(bad, ...nodes.flatMap(({ node, disks }) => disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`)));
+      return failIfProblems(
+        bad,
+        ...nodes.flatMap(({ node, disks }) =>
+          disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`),
+        ),
+      );
     },
     remedy: 'enlarge the disk, or find what fills it, such as WAL that a slot or a failing archive retains',
   },
@@ -142,7 +169,12 @@ export const replicationChecks: readonly Check[] = [
     asks: 'region',
     says: 'the region does not differ from its region file',
     source: 'cfha bootstrap --plan',
-    judge: ({ drift }) => (drift === undefined ? createUnknownVerdict('no region file was given, or the region could not be compared') : drift.length === 0 ? passCheck('no drift') : failIfProblems(drift)),
+    judge: ({ drift }) =>
+      drift === undefined
+        ? createUnknownVerdict('no region file was given, or the region could not be compared')
+        : drift.length === 0
+          ? passCheck('no drift')
+          : failIfProblems(drift),
     remedy: 'run cfha bootstrap REGION --plan, then without --plan; or change the region file',
   },
   {
@@ -152,6 +184,7 @@ export const replicationChecks: readonly Check[] = [
     says: 'the region has the defaults of this version of cfha',
     source: 'docs/upgrade.md',
     judge: ({ offers = [] }) => failIfProblems(offers, 'no newer default'),
-    remedy: 'the region works as before; cfha bootstrap REGION --plan shows the changes, and whether they need a restart',
+    remedy:
+      'the region works as before; cfha bootstrap REGION --plan shows the changes, and whether they need a restart',
   },
 ];

@@ -87,11 +87,19 @@ function createCloneMetaCheck(
   };
 }
 
-// prettier-ignore
 export const resourceChecks: readonly Check[] = [
-  createCloneMetaCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], { severity: 'critical', says: 'the PostgreSQL resource is a promotable clone' }),
-  createCloneMetaCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], { severity: 'critical', says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)' }),
-  createCloneMetaCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], { severity: 'critical', says: 'Pacemaker promotes at most one PostgreSQL instance' }),
+  createCloneMetaCheck('CLONE_PROMOTABLE', ['promotable', (value) => isTrue(value)], {
+    severity: 'critical',
+    says: 'the PostgreSQL resource is a promotable clone',
+  }),
+  createCloneMetaCheck('CLONE_NOTIFY', ['notify', (value) => isTrue(value)], {
+    severity: 'critical',
+    says: 'Pacemaker notifies the agents of each promotion (the clone has notify=true)',
+  }),
+  createCloneMetaCheck('CLONE_ONE_PRIMARY', ['promoted-max', (value) => (parseScore(value) ?? 1) === 1], {
+    severity: 'critical',
+    says: 'Pacemaker promotes at most one PostgreSQL instance',
+  }),
   {
     code: 'CLONE_EVERYWHERE',
     severity: 'warning',
@@ -100,7 +108,10 @@ export const resourceChecks: readonly Check[] = [
     source: promotableCloneCitation,
     judge: ({ cib }) => {
       const count = cib.cloneMeta['clone-max'] ?? String(cib.view.nodes.length);
-      return passIf(Number(count) >= cib.view.nodes.length, `clone-max is ${count}, nodes: ${String(cib.view.nodes.length)}`);
+      return passIf(
+        Number(count) >= cib.view.nodes.length,
+        `clone-max is ${count}, nodes: ${String(cib.view.nodes.length)}`,
+      );
     },
     remedy: 'pcs resource meta CLONE clone-max=NUMBER_OF_NODES',
   },
@@ -110,8 +121,13 @@ export const resourceChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'the timeout of every operation is at least 60 s, or the agent’s advertised timeout if that is less',
     source: 'the agent’s metadata; the CloudForms reference architecture (60 s); SUSE’s cluster checker Trento',
-    judge: ({ cib }) => failIfProblems(findTimeoutProblems(cib), ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`)),
-    remedy: 'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
+    judge: ({ cib }) =>
+      failIfProblems(
+        findTimeoutProblems(cib),
+        ...cib.postgres.operations.map((op) => `${op.name} ${readOperationTimeout(cib, op)}`),
+      ),
+    remedy:
+      'set agent.timeouts in the region file, then run cfha bootstrap; without a region file: pcs resource update RESOURCE op NAME interval=… timeout=60s',
   },
   {
     code: 'OPERATION_MONITORS',
@@ -119,8 +135,15 @@ export const resourceChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'primary and standby have monitors with different intervals',
     source: 'Pacemaker Explained, monitoring promotable resources',
-    judge: ({ cib }) => failIfProblems(findMonitorProblems(cib), ...Object.values(findMonitors(cib)).flat().map((op) => `every ${op['interval'] ?? ''}`)),
-    remedy: 'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted (with pcs 0.10: role=Master)',
+    judge: ({ cib }) =>
+      failIfProblems(
+        findMonitorProblems(cib),
+        ...Object.values(findMonitors(cib))
+          .flat()
+          .map((op) => `every ${op['interval'] ?? ''}`),
+      ),
+    remedy:
+      'pcs resource update RESOURCE op monitor interval=4s op monitor interval=3s role=Promoted (with pcs 0.10: role=Master)',
   },
   {
     code: 'OPERATION_STOP',
@@ -143,7 +166,8 @@ export const resourceChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'every parameter of the PostgreSQL resource exists in its agent and has a valid value',
     source: 'docs/parameters.md',
-    judge: ({ cib }) => failIfProblems(findParameterProblems(cib), `${String(Object.keys(cib.postgres.attributes).length)} parameters`),
+    judge: ({ cib }) =>
+      failIfProblems(findParameterProblems(cib), `${String(Object.keys(cib.postgres.attributes).length)} parameters`),
     remedy: 'pcs resource update RESOURCE NAME=VALUE; see docs/parameters.md',
   },
   {
@@ -152,7 +176,11 @@ export const resourceChecks: readonly Check[] = [
     asks: 'configuration',
     says: 'the PostgreSQL resource replicates: rep_mode is async or sync',
     source: 'docs/parameters.md',
-    judge: ({ cib }) => passIf(/^(async|sync)$/.test(cib.postgres.attributes['rep_mode'] ?? ''), `rep_mode is ${cib.postgres.attributes['rep_mode'] ?? 'not set'}`),
+    judge: ({ cib }) =>
+      passIf(
+        /^(async|sync)$/.test(cib.postgres.attributes['rep_mode'] ?? ''),
+        `rep_mode is ${cib.postgres.attributes['rep_mode'] ?? 'not set'}`,
+      ),
     remedy: 'pcs resource update RESOURCE rep_mode=async',
   },
   {
@@ -164,7 +192,10 @@ export const resourceChecks: readonly Check[] = [
     judge: ({ cib }) => {
       const listed = (cib.postgres.attributes['node_list'] ?? '').toLowerCase().split(/\s+/);
       const missing = cib.view.nodes.filter(({ name }) => !listed.includes(name.toLowerCase()));
-      return failIfProblems(missing.map(({ name }) => `${name} is not in node_list`), `node_list is ${listed.join(' ')}`);
+      return failIfProblems(
+        missing.map(({ name }) => `${name} is not in node_list`),
+        `node_list is ${listed.join(' ')}`,
+      );
     },
     remedy: 'pcs resource update RESOURCE node_list="NODE NODE"',
   },
@@ -175,24 +206,38 @@ export const resourceChecks: readonly Check[] = [
     says: 'no parameter of the PostgreSQL resource contains a password',
     source: 'every node stores the CIB on its disk',
     judge: ({ cib }) => {
-      const { monitor_password: monitor, primary_conninfo_opt: conninfo = '', restore_command: restore = '' } = cib.postgres.attributes;
-      return failIfProblems([
-        ...(monitor === undefined ? [] : ['monitor_password is set']),
-        ...('password' in parseConninfoOrEmpty(conninfo) ? ['primary_conninfo_opt has password='] : []),
-        ...(maskSecretForms(restore) !== restore ? ['restore_command seems to contain a secret, which is also visible in ps'] : []),
-      ], 'no password was found');
+      const {
+        monitor_password: monitor,
+        primary_conninfo_opt: conninfo = '',
+        restore_command: restore = '',
+      } = cib.postgres.attributes;
+      return failIfProblems(
+        [
+          ...(monitor === undefined ? [] : ['monitor_password is set']),
+          ...('password' in parseConninfoOrEmpty(conninfo) ? ['primary_conninfo_opt has password='] : []),
+          ...(maskSecretForms(restore) !== restore
+            ? ['restore_command seems to contain a secret, which is also visible in ps']
+            : []),
+        ],
+        'no password was found',
+      );
     },
-    remedy: 'write passfile= into primary_conninfo_opt; let restore_command call a program that reads the secret from a file; both files need mode 0600',
+    remedy:
+      'write passfile= into primary_conninfo_opt; let restore_command call a program that reads the secret from a file; both files need mode 0600',
   },
   {
     code: 'RESTART_ON_PROMOTE',
     severity: 'warning',
     asks: 'configuration',
     says: 'a promotion starts a new timeline, so that the LSN at which two servers diverged is known',
-    source: 'docs/decisions/0004; observed with restart_on_promote=true: after a partition both servers had new rows, and the LSN of the divergence was unknown',
+    source:
+      'docs/decisions/0004; observed with restart_on_promote=true: after a partition both servers had new rows, and the LSN of the divergence was unknown',
     judge: ({ cib }) => {
       const value = cib.postgres.attributes['restart_on_promote'];
-      return passIf(parameterTypes.boolean.read(value ?? 'false') !== true, `restart_on_promote is ${value ?? 'not set, which means false'}`);
+      return passIf(
+        parameterTypes.boolean.read(value ?? 'false') !== true,
+        `restart_on_promote is ${value ?? 'not set, which means false'}`,
+      );
     },
     remedy: 'pcs resource update RESOURCE restart_on_promote=false',
   },
@@ -203,7 +248,10 @@ export const resourceChecks: readonly Check[] = [
     says: 'the primary does not move back when its former node returns',
     source: 'CloudForms reference architecture; Pacemaker Explained, resource-stickiness',
     judge: ({ cib }) => {
-      const value = cib.postgres.meta['resource-stickiness'] ?? cib.cloneMeta['resource-stickiness'] ?? cib.defaults['resource-stickiness'];
+      const value =
+        cib.postgres.meta['resource-stickiness'] ??
+        cib.cloneMeta['resource-stickiness'] ??
+        cib.defaults['resource-stickiness'];
       return passIf((parseScore(value) ?? 0) > 0, `resource-stickiness is ${value ?? 'not set'}`);
     },
     remedy: 'pcs resource defaults update resource-stickiness=100',

@@ -76,23 +76,62 @@ function estimateRecoverySeconds(server: ServerFacts): number {
   return (1.5 * Number(readSetting(server, 'max_wal_size')) * 1024 * 1024) / replayBytesPerSecond;
 }
 
-// prettier-ignore
 export const settingChecks: readonly Check[] = [
-  createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], { severity: 'critical', says: 'wal_level is replica or logical, as a standby requires', remedy: "wal_level = replica" }),
-  createSettingCheck('HOT_STANDBY', ['hot_standby', (value) => value === 'on'], { severity: 'critical', says: 'a standby answers the agent’s queries (hot_standby)', remedy: 'hot_standby = on' }),
-  createSettingCheck('FSYNC', ['fsync', (value) => value === 'on'], { severity: 'critical', says: 'PostgreSQL writes a commit to the disk before it acknowledges it', remedy: 'fsync = on' }),
-  createSettingCheck('FULL_PAGE_WRITES', ['full_page_writes', (value) => value === 'on'], { severity: 'critical', says: 'recovery repairs pages that a power failure left half written', remedy: 'full_page_writes = on' }),
-  createSettingCheck('WAL_SENDERS', ['max_wal_senders', (value, nodes) => Number(value) >= nodes + 1], { severity: 'critical', says: 'there are enough WAL senders for each other node and a base backup', remedy: 'max_wal_senders = 10' }),
-  createSettingCheck('READ_ONLY', ['default_transaction_read_only', (value) => value !== 'on'], { severity: 'critical', says: 'transactions can write unless a client declares them read-only', remedy: 'default_transaction_read_only = off' }),
-  createSettingCheck('SYNCHRONOUS_COMMIT', ['synchronous_commit', (value) => value !== 'off' && value !== 'local'], { severity: 'critical', says: 'a commit waits for the disk, and in synchronous mode for the standby', remedy: 'synchronous_commit = on' }),
-  createSettingCheck('APPLY_DELAY', ['recovery_min_apply_delay', (value) => value === '0' || value === ''], { severity: 'critical', says: 'standbys replay without delay', remedy: 'recovery_min_apply_delay = 0' }),
+  createSettingCheck('WAL_LEVEL', ['wal_level', (value) => value === 'replica' || value === 'logical'], {
+    severity: 'critical',
+    says: 'wal_level is replica or logical, as a standby requires',
+    remedy: 'wal_level = replica',
+  }),
+  createSettingCheck('HOT_STANDBY', ['hot_standby', (value) => value === 'on'], {
+    severity: 'critical',
+    says: 'a standby answers the agent’s queries (hot_standby)',
+    remedy: 'hot_standby = on',
+  }),
+  createSettingCheck('FSYNC', ['fsync', (value) => value === 'on'], {
+    severity: 'critical',
+    says: 'PostgreSQL writes a commit to the disk before it acknowledges it',
+    remedy: 'fsync = on',
+  }),
+  createSettingCheck('FULL_PAGE_WRITES', ['full_page_writes', (value) => value === 'on'], {
+    severity: 'critical',
+    says: 'recovery repairs pages that a power failure left half written',
+    remedy: 'full_page_writes = on',
+  }),
+  createSettingCheck('WAL_SENDERS', ['max_wal_senders', (value, nodes) => Number(value) >= nodes + 1], {
+    severity: 'critical',
+    says: 'there are enough WAL senders for each other node and a base backup',
+    remedy: 'max_wal_senders = 10',
+  }),
+  createSettingCheck('READ_ONLY', ['default_transaction_read_only', (value) => value !== 'on'], {
+    severity: 'critical',
+    says: 'transactions can write unless a client declares them read-only',
+    remedy: 'default_transaction_read_only = off',
+  }),
+  createSettingCheck('SYNCHRONOUS_COMMIT', ['synchronous_commit', (value) => value !== 'off' && value !== 'local'], {
+    severity: 'critical',
+    says: 'a commit waits for the disk, and in synchronous mode for the standby',
+    remedy: 'synchronous_commit = on',
+  }),
+  createSettingCheck('APPLY_DELAY', ['recovery_min_apply_delay', (value) => value === '0' || value === ''], {
+    severity: 'critical',
+    says: 'standbys replay without delay',
+    remedy: 'recovery_min_apply_delay = 0',
+  }),
   {
     code: 'REWINDABLE',
     severity: 'warning',
     asks: 'nodes',
     says: 'data checksums or wal_log_hints are on, which pg_rewind needs to rewind a former primary',
     source: standbyCitation,
-    judge: ({ nodes }) => judgeEachServer(nodes, (server) => (server.checksums || readSetting(server, 'wal_log_hints') === 'on' ? undefined : 'neither checksums nor wal_log_hints are on'), 'checksums or wal_log_hints are on'),
+    judge: ({ nodes }) =>
+      judgeEachServer(
+        nodes,
+        (server) =>
+          server.checksums || readSetting(server, 'wal_log_hints') === 'on'
+            ? undefined
+            : 'neither checksums nor wal_log_hints are on',
+        'checksums or wal_log_hints are on',
+      ),
     remedy: 'wal_log_hints = on, then restart',
   },
   {
@@ -102,8 +141,16 @@ export const settingChecks: readonly Check[] = [
     says: 'the WAL that replication slots retain is limited, so that an unused slot cannot fill the disk',
     source: 'Patroni’s issues #280, #425 and #3641',
     judge: ({ nodes }) => {
-      if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0)) return createInapplicableVerdict('there are no slots');
-      return judgeEachServer(nodes, (server) => (readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0 ? 'max_slot_wal_keep_size is -1' : undefined), 'max_slot_wal_keep_size is set');
+      if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0))
+        return createInapplicableVerdict('there are no slots');
+      return judgeEachServer(
+        nodes,
+        (server) =>
+          readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0
+            ? 'max_slot_wal_keep_size is -1'
+            : undefined,
+        'max_slot_wal_keep_size is set',
+      );
     },
     remedy: "max_slot_wal_keep_size = '4GB'",
   },
@@ -118,11 +165,16 @@ export const settingChecks: readonly Check[] = [
         nodes.filter(({ server }) => server?.standby === false),
         (server) => {
           const bad = server.slots.filter(({ active, walStatus }) => !active || walStatus === 'lost');
-          return bad.length === 0 ? undefined : bad.map(({ name, walStatus }) => `slot ${name} is not active, or lost (wal_status ${walStatus})`).join(', ');
+          return bad.length === 0
+            ? undefined
+            : bad
+                .map(({ name, walStatus }) => `slot ${name} is not active, or lost (wal_status ${walStatus})`)
+                .join(', ');
         },
         'every slot is active',
       ),
-    remedy: 'if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
+    remedy:
+      'if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
   },
   {
     code: 'SLOTS_OF_STANDBYS',
@@ -133,21 +185,38 @@ export const settingChecks: readonly Check[] = [
     judge: ({ nodes }) => {
       const standbys = nodes.filter(({ server }) => server?.standby === true);
       if (standbys.length === 0) return createUnknownVerdict('no standby answers');
-      return judgeEachServer(standbys, ({ slots }) => {
-        const bad = slots.filter(({ active, synced }) => !active && synced !== true);
-        return bad.length === 0 ? undefined : `unused slots, perhaps of a former primary: ${bad.map(({ name }) => name).join(', ')}`;
-      }, 'no standby has an unused slot');
+      return judgeEachServer(
+        standbys,
+        ({ slots }) => {
+          const bad = slots.filter(({ active, synced }) => !active && synced !== true);
+          return bad.length === 0
+            ? undefined
+            : `unused slots, perhaps of a former primary: ${bad.map(({ name }) => name).join(', ')}`;
+        },
+        'no standby has an unused slot',
+      );
     },
-    remedy: 'run pg_drop_replication_slot on that node if no receiver will use the slot again; logical_slots=drop drops such slots at each demotion',
+    remedy:
+      'run pg_drop_replication_slot on that node if no receiver will use the slot again; logical_slots=drop drops such slots at each demotion',
   },
   {
     code: 'WAL_KEPT',
     severity: 'advice',
     asks: 'nodes',
     says: 'a standby can stream again after an interruption, because a slot, an archive, or a wal_keep_size of at least 512 MB retains the WAL',
-    source: 'C.1 of the CloudForms reference architecture, on the error "requested WAL segment has already been removed"',
+    source:
+      'C.1 of the CloudForms reference architecture, on the error "requested WAL segment has already been removed"',
     judge: ({ nodes }) =>
-      judgeEachServer(nodes, (server) => (server.slots.length > 0 || readSetting(server, 'restore_command') !== '' || Number(readSetting(server, 'wal_keep_size')) >= 512 ? undefined : `wal_keep_size is ${readSetting(server, 'wal_keep_size')} MB, and there is no slot and no archive`), 'a slot, an archive or wal_keep_size retains WAL'),
+      judgeEachServer(
+        nodes,
+        (server) =>
+          server.slots.length > 0 ||
+          readSetting(server, 'restore_command') !== '' ||
+          Number(readSetting(server, 'wal_keep_size')) >= 512
+            ? undefined
+            : `wal_keep_size is ${readSetting(server, 'wal_keep_size')} MB, and there is no slot and no archive`,
+        'a slot, an archive or wal_keep_size retains WAL',
+      ),
     remedy: "set wal_keep_size = '1GB' or replication_slot_name, or configure an archive",
   },
   {
@@ -160,7 +229,10 @@ export const settingChecks: readonly Check[] = [
       const served = listNodesWithServer(nodes);
       if (served.length < 2) return createUnknownVerdict('fewer than two servers answer');
       const different = settingsEqualOnAllNodes.flatMap((name) => {
-        const judged = passIfEqual(name, served.map(({ node, server }) => [node, readSetting(server, name)]));
+        const judged = passIfEqual(
+          name,
+          served.map(({ node, server }) => [node, readSetting(server, name)]),
+        );
         return judged.verdict === 'broken' ? [`${name}: ${judged.evidence.map(maskSecretForms).join(', ')}`] : [];
       });
       return failIfProblems(different, `${String(settingsEqualOnAllNodes.length)} settings`);
@@ -173,7 +245,12 @@ export const settingChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'no configuration file overrides the PostgreSQL settings that the agent writes',
     source: 'docs/decisions/0016',
-    judge: ({ nodes }) => judgeEachServer(nodes, ({ outranking }) => (outranking.length === 0 ? undefined : outranking.join(', ')), 'no file overrides them'),
+    judge: ({ nodes }) =>
+      judgeEachServer(
+        nodes,
+        ({ outranking }) => (outranking.length === 0 ? undefined : outranking.join(', ')),
+        'no file overrides them',
+      ),
     remedy: 'remove the listed line; if the line is in postgresql.auto.conf: alter system reset NAME',
   },
   {
@@ -183,10 +260,17 @@ export const settingChecks: readonly Check[] = [
     says: 'every PostgreSQL server runs with the values of its configuration files',
     source: 'SUSE’s cluster checker Trento checks both the file and the running value',
     judge: ({ nodes }) =>
-      judgeEachServer(nodes, ({ pendingRestart, fileErrors }) => {
-        const bad = [...(pendingRestart.length > 0 ? [`${pendingRestart.join(', ')} need a restart`] : []), ...fileErrors];
-        return bad.length === 0 ? undefined : bad.join('; ');
-      }, 'running and configured values are the same'),
+      judgeEachServer(
+        nodes,
+        ({ pendingRestart, fileErrors }) => {
+          const bad = [
+            ...(pendingRestart.length > 0 ? [`${pendingRestart.join(', ')} need a restart`] : []),
+            ...fileErrors,
+          ];
+          return bad.length === 0 ? undefined : bad.join('; ');
+        },
+        'running and configured values are the same',
+      ),
     remedy: 'cfha standby NODE and cfha unstandby NODE, one node after the other',
   },
   {
@@ -196,12 +280,25 @@ export const settingChecks: readonly Check[] = [
     says: 'the timeout of the start operation does not abort a crash recovery',
     source: 'PostgreSQL manual, max_wal_size; assumed: 32 MB of WAL per second',
     judge: ({ nodes, cib }) => {
-      if (isOwnAgent(cib.postgres.agent)) return judgeEachServer(nodes, () => undefined, 'the agent lets a recovery continue while it advances');
-      const start = parseDurationSeconds(readOperationTimeout(cib, cib.postgres.operations.find(({ name }) => name === 'start'))) ?? 0;
-      return judgeEachServer(nodes, (server) => {
-        const needed = estimateRecoverySeconds(server);
-        return needed <= start ? undefined : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;
-      }, `the start timeout is ${String(start)} s`);
+      if (isOwnAgent(cib.postgres.agent))
+        return judgeEachServer(nodes, () => undefined, 'the agent lets a recovery continue while it advances');
+      const start =
+        parseDurationSeconds(
+          readOperationTimeout(
+            cib,
+            cib.postgres.operations.find(({ name }) => name === 'start'),
+          ),
+        ) ?? 0;
+      return judgeEachServer(
+        nodes,
+        (server) => {
+          const needed = estimateRecoverySeconds(server);
+          return needed <= start
+            ? undefined
+            : `recovery can take ${needed.toFixed(0)} s with max_wal_size ${readSetting(server, 'max_wal_size')} MB, but the start timeout is ${String(start)} s`;
+        },
+        `the start timeout is ${String(start)} s`,
+      );
     },
     remedy: 'only the pgsql agent needs this: pcs resource update RESOURCE op start timeout=…; or lower max_wal_size',
   },
@@ -213,7 +310,12 @@ export const settingChecks: readonly Check[] = [
     source: 'docs/safety.md',
     judge: ({ nodes }) => {
       const served = listNodesWithServer(nodes);
-      return served.length < 2 ? createUnknownVerdict('fewer than two servers answer') : passIfEqual('system, timeline', served.map(({ node, server }) => [node, `${server.systemId}, ${String(server.timeline)}`]));
+      return served.length < 2
+        ? createUnknownVerdict('fewer than two servers answer')
+        : passIfEqual(
+            'system, timeline',
+            served.map(({ node, server }) => [node, `${server.systemId}, ${String(server.timeline)}`]),
+          );
     },
     remedy: 'cfha rejoin NODE --clone',
   },
@@ -225,7 +327,14 @@ export const settingChecks: readonly Check[] = [
     source: 'cfha status',
     judge: ({ nodes }) => {
       const silent = nodes.filter(({ server }) => server === undefined).map(({ node }) => `${node}: no answer`);
-      return silent.length > 0 ? failIfProblems(silent) : passCheck(...listNodesWithServer(nodes).map(({ node, server }) => `${node}: ${server.standby ? 'standby' : 'primary'}, ${(server.databaseBytes / 1e6).toFixed(0)} MB`));
+      return silent.length > 0
+        ? failIfProblems(silent)
+        : passCheck(
+            ...listNodesWithServer(nodes).map(
+              ({ node, server }) =>
+                `${node}: ${server.standby ? 'standby' : 'primary'}, ${(server.databaseBytes / 1e6).toFixed(0)} MB`,
+            ),
+          );
     },
     remedy: 'run cfha status, and read PostgreSQL’s log',
   },

@@ -6,7 +6,6 @@ import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemak
 
 const statusCitation = 'SUSE’s cluster checker Trento; cfha status';
 
-// prettier-ignore
 export const statusChecks: readonly Check[] = [
   {
     code: 'MAINTENANCE',
@@ -17,16 +16,25 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib }) =>
       failIfProblems(
         [
-          ...(cib.view.maintenance ? [cib.view.pause === undefined ? 'maintenance-mode is true' : `paused by ${cib.view.pause.by}: ${cib.view.pause.why}`] : []),
+          ...(cib.view.maintenance
+            ? [
+                cib.view.pause === undefined
+                  ? 'maintenance-mode is true'
+                  : `paused by ${cib.view.pause.by}: ${cib.view.pause.why}`,
+              ]
+            : []),
           ...[cib.postgres.meta, cib.cloneMeta].flatMap((meta) => [
             ...(isTrue(meta['is-managed'], true) ? [] : ['is-managed is false']),
             ...(isTrue(meta['maintenance']) ? ['maintenance is true'] : []),
-            ...(['Stopped', 'Unpromoted'].includes(parseRole(meta['target-role']) ?? '') ? [`target-role is ${meta['target-role'] ?? ''}`] : []),
+            ...(['Stopped', 'Unpromoted'].includes(parseRole(meta['target-role']) ?? '')
+              ? [`target-role is ${meta['target-role'] ?? ''}`]
+              : []),
           ]),
         ],
         'Pacemaker manages the resource',
       ),
-    remedy: 'cfha resume, or pcs property set maintenance-mode=false; pcs resource manage CLONE; pcs resource enable CLONE',
+    remedy:
+      'cfha resume, or pcs property set maintenance-mode=false; pcs resource manage CLONE; pcs resource enable CLONE',
   },
   {
     code: 'NODES_ONLINE',
@@ -36,7 +44,10 @@ export const statusChecks: readonly Check[] = [
     source: statusCitation,
     judge: ({ cib }) =>
       failIfProblems(
-        cib.view.nodes.flatMap(({ name, online, standby }) => [...(online ? [] : [`${name} is offline`]), ...(standby ? [`${name} is in standby`] : [])]),
+        cib.view.nodes.flatMap(({ name, online, standby }) => [
+          ...(online ? [] : [`${name} is offline`]),
+          ...(standby ? [`${name} is in standby`] : []),
+        ]),
         ...cib.view.nodes.map(({ name }) => `${name} is online`),
       ),
     remedy: 'pcs cluster start NODE; cfha unstandby NODE',
@@ -51,7 +62,10 @@ export const statusChecks: readonly Check[] = [
       const promoted = view.nodes.filter(({ role }) => role === 'Promoted');
       const claims = view.nodes.filter((node) => getAttribute(view, node, 'status') === 'PRI');
       const same = promoted.length === 1 && claims.length === 1 && promoted[0] === claims[0];
-      return passIf(same, `promoted: ${promoted.map(({ name }) => name).join(', ') || 'none'}; reports PRI: ${claims.map(({ name }) => name).join(', ') || 'none'}`);
+      return passIf(
+        same,
+        `promoted: ${promoted.map(({ name }) => name).join(', ') || 'none'}; reports PRI: ${claims.map(({ name }) => name).join(', ') || 'none'}`,
+      );
     },
     remedy: 'run cfha status, and cfha explain on each node',
   },
@@ -60,13 +74,19 @@ export const statusChecks: readonly Check[] = [
     severity: 'critical',
     asks: 'status',
     says: 'no promotion that the agent has recorded in the CIB has a higher timeline than the primary',
-    source: 'docs/decisions/0013; such a record remains after an older backup was restored or a node was renamed, and the agent then stops the primary at Pacemaker’s next probe',
+    source:
+      'docs/decisions/0013; such a record remains after an older backup was restored or a node was renamed, and the agent then stops the primary at Pacemaker’s next probe',
     judge: ({ cib: { view }, nodes }) => {
       const server = nodes.find(({ node }) => node === findPrimaryNode(view)?.name)?.server;
-      const timeline = server === undefined || server.standby ? undefined : { timeline: server.timeline, system: server.systemId };
-      return failIfProblems(findStalePromotions(view, timeline).map(({ says, todo }) => `${says}: ${todo}`), 'no record is newer than the primary');
+      const timeline =
+        server === undefined || server.standby ? undefined : { timeline: server.timeline, system: server.systemId };
+      return failIfProblems(
+        findStalePromotions(view, timeline).map(({ says, todo }) => `${says}: ${todo}`),
+        'no record is newer than the primary',
+      );
     },
-    remedy: 'run the command at the end of each reported problem, if you accept losing the data that exist only on the recorded timeline',
+    remedy:
+      'run the command at the end of each reported problem, if you accept losing the data that exist only on the recorded timeline',
   },
   {
     code: 'STANDBYS_STREAM',
@@ -76,7 +96,9 @@ export const statusChecks: readonly Check[] = [
     source: 'docs/safety.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
-        view.nodes.filter((node) => node !== findPrimaryNode(view) && !isStreaming(view, node)).map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? 'no data status'}`),
+        view.nodes
+          .filter((node) => node !== findPrimaryNode(view) && !isStreaming(view, node))
+          .map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? 'no data status'}`),
         ...view.nodes.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`),
       ),
     remedy: 'run cfha status, which names the next step, and cfha explain on that node',
@@ -89,7 +111,11 @@ export const statusChecks: readonly Check[] = [
     source: 'cfha status',
     judge: ({ cib }) =>
       failIfProblems(
-        cib.view.nodes.filter(({ failures }) => failures > 0).map(({ name, failures, reason }) => `${name}: ${String(failures)}${reason === undefined ? '' : `, ${reason}`}`),
+        cib.view.nodes
+          .filter(({ failures }) => failures > 0)
+          .map(
+            ({ name, failures, reason }) => `${name}: ${String(failures)}${reason === undefined ? '' : `, ${reason}`}`,
+          ),
         'no failure is recorded',
       ),
     remedy: 'remove the cause; then cfha cleanup',
@@ -103,7 +129,10 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib: { view } }) =>
       view.vip === undefined
         ? { verdict: 'without object', evidence: ['there is no virtual IP in the cluster'] }
-        : passIf(view.vip.on !== undefined && view.vip.on === findPrimaryNode(view)?.name, `the virtual IP is on ${view.vip.on ?? 'no node'}`),
+        : passIf(
+            view.vip.on !== undefined && view.vip.on === findPrimaryNode(view)?.name,
+            `the virtual IP is on ${view.vip.on ?? 'no node'}`,
+          ),
     remedy: 'run pcs status; see the checks VIP_COLOCATION and VIP_AFTER_PROMOTE',
   },
   {
@@ -114,7 +143,13 @@ export const statusChecks: readonly Check[] = [
     source: 'docs/day-two.md',
     judge: ({ cib: { view } }) =>
       failIfProblems(
-        view.nodes.flatMap((node) => (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) => (getAttribute(view, node, key) === undefined ? [] : [`${node.name}: ${key} is ${getAttribute(view, node, key) ?? ''}`]))),
+        view.nodes.flatMap((node) =>
+          (['acceptLoss', 'rejoinConsent'] as const).flatMap((key) =>
+            getAttribute(view, node, key) === undefined
+              ? []
+              : [`${node.name}: ${key} is ${getAttribute(view, node, key) ?? ''}`],
+          ),
+        ),
         'no such permission is recorded',
       ),
     remedy: 'crm_attribute --node=NODE --name=… --lifetime=reboot --delete',
