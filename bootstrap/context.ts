@@ -8,7 +8,7 @@ import { buildAliasScript, buildLauncherScript } from '../meta/launcher.ts';
 import type { Dialect } from '../lib/pacemaker/dialect.ts';
 import { listFenceDevices, fencePasswordPath, fencePasswordScriptPath } from './inventory/fence-devices.ts';
 import type { NodeLayout } from './inventory/node-layout.ts';
-import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './files/firewall.ts';
+import { formatFirewallScript, formatFirewallUnit, listFirewallReaderInputs } from './files/network/firewall.ts';
 import {
   accessFilePath,
   agentAliasPath,
@@ -18,7 +18,7 @@ import {
   firewallUnitPath,
   settingsFilePath,
 } from './inventory/paths.ts';
-import { listRouteFiles } from './files/storage.ts';
+import { listRouteFiles } from './files/network/routes.ts';
 import type { Passwords } from './region-file/passwords.ts';
 import { listRolePasswords } from './files/roles.ts';
 import { createVerifier } from '../lib/postgres/sql/password-verifier.ts';

@@ -1,5 +1,5 @@
 // The firewall script of release 0.1.0, byte for byte. cfha only compares its hash with that of a node's script.
-import { listPortOpenings, type PortOpening } from '../files/firewall.ts';
+import { listPortOpenings, type PortOpening } from '../files/network/port-openings.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { formerHeader } from './texts-0.1.0.ts';
 

@@ -1,15 +1,13 @@
-// Scripts that create file systems, mount them, and add static routes. Each script can run again after an interruption.
+// Scripts that create file systems and mount them. Each script can run again after an interruption.
 import { createHash } from 'node:crypto';
 import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments, quoted } from '../../lib/host/processes/shell.ts';
-import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { editFileFunctions } from '../../lib/host/system-files/foreign-file.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
-import { routesScriptPath, routesUnitPath } from '../inventory/paths.ts';
-import type { Node, RegionSpec } from '../region-file/schema.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
 
 export type NodeStorage = {
   readonly device: string;
@@ -229,42 +227,3 @@ export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): 
   const storage = deriveNodeStorage(spec, layout, node);
   return [...(storage === undefined ? [] : [storage.mount]), ...listArchiveMounts(spec, node)];
 }
-
-/**
- * Returns the script and the systemd unit that add a node's static routes at each boot. Unlike network configuration files, such a unit
- * works with every distribution.
- */
-export function listRouteFiles({ name, routes }: Node) {
-  if (routes.length === 0) return [];
-  const all = routes.map(
-    ({ to, via, device }) => `ip route replace ${to} via ${via}${device === undefined ? '' : ` dev ${device}`}\n`,
-  );
-  const head = '# Written by cfha bootstrap: change the region file, not this one.\n';
-  return [
-    {
-      path: routesScriptPath,
-      mode: '0755',
-      owner: 'root',
-      description: `the routes of ${name}`,
-      content: `#!/bin/sh\n${head}set -eu\n${all.join('')}`,
-    },
-    {
-      path: routesUnitPath,
-      mode: '0644',
-      owner: 'root',
-      description: 'the systemd unit of the routes',
-      content: `${head}${routesUnitText}`,
-    },
-  ];
-}
-
-const routesUnitText = formatUnit({
-  Unit: {
-    Description: "Routes of the region's node, for example to its WAL archive",
-    After: 'network-online.target',
-    Wants: 'network-online.target',
-    Before: 'remote-fs-pre.target pacemaker.service',
-  },
-  Service: { Type: 'oneshot', RemainAfterExit: 'yes', ExecStart: [routesScriptPath] },
-  Install: startAtBoot,
-});

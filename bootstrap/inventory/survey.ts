@@ -4,7 +4,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { listPackagings, requiredServerPrograms } from '../../lib/postgres/packagings.ts';
-import { firewallPrograms } from '../files/firewall.ts';
+import { firewallPrograms } from '../files/network/firewall.ts';
 import { listFencePrograms } from './fence-programs.ts';
 import { executablePath } from './paths.ts';
 import { listArchiveMounts } from './mounts.ts';

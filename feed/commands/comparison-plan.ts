@@ -5,7 +5,7 @@ import type { FeedFacts } from '../look/feed-facts.ts';
 import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
-import type { InspectedRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { describeWrongSource } from '../rules/region-identity.ts';
 
 /** Returns why the tables `names` cannot be compared. Throws `OperationalError` if a region was not read. */

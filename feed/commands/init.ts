@@ -3,14 +3,8 @@ import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { buildLoginSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { findSubscription } from '../rules/facts.ts';
-import {
-  findAddedTableProblems,
-  findGlobalProblems,
-  findRegionProblems,
-  formatFinding,
-  type InspectedRegion,
-  type Finding,
-} from '../rules/findings.ts';
+import { findAddedTableProblems, findGlobalProblems, findRegionProblems } from '../rules/findings.ts';
+import { formatFinding, type InspectedRegion, type Finding } from '../rules/findings/finding.ts';
 import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { followCopies } from './copies.ts';

@@ -8,7 +8,7 @@ import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatFeedCommentSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
-import type { InspectedRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings/finding.ts';
 
 /** Records in the subscription's SQL comment that rows may differ. Returns the former record; undefined if the subscription has none. */
 export async function beginRepair(

@@ -23,7 +23,7 @@ import {
 } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
-import { formatNames, type InspectedRegion } from '../rules/findings.ts';
+import { formatNames, type InspectedRegion } from '../rules/findings/finding.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
 import { openFeedFile, performSteps, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';

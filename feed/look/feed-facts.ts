@@ -7,7 +7,7 @@ import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import type { GlobalFacts, InitialCopyFacts, RegionFacts } from '../rules/facts.ts';
-import type { InspectedRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { failoverDetectionOptions, type LoginSecrets } from '../rules/steps/init-steps.ts';
 import { findTableChanges, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';

@@ -2,7 +2,7 @@
 import { getOwn } from '../../lib/own-property.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import type { Table } from '../rules/facts.ts';
-import type { InspectedRegion } from '../rules/findings.ts';
+import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { findExtraRows, readPublishedParts, type ComparedFeed } from './comparison.ts';
 import type { FeedFacts } from './feed-facts.ts';
 

@@ -1,77 +1,18 @@
 // Checks whether a feed can be created, before anything is changed. All findings are reported together.
 import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
-import { getOwn } from '../../lib/own-property.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
+import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
+import { publishWithoutTruncateOption } from './publication.ts';
 import {
-  findSubscription,
-  type GlobalFacts,
-  type IdRange,
-  type RegionConnection,
-  type InitialCopyFacts,
-  type RegionFacts,
-  type Subscription,
-  type Table,
-} from './facts.ts';
-import type { FindingCode } from './finding-codes.ts';
-import { publishWithoutTruncateOption, type TableChanges } from './publication.ts';
-import { findRegionOfId } from './region-ids.ts';
-import { findSchemaDifferences } from './schema-differences.ts';
-
-/** An error prevents creating the feed; a warning does not. */
-export type Finding = {
-  readonly level: 'error' | 'warning';
-  readonly code: FindingCode;
-  /** The server: `global` or `region 10`. */
-  readonly where: string;
-  readonly problem: string;
-  readonly remedy: string;
-};
-
-/** A region of the feed file, with the facts that cfha has read about the region. */
-export type InspectedRegion = {
-  readonly number: number;
-  /** The name of the subscription and of the slot. */
-  readonly name: string;
-  readonly publication: string;
-  /** The role with which cfha logs in at the region. */
-  readonly user: string;
-  /** The role with which the global server logs in at the region. */
-  readonly login: string;
-  /** True if the password file has a password for `login`, or if the global server has its own password file. */
-  readonly hasPassword: boolean;
-  readonly filters: Readonly<Record<string, string>>;
-  /** The names in `exclude_tables`, without those of the presets. */
-  readonly excludedByName: readonly string[];
-  /** True if an administrator has agreed to delete the region’s rows in the global database. */
-  readonly mayReplace: boolean;
-  readonly facts: RegionFacts;
-  /** The possible obstacles to the initial copy: existing rows in the global database, or a failing login. */
-  readonly merge: InitialCopyFacts;
-  /**
-   * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
-   * is no subscription.
-   */
-  readonly links: { readonly wanted: RegionConnection; readonly present: RegionConnection };
-  /** The tables that are replicated to the global database. */
-  readonly tables: readonly Table[];
-  /** How an existing publication differs from the feed file. */
-  readonly changes: TableChanges;
-};
-
-type FeedProblem = readonly [code: FindingCode, problem: string, remedy: string];
-
-/** Returns a list with the given problem if the condition `holds` is false; otherwise an empty list. */
-const unless = (holds: boolean, ...problem: FeedProblem): readonly FeedProblem[] => (holds ? [] : [problem]);
-
-export function formatFinding({ level, code, where, problem, remedy }: Finding): string {
-  return `${level} ${code}: ${where}: ${problem}\n  To do: ${remedy}`;
-}
-
-/** Returns the names separated by commas. A list of more than eight names is shortened. */
-export function formatNames(names: readonly string[]): string {
-  return names.length > 8 ? `${names.slice(0, 7).join(', ')} and ${names.length - 7} more` : names.join(', ');
-}
+  type Finding,
+  type InspectedRegion,
+  type FeedProblem,
+  unless,
+  formatNames,
+  createFindingConverter,
+} from './findings/finding.ts';
+import { collectTableProblems } from './findings/tables.ts';
 
 export function findGlobalProblems(facts: GlobalFacts, regions: number): readonly Finding[] {
   const at = (level: Finding['level']) => createFindingConverter(level, 'global');
@@ -139,29 +80,6 @@ export function findAddedTableProblems(region: InspectedRegion, global: GlobalFa
     ),
     ...warnings.map(createFindingConverter('warning', `region ${region.number}`)),
   ];
-}
-
-type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
-
-function collectTableProblems(region: InspectedRegion, global: GlobalFacts): TableProblems {
-  const differences = findSchemaDifferences(region.tables, global.tables);
-  const judgeDifferences = (isFatal: boolean): readonly FeedProblem[] =>
-    differences
-      .filter((one) => one.isFatal === isFatal)
-      .map(({ table, text }) => [
-        'SCHEMA',
-        `${table}: ${text}`,
-        'bring both databases to the same version of the application, or exclude the table',
-      ]);
-  return {
-    errors: [...findTableProblems(region), ...judgeDifferences(true)],
-    warnings: [...judgeDifferences(false), ...findUniqueIndexRisks(region, global)],
-  };
-}
-
-/** Returns a function that turns a problem into a `Finding` with this level, about the server `where`. */
-function createFindingConverter(level: Finding['level'], where: string) {
-  return ([code, problem, remedy]: FeedProblem): Finding => ({ level, code, where, problem, remedy });
 }
 
 function findVersionProblem(serverVersionNum: number): readonly FeedProblem[] {
@@ -303,43 +221,6 @@ function findPausedProblem({ name, number }: InspectedRegion, { isEnabled }: Sub
   ];
 }
 
-function findTableProblems({ facts, tables, number, filters, publication }: InspectedRegion): readonly FeedProblem[] {
-  const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
-  const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
-  const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
-  return [
-    ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
-    ...unless(
-      anonymous.length === 0,
-      'IDENTITY',
-      `without a primary key, an UPDATE or DELETE in the region would fail: ${names(anonymous)}`,
-      'add a primary key, set a replica identity (alter table … replica identity full), or exclude the tables',
-    ),
-    ...unless(
-      strays.length === 0,
-      'IDS',
-      `IDs do not belong to the region: ${formatNames(strays.map(([name, range]) => `${name} (${range?.join(' to ')})`))}`,
-      'correct the number of the region; two regions with the same IDs cannot be merged',
-    ),
-    ...unless(
-      Object.keys(filters).length === 0 || facts.version >= 150000,
-      'ROW_FILTER',
-      'row filters need PostgreSQL 15',
-      'remove row_filters, or upgrade the region',
-    ),
-    ...unless(
-      facts.rejection === undefined || facts.version < 150000,
-      'ROW_FILTER',
-      `the server rejects the row filters: ${facts.rejection}`,
-      'use only columns of the primary key, or set replica identity full for the table',
-    ),
-  ];
-}
-
-function isRangeInRegion(range: IdRange, region: number): boolean {
-  return range === undefined || range.every((id) => findRegionOfId(id) === region);
-}
-
 function findRegionWarnings(
   { facts, publication, number, changes: { added, removed } }: InspectedRegion,
   global: GlobalFacts,
@@ -400,15 +281,4 @@ function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegi
       'set ca for the region in the feed file before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection',
     ),
   ];
-}
-
-function findUniqueIndexRisks({ tables }: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
-  const unique = tables.filter(({ name }) => (getOwn(global.uniqueWithoutId, name) ?? []).length > 0);
-  const names = unique.map(({ name }) => `${name} (${getOwn(global.uniqueWithoutId, name)?.join(', ')})`);
-  return unless(
-    unique.length === 0,
-    'UNIQUE',
-    `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`,
-    'make sure that the values differ, or drop these indexes in the global database',
-  );
 }

@@ -2,7 +2,7 @@
 // rows that this server lacks. So with a wrong address, a repair would delete valid rows.
 import { parseConninfoOrEmpty, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
-import type { InspectedRegion } from './findings.ts';
+import type { InspectedRegion } from './findings/finding.ts';
 import { findRegionOfId } from './region-ids.ts';
 
 /**

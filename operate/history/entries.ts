@@ -2,42 +2,12 @@
 // promote. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
-import { findLoss, type Loss } from './loss.ts';
-import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent, type Message } from './signs.ts';
-import { humanDelegate } from '../../lib/pacemaker/fencing/history.ts';
+import { findLoss } from './loss.ts';
+import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
+import { type PhaseName, type Phase, type HistoryEntry, automaticInitiator } from './entry.ts';
+import { findMessageEntries } from './message-entries.ts';
+import { findStandaloneFencings } from './fencing-entries.ts';
 
-/**
- * The milestones of a change of the primary. `last write`: the last commit that the new primary had replayed. `noticed`: the first log line
- * about the change. `stopping`: the former primary is about to stop PostgreSQL. `membership`: the cluster has declared the former primary
- * lost. `address`: the virtual IP has started on the new primary.
- */
-export type PhaseName =
-  'last write' | 'noticed' | 'stopping' | 'membership' | 'fenced' | 'demoted' | 'promoted' | 'address';
-
-/** `tookMs`: the time since the previous phase; 0 for the first phase. */
-export type Phase = { readonly phase: PhaseName; readonly atMs: number; readonly tookMs: number };
-
-export type HistoryEntry = {
-  /**
-   * `restart`: the same node was promoted again. `start`: the region was down, or the logs have no earlier primary. `refusal`: the agent has refused to start or
-   * promote PostgreSQL.
-   */
-  readonly kind: 'failover' | 'switchover' | 'restart' | 'start' | 'fencing' | 'rejoin' | 'refusal';
-  readonly atMs: number;
-  /** The node that the entry is about: the promoted, fenced or rejoined node, or the node whose agent refused an action. */
-  readonly node: string;
-  /** The primary before a failover or a switchover. */
-  readonly from?: string | undefined;
-  readonly cause: string;
-  /** The code of the agent's message, such as `DIVERGED`; set only for the kinds `rejoin` and `refusal`. */
-  readonly code?: string | undefined;
-  /** Who started the event: `Pacemaker`, `the agent`, a fencing client, or an administrator, such as `anna on db1`. */
-  readonly by: string;
-  readonly phases: readonly Phase[];
-  readonly loss?: Loss | undefined;
-};
-
-const automaticInitiator = 'Pacemaker';
 /** The longest time from an administrator's confirmation of a plan to the role change that the plan causes. */
 const maxConfirmationAgeMs = 600_000;
 /** The longest time between Corosync's first report of an unreachable node and the new membership without that node. */
@@ -289,108 +259,3 @@ function measurePhases(found: readonly (readonly [PhaseName, number | undefined]
   const sorted = known.toSorted((a, b) => a.atMs - b.atMs);
   return sorted.map((one, n) => ({ ...one, tookMs: Math.round(one.atMs - (sorted[n - 1]?.atMs ?? one.atMs)) }));
 }
-
-/** Returns the fencings that are not a phase of a failover. */
-function findStandaloneFencings(
-  events: readonly LoggedEvent[],
-  changes: readonly HistoryEntry[],
-): readonly HistoryEntry[] {
-  const phases = new Set(changes.flatMap((entry) => entry.phases.map(({ atMs }) => atMs)));
-  const fencings = events.filter((event) => event.kind === 'fenced');
-  return fencings.flatMap((event, n) => {
-    if (event.by === humanDelegate) return [buildConfirmationEntry(event)];
-    if (phases.has(event.atMs) || isFencingRetry(event, fencings[n - 1])) return [];
-    const { node, atMs, client, by: executor, ok } = event;
-    const isAutomatic = /^pacemaker-controld\b/.test(client);
-    const because = (isAutomatic ? findFencingReason(events, event) : undefined) ?? `requested by ${client}`;
-    const by = isAutomatic ? automaticInitiator : client;
-    const cause = ok ? because : `failed: ${because}`;
-    return [{ kind: 'fencing' as const, atMs, node, cause: `${cause} (by ${executor})`, by, phases: [] }];
-  });
-}
-
-type Fencing = Extract<LoggedEvent, { readonly kind: 'fenced' }>;
-
-function buildConfirmationEntry({ atMs, node }: Fencing): HistoryEntry {
-  return { kind: 'fencing', atMs, node, cause: 'confirmed off; no device acted', by: 'an administrator', phases: [] };
-}
-
-/**
- * Returns the reason that Pacemaker has logged since the node's last successful fencing; undefined if there is none. Only the DC logs the
- * reason, so the logs at hand may lack it.
- */
-function findFencingReason(events: readonly LoggedEvent[], { node, atMs }: Fencing): string | undefined {
-  const last = events.findLast(
-    (one) =>
-      ((one.kind === 'fencing' && one.atMs <= atMs) || (one.kind === 'fenced' && one.ok && one.atMs < atMs)) &&
-      isSameNode(one.node, node),
-  );
-  return last?.kind === 'fencing' ? last.because : undefined;
-}
-
-/**
- * Returns true if a failed fencing is a retry of the previous failed fencing of the same node. Pacemaker repeats a failed fencing
- * indefinitely.
- */
-function isFencingRetry({ ok, node, atMs }: Fencing, before: Fencing | undefined): boolean {
-  return !ok && before?.ok === false && isSameNode(before.node, node) && atMs - before.atMs < repetitionWindowMs;
-}
-
-/** The codes of the agent's messages that become history entries of the kind `rejoin`. */
-const rejoinCodes = ['REWINDING', 'CLONING', 'UNLOCKED', 'CANNOT_FOLLOW'];
-/** The codes of the agent's messages that become history entries of the kind `refusal`. */
-const refusalCodes = [
-  'LOCKED',
-  'DIVERGED',
-  'HANDOVER_INCOMPLETE',
-  'TOO_FAR_BEHIND',
-  'INCOMPLETE',
-  'ROGUE_PRIMARY',
-  'NEWER_THAN_PROMOTED',
-  'UNPROVEN',
-  'VOTERS_MISSING',
-  'CLONE_REFUSED',
-  'COPY_FAILS',
-  'FOREIGN_DATA',
-];
-
-/** The codes of the agent's messages that appear in the history. */
-export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'];
-
-/**
- * Returns a key that is the same for all repetitions of a message. For a clone or a rewind the key includes the text, so that each reason
- * gets its own history entry.
- */
-export const buildMessageKey = ({ node, code, text }: Message): string =>
-  [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
-
-/**
- * A message that the agent repeats within this time belongs to the same history entry. A repetition still gets a new entry if any node was
- * promoted in between, or if the message's node has streamed in between.
- */
-const repetitionWindowMs = 600_000;
-
-function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
-  if (rejoinCodes.includes(code)) return 'rejoin';
-  return refusalCodes.includes(code) ? 'refusal' : undefined;
-}
-
-/** Returns the history entries for the agent's messages about rejoins and about refused starts or promotions, without repetitions. */
-function findMessageEntries(events: readonly LoggedEvent[]): readonly HistoryEntry[] {
-  const last = new Map<string, Message>();
-  return events.flatMap((event) => {
-    if (event.kind !== 'message') {
-      for (const [key, { node }] of last) if (endsMessageRepetition(event, node)) last.delete(key);
-      return [];
-    }
-    const { node, code, text: cause, atMs } = event;
-    const kind = classifyMessage(code);
-    const isRepeated = atMs - (last.get(buildMessageKey(event))?.atMs ?? -Infinity) < repetitionWindowMs;
-    last.set(buildMessageKey(event), event);
-    return kind === undefined || isRepeated ? [] : [{ kind, atMs, node, code, cause, by: 'the agent', phases: [] }];
-  });
-}
-
-/** Returns true if, after this event, a repeated message of the agent on `node` gets a new history entry. */
-const endsMessageRepetition = (event: LoggedEvent, node: string): boolean =>
-  event.kind === 'promoted' || (event.kind === 'streaming' && isSameNode(event.node, node));

@@ -24,7 +24,7 @@ import {
 } from '../../lib/pacemaker/status-record.ts';
 import type { Warning } from '../../meta/status-problems.ts';
 import { queryCib } from '../cib-query.ts';
-import type { HistoryEntry } from '../history/entries.ts';
+import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
 import { collectStatusFacts } from '../status.ts';

@@ -2,7 +2,7 @@
 // causes one event, and another when the problem is solved. Pure.
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import type { HistoryEntry } from '../history/entries.ts';
+import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
 import { readCause } from '../status/answer.ts';

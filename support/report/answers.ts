@@ -7,7 +7,7 @@ import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
-import type { HistoryEntry } from '../../operate/history/entries.ts';
+import type { HistoryEntry } from '../../operate/history/entry.ts';
 import { buildEntryJson, formatHistory } from '../../operate/history/report.ts';
 import { parseStatusJson } from '../../operate/observation/status-object.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';

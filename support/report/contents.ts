@@ -1,6 +1,6 @@
 // Selects the time ranges of the logs that `cfha report` collects, and formats README.txt, the first page of its tar file. No function here
 // does I/O.
-import type { HistoryEntry } from '../../operate/history/entries.ts';
+import type { HistoryEntry } from '../../operate/history/entry.ts';
 import { formatHistory } from '../../operate/history/report.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';
 import { formatDiagnosis } from '../diagnose/text.ts';

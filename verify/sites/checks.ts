@@ -1,17 +1,11 @@
 // The checks of a pair of sites: the conditions that a failover needs. Each check has a pure function that evaluates the collected facts.
-import { getOwn } from '../../lib/own-property.ts';
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
 import type { JudgedCheck, CheckVerdict, Severity } from '../static/check.ts';
-import {
-  passIfEqual,
-  passIf,
-  failIfProblems,
-  createUnknownVerdict,
-  createInapplicableVerdict,
-} from '../static/check.ts';
-import { acceptsWrites, isStreaming, type PairFacts, type SiteAnswer, type SiteFacts } from './observation.ts';
+import { passIf, failIfProblems, createUnknownVerdict, createInapplicableVerdict } from '../static/check.ts';
+import { acceptsWrites, isStreaming, type PairFacts, type SiteFacts } from './observation.ts';
+import { type AnsweringSite, createBothSitesJudge, createEqualValueJudge, judgeEachSite } from './judges.ts';
 
 export type PairCheck = {
   readonly code: string;
@@ -21,43 +15,6 @@ export type PairCheck = {
   readonly remedy: string;
   readonly judge: (facts: PairFacts) => CheckVerdict;
 };
-
-type AnsweringSite = { readonly host: string } & SiteFacts;
-
-const listAnsweringSites = ({ first, second }: PairFacts): readonly AnsweringSite[] =>
-  [first, second].flatMap((site: SiteAnswer) => ('silent' in site ? [] : [site]));
-
-/** Returns a `judge` function that needs the facts of both sites. The verdict is `unknown` if a site does not answer. */
-const createBothSitesJudge =
-  (judge: (first: AnsweringSite, second: AnsweringSite, facts: PairFacts) => CheckVerdict) => (facts: PairFacts) => {
-    const [first, second] = listAnsweringSites(facts);
-    return first === undefined || second === undefined
-      ? createUnknownVerdict('a site does not answer')
-      : judge(first, second, facts);
-  };
-
-/** Returns a `judge` function that passes if both sites report the same value for `key`. `name` labels that value in the report. */
-const createEqualValueJudge = (key: string, name: string) =>
-  createBothSitesJudge((first, second) =>
-    passIfEqual(
-      name,
-      [first, second].map(({ host, answers }) => [host, getOwn(answers, key) ?? '']),
-    ),
-  );
-
-/** Evaluates each site separately. The check fails if `problem` returns a text for any site. */
-const judgeEachSite = (
-  sites: readonly AnsweringSite[],
-  problem: (site: AnsweringSite) => string | undefined,
-  held: string,
-): CheckVerdict =>
-  failIfProblems(
-    sites.flatMap((site) => {
-      const text = problem(site);
-      return text === undefined ? [] : [`${site.host}: ${text}`];
-    }),
-    held,
-  );
 
 const splitFields = (text: string | undefined): readonly string[] => (text ?? '').split(' ').filter(Boolean);
 

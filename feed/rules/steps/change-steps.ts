@@ -1,7 +1,7 @@
 // Decides the statements that pause, resume and remove the feed of a region.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
-import type { InspectedRegion } from '../findings.ts';
+import type { InspectedRegion } from '../findings/finding.ts';
 import type { Step } from './init-steps.ts';
 import { formatFeedCommentSql } from '../continuity.ts';
 

@@ -5,7 +5,7 @@ import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
 import { formatTableWithoutChildren } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
-import { formatNames, type InspectedRegion } from '../findings.ts';
+import { formatNames, type InspectedRegion } from '../findings/finding.ts';
 import { formatPublicationSql } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';

@@ -7,7 +7,7 @@ import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-sta
 import { listDropWithoutSlotSql } from './change-steps.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
-import type { InspectedRegion } from '../findings.ts';
+import type { InspectedRegion } from '../findings/finding.ts';
 import { formatSubscriptionSql, type Step } from './init-steps.ts';
 
 const getTemporarySubscriptionName = ({ number }: InspectedRegion): string => `cfha_feed_new_${number}`;

@@ -1,7 +1,7 @@
 // Decides the statements that make a region's publication contain the tables that the feed file selects.
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import type { Subscription } from '../facts.ts';
-import { formatNames, type InspectedRegion } from '../findings.ts';
+import { formatNames, type InspectedRegion } from '../findings/finding.ts';
 import { planRegionRowDeletion, type Step } from './init-steps.ts';
 import { formatPublishedTable } from '../publication.ts';
 

@@ -1,7 +1,7 @@
 // Simulated hosts: every command of bootstrap has its effect on their data.
 import { healthRole } from '../../../lib/postgres/server/health-role.ts';
 import { readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { listVirtualIps } from '../../../bootstrap/inventory/virtual-ips.ts';
 import { buildRegionContext, type RegionContext } from '../../../bootstrap/context.ts';
 import type { CorosyncFacts, Facts, FileFacts, HostFacts, UnitFacts } from '../../../bootstrap/look/facts.ts';
@@ -20,6 +20,7 @@ import { parametersUnknownToPgsql } from '../../../meta/parameters.ts';
 import { recordedRegion } from '../../harness/region/kinds/recorded.ts';
 import { edit, nodesOfSetup, withLinkTimers, withTotem, pairs } from './pretend-pcs.ts';
 import { sourceEffects } from './pretend-sources.ts';
+import { called } from './pretend-calls.ts';
 
 /** The recorded region, with the default profile. */
 export const aFile = { ...recordedRegion, cluster: {} };
@@ -429,16 +430,6 @@ const accessAfter = ({ access }: Host, path: string, sent: string): string | und
 const ourData = (spec: RegionSpec) => ({ state: 'ours', region: spec.region, version: 15, systemId: '7001' }) as const;
 
 type Effect = (call: { host: Host; args: readonly string[]; sent: string }) => string | undefined;
-
-/** The program of a command, or the name of the script; with its arguments. */
-function called(run: readonly string[]): { program: string; args: readonly string[] } {
-  const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
-  const [program = '', , , script = ''] = words;
-  if (script === 'keep-sbd') return called(words.slice(5));
-  return program === 'sh'
-    ? { program: script, args: words.slice(4) }
-    : { program: basename(program), args: words.slice(1) };
-}
 
 /** A cluster of all nodes, with db1's instance promoted if there is one. */
 export function clusterStatus(configured: boolean, spec = aSpec()): Cluster {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { findConsistencyProblems } from '../../../bootstrap/region-file/consistency.ts';
-import { listPortOpenings } from '../../../bootstrap/files/firewall.ts';
+import { listPortOpenings } from '../../../bootstrap/files/network/port-openings.ts';
 import { buildDesiredConfiguration } from '../../../bootstrap/plan/cib/desired-configuration.ts';
 import { listGoals } from '../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../bootstrap/preflight/preflight.ts';

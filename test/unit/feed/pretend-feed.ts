@@ -1,6 +1,6 @@
 // Facts of a feed that can be created: one region with one table, and an empty global database.
 import type { GlobalFacts, RegionFacts, Table } from '../../../feed/rules/facts.ts';
-import type { InspectedRegion } from '../../../feed/rules/findings.ts';
+import type { InspectedRegion } from '../../../feed/rules/findings/finding.ts';
 
 export const vms: Table = {
   name: 'vms',

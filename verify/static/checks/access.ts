@@ -3,7 +3,7 @@ import { getOwn } from '../../../lib/own-property.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import type { WeakPasswords } from '../facts.ts';
 import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
-import { listNodesWithServer } from './settings.ts';
+import { listNodesWithServer } from './each-server.ts';
 
 const authMethodRisks: Readonly<Record<string, string>> = {
   md5: 'accepts md5, whose hash can be cracked',

@@ -15,7 +15,7 @@ import {
 } from '../check.ts';
 import type { CollationDifference } from '../platform-facts.ts';
 import { listValuesByNode } from './nodes.ts';
-import { listNodesWithServer } from './settings.ts';
+import { listNodesWithServer } from './each-server.ts';
 
 const collationCitation = 'PostgreSQL manual, ALTER COLLATION and ALTER DATABASE: REFRESH COLLATION VERSION';
 

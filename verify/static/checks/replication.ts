@@ -11,7 +11,7 @@ import {
   type Check,
   type CheckVerdict,
 } from '../check.ts';
-import { listNodesWithServer } from './settings.ts';
+import { listNodesWithServer } from './each-server.ts';
 
 function judgeConnectionTests(
   nodes: readonly NodeFacts[],

@@ -1,46 +1,13 @@
 // Checks of PostgreSQL's settings: the running values, the files, and differences between the nodes.
 import { maskSecretForms } from '../../../lib/host/secrets/forms.ts';
-import { getOwn } from '../../../lib/own-property.ts';
 import { readOperationTimeout } from '../cib-queries.ts';
-import type { NodeFacts, ServerFacts } from '../facts.ts';
+import type { ServerFacts } from '../facts.ts';
 import { settingsEqualOnAllNodes } from '../setting-names.ts';
-import {
-  passIfEqual,
-  passCheck,
-  createUnknownVerdict,
-  failIfProblems,
-  createInapplicableVerdict,
-  type Check,
-  type CheckVerdict,
-} from '../check.ts';
+import { passIfEqual, passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
-
-const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
-
-type NodeWithServer = NodeFacts & { readonly server: ServerFacts };
-
-export function listNodesWithServer(nodes: readonly NodeFacts[]): readonly NodeWithServer[] {
-  return nodes.filter((node): node is NodeWithServer => node.server !== undefined);
-}
-
-function judgeEachServer(
-  nodes: readonly NodeFacts[],
-  problem: (server: ServerFacts, node: NodeWithServer) => string | undefined,
-  evidence: string,
-): CheckVerdict {
-  const served = listNodesWithServer(nodes);
-  if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
-  const bad = served.flatMap((node) => {
-    const says = problem(node.server, node);
-    return says === undefined ? [] : [`${node.node}: ${says}`];
-  });
-  return failIfProblems(bad, evidence);
-}
-
-function readSetting(server: ServerFacts, name: string): string {
-  return getOwn(server.settings, name) ?? '';
-}
+import { standbyCitation, listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
+import { walRetentionChecks } from './wal-retention.ts';
 
 type SettingCondition = (value: string, nodes: number) => boolean;
 
@@ -134,91 +101,7 @@ export const settingChecks: readonly Check[] = [
       ),
     remedy: 'wal_log_hints = on, then restart',
   },
-  {
-    code: 'SLOTS_LIMITED',
-    severity: 'warning',
-    asks: 'nodes',
-    says: 'the WAL that replication slots retain is limited, so that an unused slot cannot fill the disk',
-    source: 'Patroni’s issues #280, #425 and #3641',
-    judge: ({ nodes }) => {
-      if (listNodesWithServer(nodes).every(({ server }) => server.slots.length === 0))
-        return createInapplicableVerdict('there are no slots');
-      return judgeEachServer(
-        nodes,
-        (server) =>
-          readSetting(server, 'max_slot_wal_keep_size') === '-1' && server.slots.length > 0
-            ? 'max_slot_wal_keep_size is -1'
-            : undefined,
-        'max_slot_wal_keep_size is set',
-      );
-    },
-    remedy: "max_slot_wal_keep_size = '4GB'",
-  },
-  {
-    code: 'SLOTS_ACTIVE',
-    severity: 'warning',
-    asks: 'nodes',
-    says: 'every slot of the primary is active, and none is lost',
-    source: 'faults 58 and 59 in docs/faults.md',
-    judge: ({ nodes }) =>
-      judgeEachServer(
-        nodes.filter(({ server }) => server?.standby === false),
-        (server) => {
-          const bad = server.slots.filter(({ active, walStatus }) => !active || walStatus === 'lost');
-          return bad.length === 0
-            ? undefined
-            : bad
-                .map(({ name, walStatus }) => `slot ${name} is not active, or lost (wal_status ${walStatus})`)
-                .join(', ');
-        },
-        'every slot is active',
-      ),
-    remedy:
-      'if the slot belongs to a node (replication_slot_name_NODE), start that node again. Run pg_drop_replication_slot only for a slot that no node and no other receiver will use again',
-  },
-  {
-    code: 'SLOTS_OF_STANDBYS',
-    severity: 'warning',
-    asks: 'nodes',
-    says: 'no standby retains WAL for a slot that is neither active nor synchronised',
-    source: 'docs/decisions/0018-logical-slots.md',
-    judge: ({ nodes }) => {
-      const standbys = nodes.filter(({ server }) => server?.standby === true);
-      if (standbys.length === 0) return createUnknownVerdict('no standby answers');
-      return judgeEachServer(
-        standbys,
-        ({ slots }) => {
-          const bad = slots.filter(({ active, synced }) => !active && synced !== true);
-          return bad.length === 0
-            ? undefined
-            : `unused slots, perhaps of a former primary: ${bad.map(({ name }) => name).join(', ')}`;
-        },
-        'no standby has an unused slot',
-      );
-    },
-    remedy:
-      'run pg_drop_replication_slot on that node if no receiver will use the slot again; logical_slots=drop drops such slots at each demotion',
-  },
-  {
-    code: 'WAL_KEPT',
-    severity: 'advice',
-    asks: 'nodes',
-    says: 'a standby can stream again after an interruption, because a slot, an archive, or a wal_keep_size of at least 512 MB retains the WAL',
-    source:
-      'C.1 of the CloudForms reference architecture, on the error "requested WAL segment has already been removed"',
-    judge: ({ nodes }) =>
-      judgeEachServer(
-        nodes,
-        (server) =>
-          server.slots.length > 0 ||
-          readSetting(server, 'restore_command') !== '' ||
-          Number(readSetting(server, 'wal_keep_size')) >= 512
-            ? undefined
-            : `wal_keep_size is ${readSetting(server, 'wal_keep_size')} MB, and there is no slot and no archive`,
-        'a slot, an archive or wal_keep_size retains WAL',
-      ),
-    remedy: "set wal_keep_size = '1GB' or replication_slot_name, or configure an archive",
-  },
+  ...walRetentionChecks,
   {
     code: 'SETTINGS_ALIKE',
     severity: 'critical',

@@ -1,6 +1,6 @@
 // The generated files against their readers: a good one is accepted and has its meaning, and a bad one replaces nothing.
 import assert from 'node:assert/strict';
-import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/files/firewall.ts';
+import { formatFirewallUnit, listFirewallReaderInputs } from '../../../../bootstrap/files/network/firewall.ts';
 import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
 import { formatCommandLine, quoted } from '../../../../lib/host/processes/shell.ts';
 import { unitFilePath } from '../../../../lib/host/processes/systemd.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { formatFirewallScript, listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
+import { formatFirewallScript } from '../../../../bootstrap/files/network/firewall.ts';
+import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';

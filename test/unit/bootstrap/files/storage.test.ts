@@ -5,7 +5,8 @@ import { formatHostFactsScript } from '../../../../bootstrap/look/look-script.ts
 import { listGoals } from '../../../../bootstrap/plan/plan.ts';
 import { listRegionFindings } from '../../../../bootstrap/preflight/preflight.ts';
 import { findArchiveMount } from '../../../../bootstrap/inventory/mounts.ts';
-import { listRouteFiles, deriveNodeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
+import { deriveNodeStorage, formatStorageScript } from '../../../../bootstrap/files/storage.ts';
+import { listRouteFiles } from '../../../../bootstrap/files/network/routes.ts';
 import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
 import { parseHostFacts } from '../../../../bootstrap/look/facts-reader.ts';
 import { formatServerSettings } from '../../../../bootstrap/files/server-settings.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { HistoryEntry } from '../../../../operate/history/entries.ts';
+import type { HistoryEntry } from '../../../../operate/history/entry.ts';
 import { findEvents, type EventFacts, type EventMemory } from '../../../../operate/recorder/events.ts';
 import { selectHistoryLines } from '../../../../operate/recorder/saved-history.ts';
 

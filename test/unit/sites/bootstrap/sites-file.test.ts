@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { formatNewAccessFile } from '../../../../bootstrap/access/region-rules.ts';
-import { formatFirewallScript, listPortOpenings } from '../../../../bootstrap/files/firewall.ts';
+import { formatFirewallScript } from '../../../../bootstrap/files/network/firewall.ts';
+import { listPortOpenings } from '../../../../bootstrap/files/network/port-openings.ts';
 import { listLabelledFolders } from '../../../../bootstrap/files/selinux.ts';
 import { listMounts } from '../../../../bootstrap/files/storage.ts';
 import { listRequiredPrograms } from '../../../../bootstrap/inventory/survey.ts';

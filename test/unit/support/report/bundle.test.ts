@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from '@jest/globals';
 import { redactSecrets } from '../../../../lib/host/log.ts';
-import type { HistoryEntry } from '../../../../operate/history/entries.ts';
+import type { HistoryEntry } from '../../../../operate/history/entry.ts';
 import { selectLogSpans } from '../../../../support/report/contents.ts';
 import { createBundleScript } from '../../../../support/report/node-script.ts';
 import { listConfiguredSecrets, parseSecretFile } from '../../../../support/report/secrets.ts';

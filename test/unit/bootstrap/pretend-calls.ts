@@ -1,0 +1,12 @@
+// Tells the simulated hosts which program or script a command runs.
+import { basename } from 'node:path';
+
+/** The program of a command, or the name of the script; with its arguments. */
+export function called(run: readonly string[]): { program: string; args: readonly string[] } {
+  const words = run[0] === 'env' ? run.slice(run.indexOf('--') + 1) : run;
+  const [program = '', , , script = ''] = words;
+  if (script === 'keep-sbd') return called(words.slice(5));
+  return program === 'sh'
+    ? { program: script, args: words.slice(4) }
+    : { program: basename(program), args: words.slice(1) };
+}

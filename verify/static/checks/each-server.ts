@@ -1,0 +1,30 @@
+// What the checks of PostgreSQL share: one verdict over the servers of all nodes.
+import { getOwn } from '../../../lib/own-property.ts';
+import type { NodeFacts, ServerFacts } from '../facts.ts';
+import { createUnknownVerdict, failIfProblems, type CheckVerdict } from '../check.ts';
+
+export const standbyCitation = 'PostgreSQL manual, 27.2 Log-Shipping Standby Servers, and pg_rewind';
+
+type NodeWithServer = NodeFacts & { readonly server: ServerFacts };
+
+export function listNodesWithServer(nodes: readonly NodeFacts[]): readonly NodeWithServer[] {
+  return nodes.filter((node): node is NodeWithServer => node.server !== undefined);
+}
+
+export function judgeEachServer(
+  nodes: readonly NodeFacts[],
+  problem: (server: ServerFacts, node: NodeWithServer) => string | undefined,
+  evidence: string,
+): CheckVerdict {
+  const served = listNodesWithServer(nodes);
+  if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
+  const bad = served.flatMap((node) => {
+    const says = problem(node.server, node);
+    return says === undefined ? [] : [`${node.node}: ${says}`];
+  });
+  return failIfProblems(bad, evidence);
+}
+
+export function readSetting(server: ServerFacts, name: string): string {
+  return getOwn(server.settings, name) ?? '';
+}
