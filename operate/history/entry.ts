@@ -35,7 +35,7 @@ export type HistoryEntry = {
 export const automaticInitiator = 'Pacemaker';
 
 /**
- * A message that the agent repeats within this time belongs to the same history entry. A repetition still gets a new entry if any node was
+ * A message or a failed fencing that repeats within this time belongs to the same entry. A message still gets a new entry if any node was
  * promoted in between, or if the message's node has streamed in between.
  */
 export const repetitionWindowMs = 600_000;

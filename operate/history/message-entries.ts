@@ -31,7 +31,6 @@ export const historyMessageCodes = [...rejoinCodes, ...refusalCodes, 'PROMOTING'
 export const buildMessageKey = ({ node, code, text }: Message): string =>
   [node.toLowerCase(), code, ...(['CLONING', 'REWINDING'].includes(code) ? [text] : [])].join(' ');
 
-
 function classifyMessage(code: string): 'rejoin' | 'refusal' | undefined {
   if (rejoinCodes.includes(code)) return 'rejoin';
   return refusalCodes.includes(code) ? 'refusal' : undefined;

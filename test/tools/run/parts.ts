@@ -1,7 +1,9 @@
 // The parts of the test run, as data. Among parts that compete for a lane, the earlier one starts first.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { resultsFolder, root } from '../../harness/checkout.ts';
+import { resultsFolder } from '../../harness/checkout.ts';
+import { productFolders } from '../../../scripts/folders.ts';
+
+const sourceFolders = [...productFolders, 'packaging', 'scripts', 'test'];
 
 /** The testbeds that several suites use in turn, so that each kind of region is built once in a run. */
 export const sharedTestbeds = ['test', 'test-sync'] as const;
@@ -35,14 +37,6 @@ export type Part = Traits &
     /** The arguments of `node`. */
     args: readonly string[];
   }>;
-
-/** The folders whose directions are checked: those of `npm run directions`. */
-function directed(): readonly string[] {
-  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-    scripts: { directions: string };
-  };
-  return scripts.directions.split(' ').slice(1);
-}
 
 const programOf = (name: string): string => `test/suites/${name.replace('-', '/')}/run.ts`;
 
@@ -79,7 +73,7 @@ export const parts: readonly Part[] = [
     `--cache-location=${join(resultsFolder, 'prettier')}`,
     '.',
   ]),
-  tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...directed()]),
+  tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...sourceFolders]),
   tool('dead', 'dead code (knip)', ['node_modules/.bin/knip']),
   tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check']),
   tool('commands', 'the default run plays every command that changes data or roles', [
@@ -88,7 +82,7 @@ export const parts: readonly Part[] = [
   { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },
   { ...check('shell', 'every shell program that runs on a node (shellcheck)'), computes: true },
   {
-    ...check('wording', 'the words of the field, in code, tests and pages', [...directed(), 'docs', '*.md']),
+    ...check('wording', 'the words of the field, in code, tests and pages', [...sourceFolders, 'docs', '*.md']),
     computes: true,
   },
   check('build', 'the executable starts'),

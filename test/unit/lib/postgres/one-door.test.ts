@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from '@jest/globals';
 import { root } from '../../../harness/checkout.ts';
+import { productFolders } from '../../../../scripts/folders.ts';
 
 /** Files whose settings come from elsewhere, or nothing depends on any: which, and why. */
 const known: Readonly<Record<string, string>> = {
@@ -22,23 +23,8 @@ const known: Readonly<Record<string, string>> = {
     'a replication command of another region’s server, as a role that may not choose a language',
 };
 
-const folders = [
-  'agent',
-  'bootstrap',
-  'cli',
-  'clients',
-  'support',
-  'health',
-  'lib',
-  'meta',
-  'operate',
-  'sites',
-  'verify',
-  'wal',
-];
-
 it('every psql has our settings', () => {
-  const files = folders.flatMap((folder) => globSync(`${folder}/**/*.ts`, { cwd: root }));
+  const files = productFolders.flatMap((folder) => globSync(`${folder}/**/*.ts`, { cwd: root }));
   const calls = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')
       .split('\n')
@@ -49,7 +35,7 @@ it('every psql has our settings', () => {
   expect(calls.length).toBeGreaterThan(8);
   const without = calls.filter(
     ({ file, line }) =>
-      known[file] === undefined && !/formatPgOptionsAssignment\(|"\$options"|PGCONNECT_TIMEOUT/.test(line),
+      known[file] === undefined && !/formatPgOptionsAssignment\(|clientArgv\(|"\$options"|PGCONNECT_TIMEOUT/.test(line),
   );
   expect(without).toEqual([]);
   expect(Object.keys(known).filter((file) => !calls.some((call) => call.file === file))).toEqual([]);
