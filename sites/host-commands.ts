@@ -1,7 +1,7 @@
 // The commands `cfha sites install`, `remove` and `witness-secret`, and the jobs such as `cfha sites check-start`. A job is a command that
 // replaces one of Red Hat's `pgsql-*` scripts.
 import { resolve } from 'node:path';
-import { findOwnRegion, installOnHost } from './commands/installation.ts';
+import { findOwnRegion, proposeInstallation } from './commands/installation.ts';
 import { removeTicketRequirement } from './region/membership.ts';
 import { parseWitnessAddress } from './lease/voter-keys.ts';
 import { buildWitnessSpec, formatWitnessFile } from './witness/witness-file.ts';
@@ -14,12 +14,28 @@ import { dropRetentionSlot } from './wal-retention/slot.ts';
 import { removeInstallation } from './commands/removal.ts';
 import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
-import { askToContinue, runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
-import { readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
+import { runReportingErrors } from '../lib/host/terminal.ts';
+import {
+  readPairHost,
+  printRefusal,
+  createProgressOutput,
+  hideUnrequestedPlan,
+  type ConfigOption,
+  type CommandTerminal,
+  type SiteChangeOptions,
+  type SiteTerminal,
+} from './site-command.ts';
+import { performChange } from '../lib/command/change.ts';
+import { createReporter, type Report } from '../lib/command/plan.ts';
+import { archiveWalFile } from './commands/wal-archive.ts';
+import { createJobLog } from './log.ts';
+import { becomeUser, getOwnIdentity } from '../lib/host/identity.ts';
+import { exists } from '../lib/host/files/disk.ts';
+import { listPossibleHostFiles } from './rules/host-files.ts';
 
 export async function jobCommand(
   name: string,
-  { config, rest }: ConfigOption & { rest: readonly string[] },
+  { config, rest, ...options }: SiteChangeOptions & { rest: readonly string[] },
   terminal: CommandTerminal,
 ): Promise<number> {
   const job = jobs.find((one): one is Job => one === name);
@@ -27,9 +43,12 @@ export async function jobCommand(
   if (found === undefined || job === undefined) return 2;
   const refusal = findJobRefusal(job, found, terminal.root);
   if (refusal !== undefined) return printRefusal(terminal, refusal);
-  return runReportingErrors(terminal, () =>
-    runJob(job, rest, { ...found, exec: createSpawnExec(), out: terminal.out }),
-  );
+  return runReportingErrors(terminal, async () => {
+    if (job !== 'archive-wal') return runJob(found, { ...options, job }, terminal);
+    // If root calls the job, the job drops its privileges and continues as the service user.
+    if (getOwnIdentity().uid === 0) becomeUser(await findServiceUser(found.spec, createSpawnExec()));
+    return archiveWalFile({ ...found, say: createJobLog(job, terminal.out) }, rest);
+  });
 }
 
 /**
@@ -44,8 +63,8 @@ function findJobRefusal(job: Job, { spec, site }: PairHost, isRoot: boolean): st
 }
 
 export async function installCommand(
-  { config, cron }: ConfigOption & { cron: boolean },
-  terminal: CommandTerminal,
+  { config, cron, ...options }: SiteChangeOptions & { cron: boolean },
+  terminal: SiteTerminal,
 ): Promise<number> {
   if (config !== undefined && resolve(config) !== configFile)
     return printRefusal(terminal, `the installed services read only ${configFile}: copy ${config} there`);
@@ -54,22 +73,21 @@ export async function installCommand(
   const cfha = findOwnExecutable();
   if (cfha === undefined || !terminal.root)
     return printRefusal(terminal, 'install needs root and the built executable: run sudo cfha sites install');
-  return runReportingErrors(terminal, () =>
-    installOnHost({ ...found, cron, cfha, exec: createSpawnExec(), out: terminal.out }),
-  );
+  const out = createProgressOutput(createReporter(options.json, terminal));
+  const host = { ...found, cron, cfha, exec: createSpawnExec(), out };
+  const plan = async () => hideUnrequestedPlan(await proposeInstallation(host), options);
+  return performChange({ plan, consent: 'implied' }, options, terminal);
 }
 
-export async function removeCommand(
-  { config, yes }: ConfigOption & { yes: boolean },
-  terminal: CommandTerminal & Terminal,
-): Promise<number> {
-  const found = readPairHost({ config }, terminal, false);
+export async function removeCommand(options: SiteChangeOptions, terminal: SiteTerminal): Promise<number> {
+  const found = readPairHost(options, terminal, false);
   if (found === undefined) return 2;
   const cfha = findOwnExecutable();
   if (cfha === undefined || !terminal.root)
     return printRefusal(terminal, 'remove needs root and the built executable: run sudo cfha sites remove');
-  if (!(await askToContinue(yes, terminal, removalWarningText))) return 2;
-  return runReportingErrors(terminal, async () => {
+  const { service } = found.spec.postgres;
+  const run = async (report: Report): Promise<number> => {
+    const out = createProgressOutput(report);
     const exec = createSpawnExec();
     const dropSlot = async (): Promise<void> => {
       if (found.site !== undefined)
@@ -77,17 +95,26 @@ export async function removeCommand(
     };
     const region = findOwnRegion({ ...found, exec });
     const ofRegion = region === undefined ? [] : await removeTicketRequirement(region);
-    const removed = await removeInstallation({ service: found.spec.postgres.service, cfha, exec, dropSlot });
+    const removed = await removeInstallation({ service, cfha, exec, dropSlot });
     const [gone, left] = [removed.gone, [...removed.left, ...ofRegion]];
-    terminal.out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
-    terminal.out(
+    out(gone.length === 0 ? 'Nothing to do.\n' : gone.map((what) => `${what}\n`).join(''));
+    out(
       `${configFile} is not removed: cfha serve answers 503 as long as this file exists. /var/lib/cfha, which records which site was the primary last, is not removed either.\n`,
     );
     if (found.spec.gate.firewall !== 'nftables')
-      terminal.out(`${found.spec.gate.firewall} still allows connections to the PostgreSQL port.\n`);
+      out(`${found.spec.gate.firewall} still allows connections to the PostgreSQL port.\n`);
     for (const what of left) terminal.err(`cfha: not removed: ${what}\n`);
     return left.length === 0 ? 0 : 1;
-  });
+  };
+  const listSteps = () => [
+    'stop the services of the pair, and remove the gate, the links and the replication slot of cfha',
+    ...listPossibleHostFiles({ cfha, service }).flatMap(({ path }) => (exists(path) ? `remove ${path}` : [])),
+  ];
+  return performChange(
+    { plan: () => ({ plan: [...new Set(listSteps())], warnings: [removalWarningText], run }) },
+    options,
+    terminal,
+  );
 }
 
 /**

@@ -4,17 +4,27 @@ import { parseBackupDescription, receiveBackup, prepareBackupFolder } from './co
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getStandardInput } from '../lib/host/files/open-file.ts';
 import { wakeWatch } from './site/saved-state.ts';
-import { confirmOtherSiteOff, failOverToSite } from './commands/failover.ts';
-import { rejoinSite } from './commands/rejoin.ts';
+import { failOverToSite, planFailover, type FailoverRequest } from './commands/failover.ts';
+import { rejoinSite, planSiteRejoin } from './commands/rejoin.ts';
 import { waitForSiteLock } from './commands/job.ts';
 import type { Site } from './config/site.ts';
-import { readGateState } from './gate/gate.ts';
-import { handOverPrimary, rejoinOtherSite, switchOverToSite, resumeAsPrimary } from './commands/switchover.ts';
-import { runAtSite, type ConfigOption } from './site-command.ts';
-import { askToContinue, type Terminal } from '../lib/host/terminal.ts';
-import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
-
-type RoleCommandTerminal = Terminal & { readonly root: boolean };
+import {
+  handOverPrimary,
+  rejoinOtherSite,
+  switchOverToSite,
+  resumeAsPrimary,
+  planSwitchover,
+} from './commands/switchover.ts';
+import {
+  runAtSite,
+  runLoggingErrors,
+  type ConfigOption,
+  type SiteChangeOptions,
+  type SiteTerminal,
+} from './site-command.ts';
+import { performChange, type Proposal } from '../lib/command/change.ts';
+import type { Plan } from '../lib/command/plan.ts';
+import { formatNoSteps } from './role-plans.ts';
 
 const logName = 'cfha-global';
 
@@ -35,87 +45,51 @@ function wrapWithSiteLock(name: string, work: SiteWork): SiteWork {
       ]);
       return 2;
     }
-    try {
-      return await work(site);
-    } finally {
-      lock.release();
-      wakeWatch();
-    }
+    return work(site).finally(lock.release).finally(wakeWatch);
   };
 }
 
-export async function rejoinCommand(
-  { clone, yes, ...options }: ConfigOption & { clone: boolean; yes: boolean },
-  terminal: RoleCommandTerminal,
-): Promise<number> {
-  const what =
-    'This site becomes a standby of the other site. Changes that only this site has are lost from the database. A rewind preserves their WAL next to the data directory. A base backup (with --clone, or if a rewind is impossible) deletes that WAL.';
-  return (await askToContinue(yes, terminal, what))
-    ? runAtSite(options, terminal, {
-        log: logName,
-        work: wrapWithSiteLock('rejoin', (site) => rejoinSite(site, clone)),
-      })
-    : 2;
-}
+/** `work` checks the refusals of `plan` again, with the site's lock. */
+type RoleChange = Readonly<{ plan: (site: Site) => Promise<Plan & { readonly identity?: unknown }>; work: SiteWork }>;
 
-export async function failoverCommand(
-  { acceptLoss, yes, ...options }: ConfigOption & { acceptLoss: boolean; yes: boolean },
-  terminal: RoleCommandTerminal,
-): Promise<number> {
-  const choice = { acceptLoss, stopping: terminal.stopping };
-  const what = `This site becomes the primary. Changes that the other site has not sent are lost.
-Without witnesses, first make sure that the other site is off. If the other site still runs, both sites will be primaries.`;
-  return (await askToContinue(yes, terminal, what))
-    ? runAtSite(options, terminal, {
-        log: logName,
-        work: (site) =>
-          terminal.runUninterrupted('The failover is cancelled, unless this site has been promoted already.', () =>
-            wrapWithSiteLock('failover', (here) => failOverToSite(here, choice))(site),
-          ),
-      })
-    : 2;
-}
-
-export async function confirmOffCommand(
-  { host, acceptLoss, yes, ...options }: ConfigOption & { host: string; acceptLoss: boolean; yes: boolean },
-  terminal: RoleCommandTerminal,
-): Promise<number> {
-  const choice = { acceptLoss, stopping: terminal.stopping };
-  const what = `You confirm that ${host} is switched off, and stays off until this command ends. A paused or unreachable host is not off.
-This site then accepts clients as the primary. Changes that only ${host} has are lost.`;
-  const confirm = wrapWithSiteLock('confirm-off', (site) => confirmOtherSiteOff(site, host, choice));
-  const work: SiteWork = async (site) => {
-    // Whether the port is open to clients is read without the lock, because a primary cannot renew its lease while a command holds the
-    // lock.
-    if ((await readGateState(site.exec, site.spec.postgres.port)) !== 'open')
-      return terminal.runUninterrupted('The command is cancelled, unless this site is the primary already.', () =>
-        confirm(site),
-      );
-    site.log(['INFO', 'This site accepts clients already: nothing to do']);
-    return 0;
+/** The plan and the question take no lock, because a primary cannot renew its lease while a command holds the lock. */
+function changeRole({ plan, work }: RoleChange, options: SiteChangeOptions, terminal: SiteTerminal): Promise<number> {
+  const propose = async (site: Site): Promise<Proposal> => {
+    const planned = await plan(site);
+    if ('plan' in planned) return { ...planned, run: () => runLoggingErrors(site, work) };
+    return options.json ? planned : { ...planned, print: () => site.log(formatNoSteps(planned)) };
   };
-  return (await askToContinue(yes, terminal, what)) ? runAtSite(options, terminal, { log: logName, work }) : 2;
+  return runAtSite(options, terminal, {
+    log: options.plan ? undefined : logName,
+    work: (site) => performChange({ plan: () => propose(site) }, options, terminal),
+  });
 }
 
-export function switchoverCommand(
-  { yes, ...options }: ConfigOption & { yes: boolean },
-  terminal: RoleCommandTerminal,
+export function rejoinCommand(
+  options: SiteChangeOptions & { clone: boolean },
+  terminal: SiteTerminal,
 ): Promise<number> {
-  const what =
-    'The primary closes its port and stops, then this site is promoted. Clients wait a few seconds. No WAL is lost.';
+  const work = wrapWithSiteLock('rejoin', (site) => rejoinSite(site, options.clone));
+  return changeRole({ plan: (site) => planSiteRejoin(site, options.clone), work }, options, terminal);
+}
+
+/** Runs `cfha sites failover`, or with `offHost` `cfha sites confirm-off`. */
+export function failoverCommand(options: SiteChangeOptions & FailoverRequest, terminal: SiteTerminal): Promise<number> {
+  const name = options.offHost === undefined ? 'failover' : 'confirm-off';
+  const promote = wrapWithSiteLock(name, (site) => failOverToSite(site, options, terminal.stopping));
+  const notice = 'The failover is cancelled, unless this site has been promoted already.';
+  const work: SiteWork = (site) => terminal.runUninterrupted(notice, () => promote(site));
+  return changeRole({ plan: (site) => planFailover(site, options), work }, options, terminal);
+}
+
+export function switchoverCommand(options: SiteChangeOptions, terminal: SiteTerminal): Promise<number> {
+  const notice = 'The switchover continues: an interruption now would leave no site as the primary.';
   // This site releases its lock before the other site rejoins. The rejoin may need a base backup, and meanwhile `cfha sites watch` needs
   // the lock here to keep the port open to clients.
-  const handsOver = 'The switchover continues: an interruption now would leave no site as the primary.';
-  const work: SiteWork = async (site) => {
-    const server = { data: site.spec.postgres.data, bindir: site.spec.postgres.programs, user: site.user.name };
-    for (const loss of await findUnloggedLossOnHost(site.exec, server)) terminal.err(`cfha: warning: ${loss}\n`);
-    if (!(await askToContinue(yes, terminal, what))) return 2;
-    return (
-      (await terminal.runUninterrupted(handsOver, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
-      rejoinOtherSite(site)
-    );
-  };
-  return runAtSite(options, terminal, { log: logName, work });
+  const work: SiteWork = async (site) =>
+    (await terminal.runUninterrupted(notice, () => wrapWithSiteLock('switchover', switchOverToSite)(site))) ||
+    rejoinOtherSite(site);
+  return changeRole({ plan: planSwitchover, work }, options, terminal);
 }
 
 /**
@@ -124,7 +98,7 @@ export function switchoverCommand(
  */
 export function receiveBackupCommand(
   { bytes, about, ...options }: ConfigOption & { bytes: number | undefined; about: string | undefined },
-  terminal: RoleCommandTerminal,
+  terminal: SiteTerminal,
 ): Promise<number> {
   return runAtSite(options, terminal, {
     log: logName,
@@ -145,11 +119,7 @@ export function receiveBackupCommand(
  * Runs the primary's part of a switchover, which the standby site requests over ssh: `hand-over` stops this primary, and `take-back` starts
  * this primary again.
  */
-export function switchoverStepCommand(
-  name: string,
-  options: ConfigOption,
-  terminal: RoleCommandTerminal,
-): Promise<number> {
+export function switchoverStepCommand(name: string, options: ConfigOption, terminal: SiteTerminal): Promise<number> {
   const work = wrapWithSiteLock(name, (site) =>
     name === 'hand-over' ? handOverPrimary(site, terminal.out) : resumeAsPrimary(site),
   );

@@ -7,9 +7,13 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { formatProblem } from '../lib/config-file/yaml-file.ts';
 import { runReportingErrors, type Terminal } from '../lib/host/terminal.ts';
+import type { ChangeOptions, Proposal } from '../lib/command/change.ts';
+import type { Report } from '../lib/command/plan.ts';
 
 export type ConfigOption = { readonly config: string | undefined };
-export type CommandTerminal = Pick<Terminal, 'out' | 'err' | 'stopping'> & { readonly root: boolean };
+export type SiteChangeOptions = ConfigOption & ChangeOptions;
+export type SiteTerminal = Terminal & { readonly root: boolean };
+export type CommandTerminal = Pick<SiteTerminal, 'out' | 'err' | 'stopping' | 'root'>;
 
 /** Returns the content of global.yaml, and which site this host is. If the file has problems, prints all of them and returns undefined. */
 export function readPairHost(
@@ -31,27 +35,45 @@ export function printRefusal({ err }: Pick<CommandTerminal, 'err'>, text: string
   return 2;
 }
 
-/** Runs a command that must run as root on one of the two sites. Returns the command's exit code. Errors are printed and logged. */
+/** Runs a command that must run as root on one of the two sites. Returns the command's exit code. `log`: the name of the log file, if any. */
 export async function runAtSite(
   options: ConfigOption,
   terminal: CommandTerminal,
-  { log, work }: { log: string; work: (site: Site) => Promise<number> },
+  { log, work }: { log: string | undefined; work: (site: Site) => Promise<number> },
 ): Promise<number> {
   return runReportingErrors(terminal, async () => {
     const site = await loadOwnSite(options, terminal, log);
-    if (site === undefined) return 2;
-    try {
-      return await work(site);
-    } catch (error) {
-      if (!(error instanceof OperationalError)) throw error;
-      site.log(['ERROR', error.message]);
-      return 1;
-    }
+    return site === undefined ? 2 : runLoggingErrors(site, work);
   });
 }
 
+/** Returns the exit code of `work`, or logs its `OperationalError` and returns 1. */
+export async function runLoggingErrors(site: Site, work: (site: Site) => Promise<number>): Promise<number> {
+  try {
+    return await work(site);
+  } catch (error) {
+    if (!(error instanceof OperationalError)) throw error;
+    site.log(['ERROR', error.message]);
+    return 1;
+  }
+}
+
+/** Returns a function that prints whole lines; with `--json` as the event `progress`. */
+export function createProgressOutput(report: Report): (text: string) => void {
+  return (text) => report('progress', { says: text.trimEnd() }, text.trimEnd());
+}
+
+/** Cron and scripts read the text of the commands that do not ask, so these print their plan only on request. */
+export function hideUnrequestedPlan(proposal: Proposal, { plan, json }: ChangeOptions): Proposal {
+  return plan || json || !('run' in proposal) ? proposal : { ...proposal, print: () => undefined };
+}
+
 /** Returns the site that this host is. If this host is no site, or the caller is not root, prints the reason and returns undefined. */
-async function loadOwnSite(options: ConfigOption, terminal: CommandTerminal, name: string): Promise<Site | undefined> {
+async function loadOwnSite(
+  options: ConfigOption,
+  terminal: CommandTerminal,
+  name: string | undefined,
+): Promise<Site | undefined> {
   const found = readPairHost(options, terminal);
   if (found === undefined) return undefined;
   const { site, spec } = found;
@@ -66,9 +88,9 @@ async function loadOwnSite(options: ConfigOption, terminal: CommandTerminal, nam
     return undefined;
   }
   const exec = createSpawnExec();
-  const file = createFileLog(name);
+  const file = name === undefined ? undefined : createFileLog(name);
   const log: Site['log'] = (line) => {
-    file(line);
+    file?.(line);
     terminal.err(formatLogLine(line, new Date()));
   };
   return { ...found, site, exec, log, user: await findServiceUser(found.spec, exec) };

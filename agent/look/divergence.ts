@@ -1,27 +1,16 @@
 // Finds out whether this node's data have diverged from the primary's. The agent reads this node's timeline history and end of WAL from
 // files, and compares both with the values that the primary reports.
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { readByteRange } from '../../lib/host/files/bounded-read.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { readText, replaceFile } from '../../lib/host/files/disk.ts';
-import { OperationalError, type Argv, type Result } from '../../lib/host/processes/exec.ts';
-import { execAs } from '../../lib/host/identity.ts';
+import { replaceFile } from '../../lib/host/files/disk.ts';
+import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import type { ControlData } from '../../lib/postgres/data/controldata.ts';
-import {
-  buildHistoryFileName,
-  parseHistoryFile,
-  buildSegmentName,
-  findTimelineAt,
-  type EarlierTimeline,
-  type TimelineHistory,
-} from '../../lib/postgres/wal/timeline-history.ts';
+import { buildSegmentName, findTimelineAt } from '../../lib/postgres/wal/timeline-history.ts';
 import { extractErrors } from '../../lib/postgres/client/libpq/stderr.ts';
-import { selectLaterLsn, type Lsn } from '../../lib/postgres/wal/lsn.ts';
+import type { Lsn } from '../../lib/postgres/wal/lsn.ts';
 import { describeMissingSegment, receiveWalArgv } from '../../lib/postgres/wal/receivewal.ts';
-import { findNewestWalTimeline } from '../../lib/postgres/wal/wal-files.ts';
-import { parseLastRecordEnd, parseScanResult, printRecordsArgv, scanWalArgv } from '../../lib/postgres/wal/waldump.ts';
 import { readControlData } from './control-file.ts';
 import type { ServiceClient } from '../../lib/postgres/client/libpq/service-file.ts';
 import { withPrimaryClient, queryPrimaryHistory, type PrimaryConnectionContext } from './primary-connection.ts';
@@ -34,6 +23,7 @@ import {
   type PrimaryHistoryAnswer,
   type WalRange,
 } from '../rules/rejoin/divergence.ts';
+import { readLocalWal } from '../../lib/postgres/wal/local-wal.ts';
 
 /** Thrown if the transfer of WAL from the primary has failed. The primary runs, and another attempt may succeed. */
 class WalNotReceived extends OperationalError {}
@@ -85,87 +75,16 @@ async function hasSameSystemIdentifier(context: PrimaryConnectionContext): Promi
   }
 }
 
-/** `written`: the end of the WAL in pg_wal. `lineage.end` is later if the data need more WAL to become consistent. */
-type LocalWal = { readonly lineage: TimelineHistory; readonly written: Lsn; readonly control: ControlData };
-
 /** Returns the timeline history and the end of WAL of this node, whose server is stopped. */
-export async function readLocalHistory(context: PrimaryConnectionContext): Promise<LocalWal> {
-  const { pgdata } = context.call.parameters;
-  const control = await readControlData(context);
-  const { timeline, ancestors } = asServiceUser(context.user, () => {
-    const newest = findNewestWalTimeline(listWalFileNames(pgdata)) ?? control.timeline;
-    const latest = Math.max(newest, control.timeline, control.minRecoveryTimeline);
-    return { timeline: latest, ancestors: readAncestorTimelines(latest, pgdata) };
-  });
-  const branch = ancestors.at(-1)?.until ?? 0n;
-  const from = timeline === control.timeline ? control.checkpoint : branch;
-  const written = await findWalEnd(context, control, { timeline, from });
-  const end = selectLaterLsn(written, control.minRecoveryEnd) ?? from;
-  return { lineage: removeEmptyTimelines({ systemId: control.systemId, timeline, end, ancestors }), written, control };
-}
-
-function listWalFileNames(data: string): readonly string[] {
-  try {
-    return readdirSync(`${data}/pg_wal`);
-  } catch {
-    throw new OperationalError(`${data}/pg_wal cannot be read`);
-  }
-}
-
-function readAncestorTimelines(timeline: number, data: string): readonly EarlierTimeline[] {
-  if (timeline === 1) return [];
-  const ancestors = parseHistoryFile(readText(`${data}/pg_wal/${buildHistoryFileName(timeline)}`) ?? '');
-  if (ancestors.length === 0)
-    throw new OperationalError(`pg_wal/${buildHistoryFileName(timeline)} is missing or empty`);
-  return ancestors;
-}
-
-type WalScanStart = { readonly timeline: number; readonly from: Lsn };
-
-/** Returns the LSN after the last readable WAL record, where recovery would end too. `start.from` must be the LSN of a valid record. */
-async function findWalEnd(context: PrimaryConnectionContext, control: ControlData, start: WalScanStart): Promise<Lsn> {
+export async function readLocalHistory(context: PrimaryConnectionContext) {
   const { pgctl, pgdata: data } = context.call.parameters;
-  const wal = { pgctl, data };
-  const ask = (argv: Argv) => execAs(context.user, context.exec)({ argv, timeoutMs: calculateRemainingMs(context) });
-  const scan = parseScanResult(await ask(scanWalArgv(wal, start)));
-  if (scan === 'nothing') return findEmptyTimelineStart(start, control);
-  if (scan !== 'to the last file') {
-    const only = { timeline: start.timeline, from: scan.lastRecord };
-    return parseLastRecordEnd(await ask(printRecordsArgv(wal, only)), control);
-  }
-  const last = findLastSegmentStart(
-    asServiceUser(context.user, () => listWalFileNames(data)),
-    start,
+  const { user, exec } = context;
+  const control = await readControlData(context);
+  const { lineage, written } = await readLocalWal(
+    { pgctl, data, user, exec, leftMs: () => calculateRemainingMs(context) },
     control,
   );
-  return parseLastRecordEnd(
-    await ask(printRecordsArgv(wal, { timeline: start.timeline, from: last }, control)),
-    control,
-  );
-}
-
-/**
- * Returns the LSN at which a new timeline starts, for a timeline that has no WAL record yet. Throws if the timeline is that of the last
- * checkpoint. That timeline has at least the checkpoint's record, so its WAL must be missing.
- */
-function findEmptyTimelineStart({ timeline, from }: WalScanStart, control: ControlData): Lsn {
-  if (timeline !== control.timeline) return from;
-  throw new OperationalError('the WAL of the last checkpoint is not in pg_wal');
-}
-
-/** Follows the segments in pg_wal from the LSN `from` until one is missing. Returns the first LSN of the last segment before that gap. */
-function findLastSegmentStart(
-  names: readonly string[],
-  { timeline, from }: WalScanStart,
-  { segmentBytes }: ControlData,
-): Lsn {
-  const step = BigInt(segmentBytes);
-  const begin = from - (from % step);
-  const has = (at: Lsn): boolean => names.includes(buildSegmentName(timeline, at, segmentBytes));
-  if (!has(begin)) throw new OperationalError(`pg_wal/${buildSegmentName(timeline, from, segmentBytes)} is missing`);
-  let at = begin;
-  while (has(at + step)) at += step;
-  return at;
+  return { lineage: removeEmptyTimelines(lineage), written, control };
 }
 
 /** `gone`: the error message if the primary has removed the segment from which this standby would start to stream. */

@@ -9,24 +9,17 @@ import { prepareArchiveOfStandby } from '../archive/commands.ts';
 import { waitUntil } from '../site/programs.ts';
 import { waitForRecovery } from '../site/recovery.ts';
 import { takeStep, takeSteps } from '../site/steps.ts';
-import { sendBackup, requireBackupSpace, unpackBackup } from './failback-backup.ts';
-import { getBackupPath, readBackupDescription, removeBackup } from './failback-folder.ts';
+import { sendBackup, unpackBackup } from './failback-backup.ts';
+import { removeBackup, type FailbackBackup } from './failback-folder.ts';
 import { readControlData, takeOtherSiteBackup, removeReplacedSiteData, replaceSiteData } from './base-backup.ts';
 import { dropRetentionSlot } from '../wal-retention/slot.ts';
 import { lookAtSite, lookAtOtherServer, lookAtOwnServer } from '../site/site-facts.ts';
-import type { Decision, Facts } from '../rules/facts.ts';
-import { decidePrimaryInitialize, decideStandbyInitialize, decideStandbyRelease } from '../rules/job-rules.ts';
+import type { Facts } from '../rules/facts.ts';
 import { findSituation } from '../rules/classification.ts';
 import { isStreamingFrom } from '../rules/streaming.ts';
 import { planEpochAcquisition, decideSiteSteps } from '../rules/situations.ts';
 import { calculateNextEpoch } from '../lease/majority.ts';
 import type { Site } from '../config/site.ts';
-
-/** Logs a decision and takes its steps. Returns true if the decision has exit code 0 and at least one step, and all steps succeeded. */
-async function logAndTakeSteps({ exit, log: says, steps }: Decision, site: Site): Promise<boolean> {
-  says.forEach(site.log);
-  return exit === 0 && steps.length > 0 && takeSteps(steps, site);
-}
 
 /** Whether this site's PostgreSQL is a standby that streams from the other site. */
 export async function isStreaming(site: Site): Promise<boolean> {
@@ -39,8 +32,6 @@ export async function isStreaming(site: Site): Promise<boolean> {
  * the exit code.
  */
 export async function runStandbyInitialize(site: Site): Promise<0 | 1> {
-  const decision = decideStandbyInitialize(await lookAtSite(site), site.spec.database.passfile);
-  if (!(await logAndTakeSteps(decision, site))) return decision.exit;
   await takeOtherSiteBackup(site);
   await replaceSiteData(site);
   site.log(['INFO', 'Starting and enabling database']);
@@ -80,15 +71,10 @@ export async function saveStreamedEpoch(site: Site): Promise<void> {
 }
 
 /**
- * Runs the job `standby-release`, the first half of a failback. The second site, which has been the primary since a failover, blocks
- * clients, stops PostgreSQL, and sends its data to the first site. Returns the exit code.
+ * Runs the job `standby-release`, the first half of a failback. The second site, which has been the primary since a failover and
+ * blocks clients now, stops PostgreSQL, and sends its data to the first site. Returns the exit code.
  */
-export async function runStandbyRelease(site: Site): Promise<0 | 1> {
-  const facts = await lookAtSite(site);
-  const decision = decideStandbyRelease(facts);
-  // Free space and the ssh connection to the first site are tested before clients are blocked, so that a failed test causes no outage.
-  if (decision.exit === 0) await requireBackupSpace(site);
-  if (!(await logAndTakeSteps(decision, site))) return decision.exit;
+export async function runStandbyRelease(site: Site, facts: Facts): Promise<0> {
   // The first site gets all data, so the WAL that cfha's replication slot retains for pg_rewind is not needed. Without the slot, the
   // shutdown checkpoint removes that WAL, which makes the backup smaller.
   await dropRetentionSlot(site);
@@ -109,11 +95,7 @@ export async function runStandbyRelease(site: Site): Promise<0 | 1> {
  * Runs the job `primary-initialize`, the second half of a failback. The first site replaces its data with those that `standby-release` has
  * sent, and starts as the primary. Returns the exit code.
  */
-export async function runPrimaryInitialize(site: Site): Promise<0 | 1> {
-  const facts = await lookAtSite(site);
-  const backup = readBackupDescription(site.spec);
-  const decision = decidePrimaryInitialize(facts, backup === undefined ? getBackupPath(site.spec) : undefined);
-  if (!(await logAndTakeSteps(decision, site)) || backup === undefined) return decision.exit;
+export async function runPrimaryInitialize(site: Site, facts: Facts, backup: FailbackBackup): Promise<0 | 1> {
   await unpackBackup(site, backup);
   // PostgreSQL stops before the voters make this site the primary. Otherwise `cfha sites watch` could open the port, and clients would
   // reach the old data.

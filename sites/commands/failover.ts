@@ -12,9 +12,13 @@ import {
   findFailoverObstacle,
   findPermanentObstacle,
   type SignsOfLife,
+  type FailoverOptions,
 } from '../rules/role-change.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { acquireEpochAndPromote, runOnOtherSite } from './switchover.ts';
+import { describeFailover } from '../role-plans.ts';
+import { readGateState } from '../gate/gate.ts';
+import type { Plan } from '../../lib/command/plan.ts';
 
 /**
  * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease (its right to
@@ -22,19 +26,40 @@ import { acquireEpochAndPromote, runOnOtherSite } from './switchover.ts';
  */
 const epochWaitSeconds = 45;
 
-type FailoverCommandOptions = {
-  readonly acceptLoss: boolean;
-  readonly isConfirmedOff?: boolean;
-  /** True when the administrator interrupts the command. */ readonly stopping: () => boolean;
-};
+/** `offHost`: the host that the administrator confirms to be off. */
+export type FailoverRequest = Readonly<{ acceptLoss: boolean; offHost?: string }>;
+
+async function readFailoverOptions(site: Site, { acceptLoss, offHost }: FailoverRequest): Promise<FailoverOptions> {
+  const { says } = await lookAtOwnServer(site);
+  return {
+    received: says && (says.written ?? findStandbyWalEnd(says)),
+    acceptLoss,
+    isConfirmedOff: offHost !== undefined,
+  };
+}
+
+export async function planFailover(site: Site, request: FailoverRequest): Promise<Plan> {
+  if (request.offHost !== undefined) {
+    if ((await readGateState(site.exec, site.spec.postgres.port)) === 'open')
+      return { nothing: 'This site accepts clients already' };
+    const refused = await findContradiction(site, request.offHost);
+    if (refused !== undefined) return { refused };
+  }
+  const options = await readFailoverOptions(site, request);
+  return describeFailover(await lookAtSite(site), options);
+}
 
 /** Promotes this standby. Returns the exit code. 0: this site is the primary; 1: too few voters agreed; 2: refused; 130: interrupted. */
-export async function failOverToSite(
-  site: Site,
-  { stopping, ...consent }: FailoverCommandOptions,
-): Promise<0 | 1 | 2 | 130> {
-  const { says } = await lookAtOwnServer(site);
-  const options = { received: says && (says.written ?? findStandbyWalEnd(says)), ...consent };
+export async function failOverToSite(site: Site, request: FailoverRequest, stopping: () => boolean): Promise<number> {
+  if (request.offHost !== undefined) {
+    const refused = await findContradiction(site, request.offHost);
+    if (refused !== undefined) return logErrorAndReturnCode(site, refused, 2);
+    site.log(['INFO', `An administrator confirms that ${request.offHost} is off`]);
+  }
+  return promoteWhenGranted(site, await readFailoverOptions(site, request), stopping);
+}
+
+async function promoteWhenGranted(site: Site, options: FailoverOptions, stopping: () => boolean): Promise<number> {
   let tries = 0;
   for (const end = monotonicMs() + epochWaitSeconds * 1000; monotonicMs() < end && !stopping(); await sleep(250)) {
     tries += 1;
@@ -61,28 +86,12 @@ export async function failOverToSite(
       );
 }
 
-/**
- * Runs `cfha sites confirm-off`: an administrator confirms that the other site, `host`, is off, and this site then accepts clients as the
- * primary. Returns the same exit codes as `failOverToSite`.
- */
-export async function confirmOtherSiteOff(
-  site: Site,
-  host: string,
-  options: FailoverCommandOptions,
-): Promise<0 | 1 | 2 | 130> {
+/** Returns what contradicts the confirmation that `host` is the other site, and is off. */
+async function findContradiction(site: Site, host: string): Promise<string | undefined> {
   const there = getOtherSiteSpec(site).host;
-  if (host !== there)
-    return logErrorAndReturnCode(
-      site,
-      `${host} is not the other site: on this site, only ${there} can be confirmed off`,
-      2,
-    );
+  if (host !== there) return `${host} is not the other site: on this site, only ${there} can be confirmed off`;
   const signs = await lookForSignsOfLife(site);
-  const facts = await lookAtSite(site);
-  const obstacle = findConfirmationObstacle(facts, signs);
-  if (obstacle !== undefined) return logErrorAndReturnCode(site, obstacle, 2);
-  site.log(['INFO', `An administrator confirms that ${there} is off`]);
-  return failOverToSite(site, { ...options, isConfirmedOff: true });
+  return findConfirmationObstacle(await lookAtSite(site), signs);
 }
 
 const probeTimeoutMs = 3000;

@@ -52,22 +52,36 @@ export function findOwnRegion({ spec, site, exec }: PairHost & { exec: Exec }): 
   return site !== undefined && isRegion(spec[site]) ? { spec, site, exec } : undefined;
 }
 
-export async function installOnHost(options: InstallOptions): Promise<0 | 2> {
-  const { out } = options;
+type Installation = Readonly<{ refused: string } | { plan: readonly string[]; run: () => Promise<number> }>;
+
+export async function proposeInstallation(options: InstallOptions): Promise<Installation> {
   const host = findHostRole(options);
   const problems = await findInstallProblems(options, host);
-  if (host === undefined || problems.length > 0) {
-    out(problems.map((problem) => `${problem}\n`).join(''));
-    return 2;
-  }
-  printWarnings(options, host);
+  if (host === undefined || problems.length > 0) return { refused: problems.join('\n') };
   const wanted = describeHost(options, host);
+  const plan = [
+    `install the services of the pair on this host (${host}), and restart them`,
+    ...listChangedPaths(listHostFiles(wanted)).map((path) => `write ${path}`),
+    ...listObsoleteHostFiles(wanted).flatMap(({ path }) => (exists(path) ? `remove ${path}` : [])),
+  ];
+  if (wanted.isRegionNode === true) plan.push('let Pacemaker promote a node only with the ticket of this site');
+  if (host !== 'witness') plan.push('admit clients to the port of PostgreSQL only while this host is the primary');
+  return { plan, run: () => installOnHost(options, wanted) };
+}
+
+export function listChangedPaths(files: readonly Pick<HostFile, 'path' | 'text'>[]): readonly string[] {
+  return files.filter(({ path, text }) => readText(path) !== text).map(({ path }) => path);
+}
+
+async function installOnHost(options: InstallOptions, wanted: HostFileOptions): Promise<0 | 2> {
+  const { host } = wanted;
+  printWarnings(options, host);
   await testFiles(listHostFiles(wanted), options.exec);
   const region = findOwnRegion(options);
   if (region !== undefined) await addTicketConstraint(region);
   const changed = await writeHostFiles(options, wanted);
   if (host === 'first' && region === undefined) await warnIfPostgresStartsAtBoot(options);
-  out(changed.length === 0 ? 'Nothing to do.\n' : changed.map(({ path }) => `${path}\n`).join(''));
+  options.out(`${changed.join('\n') || 'Nothing to do.'}\n`);
   return host === 'witness' ? 0 : openHostFirewall(options);
 }
 
@@ -107,13 +121,13 @@ async function findInstallProblems(options: InstallOptions, host: HostRole | und
 }
 
 /** Writes the host's files and enables its units. Returns the files that have changed. */
-async function writeHostFiles(options: InstallOptions, wanted: HostFileOptions): Promise<readonly HostFile[]> {
+async function writeHostFiles(options: InstallOptions, wanted: HostFileOptions): Promise<readonly string[]> {
   const { spec, cfha, exec } = options;
   const { host, hasWitnesses, isRegionNode } = wanted;
   makeDirectory(stateFolder, { ...rootOwner, mode: 0o755 });
   if (hasWitnesses) prepareVoterRecord(calculateLeaseMs(spec.failover), options.out);
   const files = listHostFiles(wanted);
-  const changed = files.filter(({ path, text }) => readText(path) !== text);
+  const changed = listChangedPaths(files);
   await removeHostFiles(listObsoleteHostFiles(wanted), exec);
   if (host !== 'witness') createCheckJobLogs();
   if (host !== 'witness' && isRegionNode !== true) {

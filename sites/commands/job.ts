@@ -1,57 +1,59 @@
 // Runs a job: takes the site's lock, decides, takes the steps, and returns the exit code. A job is a subcommand that replaces one of Red
 // Hat's `pgsql-*` failover scripts, such as `cfha sites check-start`.
 import { monotonicMs } from '../../lib/host/clock.ts';
-import type { Exec } from '../../lib/host/processes/exec.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { becomeUser, getOwnIdentity } from '../../lib/host/identity.ts';
 import { takeFileLock, type LockResult } from '../../lib/host/files/file-lock.ts';
 import { takeSteps } from '../site/steps.ts';
-import { archiveWalFile } from './wal-archive.ts';
-import { createJobLog } from '../log.ts';
+import { createJobLog, type LogSink } from '../log.ts';
 import { lookAtSite } from '../site/site-facts.ts';
 import { lockFile, findScriptName, type Job } from '../paths.ts';
 import { runPrimaryInitialize, runStandbyInitialize, runStandbyRelease } from './data-replacement.ts';
 import type { Decision, Facts } from '../rules/facts.ts';
-import { decideCheckAccess, decideCheckPromote, decideCheckStart } from '../rules/job-rules.ts';
+import {
+  decideCheckAccess,
+  decideCheckPromote,
+  decideCheckStart,
+  decidePrimaryInitialize,
+  decideStandbyInitialize,
+  decideStandbyRelease,
+} from '../rules/job-rules.ts';
 import { findServiceUser, type PairHost, type Site } from '../config/site.ts';
 import { wakeWatch } from '../site/saved-state.ts';
-
-export type JobExecAndOutput = { readonly exec: Exec; readonly out: (text: string) => void };
+import { createProgressOutput, hideUnrequestedPlan, runLoggingErrors } from '../site-command.ts';
+import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
+import { createReporter } from '../../lib/command/plan.ts';
+import type { Output } from '../../lib/host/terminal.ts';
+import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
+import { requireBackupSpace } from './failback-backup.ts';
+import { getBackupPath, readBackupDescription } from './failback-folder.ts';
 
 /** How long a job waits for the site's lock, in ms. */
 const lockWaitMs = 15_000;
 
-export async function runJob(job: Job, rest: readonly string[], found: PairHost & JobExecAndOutput): Promise<0 | 1> {
-  const say = createJobLog(job, found.out);
-  if (job === 'archive-wal') {
-    // If root calls the job, the job drops its privileges and continues as the service user.
-    if (getOwnIdentity().uid === 0) becomeUser(await findServiceUser(found.spec, found.exec));
-    return archiveWalFile({ ...found, say }, rest);
-  }
-  const { site } = found;
-  if (site === undefined) {
-    say(['ERROR', `This host is neither ${found.spec.first.host} nor ${found.spec.second.host}`]);
+type JobOptions = ChangeOptions & { readonly job: Exclude<Job, 'archive-wal'> };
+
+/** Nobody is asked, so the plan is made once, with the lock. A job has a log of its own, and writes no journal line. */
+export async function runJob(found: PairHost, options: JobOptions, { out, err }: Output): Promise<number> {
+  const { job } = options;
+  const print = createProgressOutput(createReporter(options.json, { out }));
+  const log: LogSink = options.plan ? ([, text]) => print(text) : createJobLog(job, print);
+  if (found.site === undefined) {
+    log(['ERROR', `This host is neither ${found.spec.first.host} nor ${found.spec.second.host}`]);
     return 1;
   }
-  const here: Site = { ...found, site, log: say, user: await findServiceUser(found.spec, found.exec) };
+  const exec = createSpawnExec();
+  const site: Site = { ...found, site: found.site, exec, log, user: await findServiceUser(found.spec, exec) };
+  const perform = async (): Promise<number> => {
+    const proposal = await proposeJob(site, options);
+    return performChange({ plan: () => proposal, consent: 'implied' }, options, { out, err });
+  };
+  if (options.plan) return runLoggingErrors(site, perform);
   const lock = await waitForSiteLock(findScriptName(job));
-  if ('holder' in lock) {
-    say([
-      'WARNING',
-      `${findScriptName(job)}: ${lock.holder} is running on this site, exiting; run this job again when that program has finished`,
-    ]);
-    return 1;
-  }
-  try {
-    return await dispatchJob(job, here);
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    say(['ERROR', error.message]);
-    return 1;
-  } finally {
-    lock.release();
-    wakeWatch();
-  }
+  if (!('holder' in lock)) return runLoggingErrors(site, perform).finally(lock.release).finally(wakeWatch);
+  log([
+    'WARNING',
+    `${findScriptName(job)}: ${lock.holder} is running on this site, exiting; run this job again when that program has finished`,
+  ]);
+  return 1;
 }
 
 /**
@@ -66,30 +68,59 @@ export async function waitForSiteLock(command: string, ms = lockWaitMs): Promise
   }
 }
 
-function dispatchJob(job: Exclude<Job, 'archive-wal'>, site: Site): Promise<0 | 1> {
-  const { passfile } = site.spec.database;
+/** `transfer` moves the data after the steps, unless the decision has none. */
+type JobPlan = Decision & Readonly<{ transfer?: Readonly<{ says: string; run: () => Promise<number> }> }>;
+
+async function proposeJob(site: Site, options: JobOptions): Promise<Proposal> {
+  const { exit, steps, log, transfer } = planJob(options.job, site, await lookAtSite(site));
+  const reason = log.map(([, text]) => text).join('; ');
+  if (steps.length === 0) {
+    log.forEach(site.log);
+    const ending = exit === 0 ? { nothing: reason } : { refused: reason, code: exit };
+    return options.json ? ending : { ...ending, print: () => undefined };
+  }
+  const work = async (): Promise<number> => {
+    // Free space and the ssh connection to the first site are tested before clients are blocked, so that a failed test causes no outage.
+    if (options.job === 'standby-release') await requireBackupSpace(site);
+    log.forEach(site.log);
+    return (await takeSteps(steps, site)) && transfer !== undefined ? transfer.run() : exit;
+  };
+  const plan = [...steps.map((step) => step.do), ...(transfer === undefined ? [] : [transfer.says])];
+  return hideUnrequestedPlan(
+    { plan, warnings: transfer === undefined ? [reason] : [], run: () => runLoggingErrors(site, work) },
+    options,
+  );
+}
+
+function planJob(job: JobOptions['job'], site: Site, facts: Facts): JobPlan {
+  const { database, postgres, first, second } = site.spec;
   switch (job) {
     case 'check-start':
-      return decideAndTakeSteps((facts) => decideCheckStart(facts, passfile), site);
+      return addMissingGate(decideCheckStart(facts, database.passfile), facts);
     case 'check-access':
-      return decideAndTakeSteps((facts) => decideCheckAccess(facts, site.spec.postgres.port), site);
+      return addMissingGate(decideCheckAccess(facts, postgres.port), facts);
     case 'check-promote':
-      return decideAndTakeSteps((facts) => decideCheckPromote(facts, passfile), site);
-    case 'standby-initialize':
-      return runStandbyInitialize(site);
-    case 'standby-release':
-      return runStandbyRelease(site);
-    case 'primary-initialize':
-      return runPrimaryInitialize(site);
+      return addMissingGate(decideCheckPromote(facts, database.passfile), facts);
+    case 'standby-initialize': {
+      const says = `replace ${postgres.data} by a base backup of ${first.host}, and start the standby`;
+      const run = () => runStandbyInitialize(site);
+      return { ...decideStandbyInitialize(facts, database.passfile), transfer: { says, run } };
+    }
+    case 'standby-release': {
+      const says = `stop and disable the database, and send its data to ${first.host}`;
+      return { ...decideStandbyRelease(facts), transfer: { says, run: () => runStandbyRelease(site, facts) } };
+    }
+    case 'primary-initialize': {
+      const backup = readBackupDescription(site.spec);
+      if (backup === undefined) return decidePrimaryInitialize(facts, getBackupPath(site.spec));
+      const says = `replace ${postgres.data} by the data that ${second.host} has sent, and start the primary`;
+      const run = () => runPrimaryInitialize(site, facts, backup);
+      return { ...decidePrimaryInitialize(facts, undefined), transfer: { says, run } };
+    }
   }
 }
 
-async function decideAndTakeSteps(decide: (facts: Facts) => Decision, site: Site): Promise<0 | 1> {
-  const facts = await lookAtSite(site);
-  const { exit, steps, log: says } = decide(facts);
-  says.forEach(site.log);
-  // The gate (the packet filter) must exist before PostgreSQL starts, or clients could reach a server that must not accept them.
-  if (facts.gate === 'absent') await takeSteps([{ do: 'make gate' }], site);
-  await takeSteps(steps, site);
-  return exit;
+/** The gate must exist before PostgreSQL starts, or clients could reach a server that must not accept them. */
+function addMissingGate(decision: Decision, { gate }: Facts): Decision {
+  return gate === 'absent' ? { ...decision, steps: [{ do: 'make gate' }, ...decision.steps] } : decision;
 }

@@ -25,12 +25,18 @@ import {
 import { lookAtSiteForCommand } from '../site/site-facts.ts';
 import { rewindMarkFile, stateFolder } from '../paths.ts';
 import { confirmStreamingAndRemoveOldData, isStreaming, saveStreamedEpoch } from './data-replacement.ts';
-import { listNonStreamingNodes, rejoinRegion } from '../region/rejoin.ts';
+import { listNonStreamingNodes, rejoinRegion, expectAllNodesPresent } from '../region/rejoin.ts';
 import type { Facts } from '../rules/facts.ts';
 import { planRejoin, type RejoinPlan } from '../rules/role-change.ts';
 import { createUserDirectory } from './data-folders.ts';
-import type { Site } from '../config/site.ts';
+import { getOtherSiteSpec, type Site } from '../config/site.ts';
 import { writeStandbyFiles } from './standby-files.ts';
+import type { NoSteps, Plan } from '../../lib/command/plan.ts';
+import { describeRejoinLoss, formatNoSteps } from '../role-plans.ts';
+import { readLocalWal } from '../../lib/postgres/wal/local-wal.ts';
+import { queryTimelineHistory } from '../../lib/postgres/wal/walsender.ts';
+import { formatErrorMessage } from '../../lib/host/system-error.ts';
+import { readRegionView } from '../region/cluster.ts';
 
 const dayMs = 86_400_000;
 /**
@@ -54,17 +60,63 @@ function removeRewindMarks(site: Site): void {
   asPathOwner(getLegacyRewindMarkPath(site), site.user, () => deleteFile(getLegacyRewindMarkPath(site)));
 }
 
-/**
- * Makes this site a standby of the other site. `clone`: take a base backup instead of rewinding. Returns 0: done; 1: failed; 2: refused.
- */
-export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
+type RejoinWay = Exclude<RejoinPlan, { refused: string }>;
+
+async function decideRejoin(site: Site, clone: boolean): Promise<NoSteps | (RejoinWay & { readonly facts: Facts })> {
   const facts = await lookAtSiteForCommand(site);
   const decision = planRejoin(facts, { clone, interrupted: isRewindInterrupted(site) });
-  if ('refused' in decision) {
-    site.log(['ERROR', decision.refused]);
-    return 2;
+  if ('refused' in decision) return decision;
+  if (decision.way === 'nothing') return { nothing: 'This site streams from the other site already' };
+  if (!clone && (await areAllNodesStreaming(site, facts)))
+    return { nothing: 'All nodes stream from the other site already' };
+  return { ...decision, facts };
+}
+
+export async function planSiteRejoin(site: Site, clone: boolean): Promise<Plan> {
+  const decision = await decideRejoin(site, clone);
+  if (!('way' in decision)) return decision;
+  const { region, hosts, startsAs } = decision.facts;
+  if (region !== undefined) expectAllNodesPresent(await readRegionView(site));
+  const here = `${region === undefined ? '' : 'each node of '}${hosts[site.site]}`;
+  const there = getOtherSiteSpec(site).host;
+  const cloning = `replace the data by a base backup of ${there}, which preserves no WAL`;
+  const plan = [
+    `keep clients from ${here}, and stop its database for a rejoin`,
+    decision.way === 'clone'
+      ? cloning
+      : `rewind the data, and preserve the discarded WAL; if that is impossible, ${cloning}`,
+    `start ${here} as a standby of ${there}`,
+  ];
+  return { plan, warnings: startsAs === 'nothing' ? [] : [await measureRejoinLoss(site)] };
+}
+
+/** A failed measurement refuses nothing, because a rejoin is also the remedy for damaged data. */
+async function measureRejoinLoss(site: Site): Promise<string> {
+  const { data, programs } = site.spec.postgres;
+  try {
+    const wal = { ...buildDataReplacement(site), data, leftMs: () => 60_000 };
+    const { lineage } = await readLocalWal(wal, await readControlData(site, data));
+    const from = {
+      psql: `${programs}/psql`,
+      service: 'replication',
+      timeoutMs: 20_000,
+      notReady: () => Promise.resolve(undefined),
+    };
+    const primary = await withOtherSiteClient(site, (other) => queryTimelineHistory(other, from));
+    if ('silent' in primary) throw new OperationalError(primary.silent);
+    return describeRejoinLoss(lineage, primary.answers);
+  } catch (error) {
+    return `Changes that only this site has are lost. Their size is unknown: ${formatErrorMessage(error)}`;
   }
-  return facts.region === undefined ? rejoinServer(site, decision) : rejoinAllNodes(site, facts, clone);
+}
+
+/** `clone`: take a base backup instead of rewinding. Returns 0: done; 1: failed; 2: refused. */
+export async function rejoinSite(site: Site, clone: boolean): Promise<0 | 1 | 2> {
+  const decision = await decideRejoin(site, clone);
+  if ('way' in decision)
+    return decision.facts.region === undefined ? rejoinServer(site, decision) : rejoinAllNodes(site, clone);
+  site.log(formatNoSteps(decision));
+  return 'refused' in decision ? 2 : 0;
 }
 
 async function areAllNodesStreaming(site: Site, { other, region, streams }: Facts): Promise<boolean> {
@@ -72,11 +124,7 @@ async function areAllNodesStreaming(site: Site, { other, region, streams }: Fact
   return region?.role === 'following' && streams && (await listNonStreamingNodes(site, position)).length === 0;
 }
 
-async function rejoinAllNodes(site: Site, facts: Facts, clone: boolean): Promise<0 | 1> {
-  if (!clone && (await areAllNodesStreaming(site, facts))) {
-    site.log(['INFO', 'All nodes stream from the other site already: nothing to do']);
-    return 0;
-  }
+async function rejoinAllNodes(site: Site, clone: boolean): Promise<0 | 1> {
   await rejoinRegion(site, clone);
   // A new WAL receiver first requests the rest of the former timeline.
   if (!(await waitUntil(() => isStreaming(site), 60))) {
@@ -88,11 +136,7 @@ async function rejoinAllNodes(site: Site, facts: Facts, clone: boolean): Promise
   return 0;
 }
 
-async function rejoinServer(site: Site, decision: Exclude<RejoinPlan, { refused: string }>): Promise<0 | 1> {
-  if (decision.way === 'nothing') {
-    site.log(['INFO', 'This site streams from the other site already: nothing to do']);
-    return 0;
-  }
+async function rejoinServer(site: Site, decision: RejoinWay): Promise<0 | 1> {
   await takeStep({ do: 'close gate' }, site);
   if (decision.stopFirst) await takeStep({ do: 'stop server' }, site);
   if (decision.way === 'clone' || !(await rewindSite(site))) await replaceDataWithBaseBackup(site);

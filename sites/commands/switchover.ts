@@ -23,6 +23,8 @@ import { siteCallArgv, type SiteCall } from '../login/calls.ts';
 import { promoteOwnNode, readRegionLastCheckpoint, withoutTakeover } from '../region/switchover.ts';
 import { isRegion, listHostAddresses } from '../config/site-hosts.ts';
 import { getOtherSiteSpec, type Site } from '../config/site.ts';
+import type { Plan } from '../../lib/command/plan.ts';
+import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 
 /**
  * Returns the address for ssh to the other site. In a region, prefers the primary's node, then a standby's node, then the first node whose
@@ -65,17 +67,32 @@ const gateClosingLine = 'closing';
 
 const findLastLine = (text: string): string => text.trim().split('\n').pop() ?? '';
 
-async function findCurrentSwitchoverObstacle(site: Site): Promise<string | undefined> {
+async function checkSwitchover(site: Site) {
   const facts = await lookAtSiteForCommand(site);
   const { says } = await lookAtOwnServer(site);
-  return findSwitchoverObstacle(facts, calculateLagBytes(facts, { here: says?.received, sent: undefined }));
+  const lag = calculateLagBytes(facts, { here: says?.received, sent: undefined });
+  return { lag, refused: findSwitchoverObstacle(facts, lag) };
+}
+
+export async function planSwitchover(site: Site): Promise<Plan & { readonly identity?: unknown }> {
+  const { lag, refused } = await checkSwitchover(site);
+  if (refused !== undefined) return { refused };
+  const { data, programs: bindir } = site.spec.postgres;
+  const [here, there] = [site.spec[site.site].host, getOtherSiteSpec(site).host];
+  const plan = [
+    `close the port of ${there}, and stop its database for a switchover`,
+    `promote ${here} when it has all WAL; it is ${String(lag)} bytes behind now`,
+    `make ${there} a standby of ${here}`,
+  ];
+  const warnings = await findUnloggedLossOnHost(site.exec, { data, bindir, user: site.user.name });
+  return { plan, wait: 'a few seconds', warnings, identity: warnings };
 }
 
 /** Stops the other site's primary, and promotes this standby. Returns the exit code. 0: done; 1: failed; 2: nothing was changed. */
 export async function switchOverToSite(site: Site): Promise<0 | 1 | 2> {
-  const because = await findCurrentSwitchoverObstacle(site);
-  if (because !== undefined) {
-    site.log(['ERROR', because]);
+  const { refused } = await checkSwitchover(site);
+  if (refused !== undefined) {
+    site.log(['ERROR', refused]);
     return 2;
   }
   return isRegion(site.spec[site.site]) ? withoutTakeover(site, () => exchangeRoles(site)) : exchangeRoles(site);

@@ -5,21 +5,21 @@ import { takeFileLock } from '../../lib/host/files/file-lock.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { askToContinue, type Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
 import { runOnOtherSiteOrThrow } from '../commands/switchover.ts';
 import type { PairSpec } from '../config/schema.ts';
 import { hasRegion } from '../config/site-hosts.ts';
 import { configFile } from '../config/site-name.ts';
 import { lockFile } from '../paths.ts';
-import { printRefusal, runAtSite, type ConfigOption } from '../site-command.ts';
+import { printRefusal, runAtSite, type SiteChangeOptions, type SiteTerminal } from '../site-command.ts';
 import { planMigration, planRelease, stepNames, surveySchema, type MigrationPlan, type Surveys } from './plan.ts';
 import { stepsByName, type MigratingSite } from './steps.ts';
 import { surveySite } from './survey.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
+import { performChange, type Proposal } from '../../lib/command/change.ts';
 
-type MigrationTerminal = Terminal & { readonly root: boolean };
-type MigrationOptions = ConfigOption & Readonly<Record<'release' | 'plan' | 'yes' | 'json', boolean>>;
+type MigrationOptions = SiteChangeOptions & { readonly release: boolean };
 
 /**
  * The lock that allows only one migration at a time. The site's own lock is not used, because `cfha sites watch` needs that lock to keep
@@ -27,19 +27,19 @@ type MigrationOptions = ConfigOption & Readonly<Record<'release' | 'plan' | 'yes
  */
 const migrationLockFile = `${lockFile}-migration`;
 
-export async function migrateCommand(options: MigrationOptions, terminal: MigrationTerminal): Promise<number> {
+export async function migrateCommand(options: MigrationOptions, terminal: SiteTerminal): Promise<number> {
   const { config = configFile } = options;
   if (resolve(config) !== configFile)
     return printRefusal(terminal, `the installed services read only ${configFile}: copy ${config} there`);
   return runAtMigratingSite(terminal, async (site) => {
     if (site.site !== 'second')
       return printRefusal(terminal, `this host is the first site: run the command on ${site.spec.second.host}`);
-    return migratePair(site, options, terminal);
+    return performChange({ plan: () => proposeMigration(site, options, terminal) }, options, terminal);
   });
 }
 
 /** Runs the first site's part of a migration, which the second site requests over ssh. `name`: `survey`, or the name of a step. */
-export function migrationStepCommand(name: string, terminal: MigrationTerminal): Promise<number> {
+export function migrationStepCommand(name: string, terminal: SiteTerminal): Promise<number> {
   return runAtMigratingSite(terminal, async (site) => {
     if (site.site !== 'first') return printRefusal(terminal, 'this host is not the first site: correct global.yaml');
     const step = stepNames.find((one) => one === name);
@@ -55,7 +55,7 @@ export function migrationStepCommand(name: string, terminal: MigrationTerminal):
  * site is killed.
  */
 async function runAtMigratingSite(
-  terminal: MigrationTerminal,
+  terminal: SiteTerminal,
   work: (site: MigratingSite) => Promise<number>,
 ): Promise<number> {
   const cfha = findOwnExecutable();
@@ -76,19 +76,22 @@ async function runAtMigratingSite(
   });
 }
 
-async function migratePair(site: MigratingSite, options: MigrationOptions, terminal: Terminal): Promise<0 | 1 | 2> {
-  const makePlan = async () => (options.release ? planRelease : planMigration)(await surveyBothSites(site));
-  const plan = await makePlan();
-  terminal.out(options.json ? `${JSON.stringify(plan)}\n` : formatPlan(plan, site.spec));
-  if (plan.problems.length > 0) return 2;
-  if (options.plan || plan.steps.length === 0) return 0;
-  if (!(await askToContinue(options.yes, terminal, describeConsequences(options, site.spec)))) return 2;
-  return terminal.runUninterrupted(
-    'The command continues: the pair has no automatic failover until it ends.',
-    async () =>
-      // A failover may have happened while the command waited for confirmation, so the plan is made again.
-      takePlannedSteps(options.yes ? plan : await makePlan(), site),
-  );
+async function proposeMigration(site: MigratingSite, options: MigrationOptions, terminal: Terminal): Promise<Proposal> {
+  const plan = (options.release ? planRelease : planMigration)(await surveyBothSites(site));
+  const text = formatPlan(plan, site.spec);
+  const print = (): void => terminal.out(options.json ? `${JSON.stringify(plan)}\n` : text);
+  if (plan.problems.length > 0) return { refused: text, print };
+  if (plan.steps.length === 0) return { nothing: text, print };
+  const notice = 'The command continues: the pair has no automatic failover until it ends.';
+  return {
+    plan: [text],
+    summary: `migrate the pair to ${options.release ? 'the scripts' : 'cfha'}`,
+    print: () => {
+      print();
+      if (!options.yes && !options.plan) terminal.err(`${describeConsequences(options, site.spec)}\n`);
+    },
+    run: () => terminal.runUninterrupted(notice, () => takePlannedSteps(plan, site)),
+  };
 }
 
 async function surveyBothSites(site: MigratingSite): Promise<Surveys> {
@@ -125,9 +128,7 @@ function describeConsequences({ release }: MigrationOptions, { witnesses }: Pair
     : during;
 }
 
-async function takePlannedSteps({ steps, problems }: MigrationPlan, here: MigratingSite): Promise<0 | 1 | 2> {
-  for (const { site, problem } of problems) here.log(['ERROR', `${here.spec[site].host}: ${problem}`]);
-  if (problems.length > 0) return 2;
+async function takePlannedSteps({ steps }: MigrationPlan, here: MigratingSite): Promise<0 | 1> {
   try {
     for (const [n, { site, step }] of steps.entries()) {
       here.log(['INFO', `Step ${n + 1} of ${steps.length}: ${step} on ${here.spec[site].host}`]);

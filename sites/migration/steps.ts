@@ -4,7 +4,7 @@ import { exists } from '../../lib/host/files/disk.ts';
 import { buildPortOpening } from '../../lib/host/network/firewall-openers.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isStreaming } from '../commands/data-replacement.ts';
-import { installOnHost } from '../commands/installation.ts';
+import { proposeInstallation } from '../commands/installation.ts';
 import { removeInstallation } from '../commands/removal.ts';
 import type { Site } from '../config/site.ts';
 import { createOpenGate, readGateState } from '../gate/gate.ts';
@@ -60,19 +60,19 @@ async function keepPortOpen(site: Site): Promise<void> {
   if (facts.gate === 'absent' && (await readCfhaState(site, facts)) === 'absent') await createOpenGate(site);
 }
 
+async function installServices(site: MigratingSite): Promise<void> {
+  const printed: string[] = [];
+  const out = (text: string): void => void printed.push(text);
+  const installation = await proposeInstallation({ ...site, isMigrating: true, cron: isInstalledWithCron(), out });
+  if ('refused' in installation) throw new OperationalError(`cfha sites install: ${installation.refused}`);
+  if ((await installation.run()) !== 0)
+    throw new OperationalError(`cfha sites install: ${printed.at(-1)?.trim() ?? ''}`);
+}
+
 async function installCfha(site: MigratingSite): Promise<void> {
   if (site.site === 'first') await keepPortOpen(site);
   if (await hasWrongBootState(site)) await takeStep({ do: 'start at boot', enabled: site.site === 'second' }, site);
-  const printed: string[] = [];
-  if (
-    (await installOnHost({
-      ...site,
-      isMigrating: true,
-      cron: isInstalledWithCron(),
-      out: (text) => void printed.push(text),
-    })) !== 0
-  )
-    throw new OperationalError(`cfha sites install: ${printed.at(-1)?.trim() ?? ''}`);
+  await installServices(site);
   if (await waitUntil(async () => (await readCfhaState(site, await lookAtSite(site))) === 'ready', waitSeconds)) return;
   const missing =
     site.site === 'first'

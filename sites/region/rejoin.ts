@@ -62,7 +62,7 @@ export async function rejoinRegion(site: Site, clone: boolean): Promise<void> {
  * Throws if the region is paused, or a node is offline or in standby mode. Such a node would return with data that the agent has not
  * compared with the other site's.
  */
-function expectAllNodesPresent(view: View): void {
+export function expectAllNodesPresent(view: View): void {
   expectUnpaused(view);
   const absent = view.nodes.find(({ online, standby }) => !online || standby);
   if (absent !== undefined)

@@ -113,7 +113,7 @@ export function findSwitchoverObstacle(facts: Facts, lag: bigint | undefined): s
 const tooFewVotersText =
   'too few witnesses answer, or this site’s own voter does not, so this site cannot win the vote for a promotion: cfha sites status shows how many are needed; check systemctl status cfha-global-keeper on this site and on the witnesses';
 
-type FailoverOptions = {
+export type FailoverOptions = {
   /** The end of WAL on this standby; undefined if unknown. */
   readonly received: bigint | undefined;
   readonly acceptLoss: boolean;

@@ -9,38 +9,41 @@ import { canConnect } from '../../lib/host/network/port-probe.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
-import { askToContinue, runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import { runReportingErrors } from '../../lib/host/terminal.ts';
 import { testFiles } from '../../lib/host/system-files/installation.ts';
 import { limits } from '../../lib/limits.ts';
 import { waitUntil } from '../site/programs.ts';
-import { installHostFiles, prepareVoterRecord } from '../commands/installation.ts';
+import { installHostFiles, prepareVoterRecord, listChangedPaths } from '../commands/installation.ts';
 import { removeHostFiles } from '../commands/removal.ts';
 import { configFile } from '../config/site-name.ts';
 import { readHostConfig } from '../config/site.ts';
 import { stateFolder, voterFile, witnessFile } from '../paths.ts';
 import { buildWitnessUnit } from '../rules/host-files.ts';
 import { serveVoterUntilStopped } from '../services.ts';
-import { printRefusal, type CommandTerminal } from '../site-command.ts';
+import {
+  printRefusal,
+  createProgressOutput,
+  hideUnrequestedPlan,
+  type CommandTerminal,
+  type SiteTerminal,
+} from '../site-command.ts';
 import { formatWitnessFile, parseWitnessFile, type WitnessSpec } from './witness-file.ts';
+import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 
 const rootOwner = { uid: 0, gid: 0 };
 const inputLimits = { maxLength: limits.witnessFile.max, timeoutMs: 120_000 };
 const installHint = 'on a site, run cfha sites witness file ADDRESS | ssh root@ADDRESS cfha sites witness install';
 
 /** Installs a witness from the file on standard input. Returns 0 when the voter listens. */
-export async function installWitnessCommand(terminal: CommandTerminal & Terminal): Promise<number> {
+export async function installWitnessCommand(options: ChangeOptions, terminal: SiteTerminal): Promise<number> {
   const cfha = findOwnExecutable();
   if (cfha === undefined || !terminal.root)
     return printRefusal(terminal, 'witness install needs root and the built executable: run it with sudo');
   const witness = terminal.ask === undefined ? parseWitnessFile(await readShortInput(inputLimits)) : undefined;
   if (witness === undefined)
     return printRefusal(terminal, `the standard input is not the file of a witness: ${installHint}`);
-  return runReportingErrors(terminal, async () => {
-    const obstacle = findInstallObstacle(witness);
-    if (obstacle !== undefined) return printRefusal(terminal, obstacle);
-    await terminal.runUninterrupted('The installation continues.', () => installWitness(witness, cfha, terminal));
-    return 0;
-  });
+  const plan = () => hideUnrequestedPlan(proposeWitness(witness, cfha, terminal), options);
+  return performChange({ plan, consent: 'implied' }, options, terminal);
 }
 
 function findInstallObstacle({ address, first, second }: WitnessSpec): string | undefined {
@@ -65,25 +68,35 @@ function readInstalledPair(): { first: string; second: string; file: string; isS
   return byConfig && { ...byConfig, file: configFile };
 }
 
-async function installWitness(witness: WitnessSpec, cfha: string, { out }: CommandTerminal): Promise<void> {
+function proposeWitness(witness: WitnessSpec, cfha: string, { runUninterrupted }: SiteTerminal): Proposal {
+  const refused = findInstallObstacle(witness);
+  if (refused !== undefined) return { refused };
   const { address, port, first, second, nodes = [] } = witness;
   const sites = [first, second, ...nodes];
   const unit = buildWitnessUnit(cfha, [address, ...sites]);
-  await testFiles([unit], createSpawnExec());
-  for (const folder of [stateFolder, dirname(witnessFile)].filter((path) => !exists(path)))
-    makeDirectory(folder, { ...rootOwner, mode: 0o755 });
-  prepareVoterRecord(witness.lease_ms, out);
   const settings = { path: witnessFile, text: formatWitnessFile(witness) };
-  for (const { path, text } of [settings, unit]) if (readText(path) !== text) out(`${path}\n`);
-  replaceFile(witnessFile, settings.text, { ...rootOwner, mode: 0o600 });
-  await installHostFiles([unit], createSpawnExec());
-  if (!(await waitUntil(() => canConnect({ host: address, port }, 1000), 20)))
-    throw new OperationalError(
-      `the voter does not listen on ${address}:${port}, so this witness grants no vote: run journalctl -u cfha-global-keeper`,
+  const changed = listChangedPaths([settings, unit]);
+  const install = async (out: (text: string) => void): Promise<0> => {
+    await testFiles([unit], createSpawnExec());
+    for (const folder of [stateFolder, dirname(witnessFile)].filter((path) => !exists(path)))
+      makeDirectory(folder, { ...rootOwner, mode: 0o755 });
+    prepareVoterRecord(witness.lease_ms, out);
+    changed.forEach(out);
+    replaceFile(witnessFile, settings.text, { ...rootOwner, mode: 0o600 });
+    await installHostFiles([unit], createSpawnExec());
+    if (!(await waitUntil(() => canConnect({ host: address, port }, 1000), 20)))
+      throw new OperationalError(
+        `the voter does not listen on ${address}:${port}, so this witness grants no vote: run journalctl -u cfha-global-keeper`,
+      );
+    out(
+      `The witness listens on ${address}:${port}. This host's firewall must admit ${sites.join(' and ')} to that port.`,
     );
-  out(
-    `The witness listens on ${address}:${port}. This host's firewall must admit ${sites.join(' and ')} to that port.\n`,
-  );
+    return 0;
+  };
+  return {
+    plan: [...changed.map((path) => `write ${path}`), `restart the voter on ${address}:${port}`],
+    run: (report) => runUninterrupted('The installation continues.', () => install(createProgressOutput(report))),
+  };
 }
 
 /** Runs the voter of a witness. The witness's unit calls this command. */
@@ -106,22 +119,23 @@ export function runWitnessCommand(terminal: CommandTerminal): Promise<number> {
  * Removes the unit and the file of a witness. The file with the witness's last vote stays, so that a later installation does not contradict
  * that vote.
  */
-export async function removeWitnessCommand(yes: boolean, terminal: CommandTerminal & Terminal): Promise<number> {
+export async function removeWitnessCommand(options: ChangeOptions, terminal: SiteTerminal): Promise<number> {
   if (!terminal.root) return printRefusal(terminal, 'witness remove needs root: run it with sudo');
-  if (!exists(witnessFile)) {
-    terminal.out(`Nothing to do: ${witnessFile} does not exist.\n`);
-    return 0;
-  }
-  const what = 'This witness stops voting. If too few witnesses remain, no site can take over.';
-  if (!(await askToContinue(yes, terminal, what))) return 2;
-  return runReportingErrors(terminal, async () => {
-    // Only a unit that mentions witness.json is removed. `cfha sites install` writes a unit of the same name, which must stay.
-    const own = [buildWitnessUnit('', [])].filter(({ path }) => readText(path)?.includes(witnessFile) === true);
-    const gone = await removeHostFiles(own, createSpawnExec());
-    deleteFile(witnessFile);
-    terminal.out(
-      `${[...gone, witnessFile].join('\n')}\n${voterFile}, with the last vote of this witness, is not removed.\n`,
-    );
-    return 0;
-  });
+  return performChange({ plan: proposeWitnessRemoval }, options, terminal);
+}
+
+function proposeWitnessRemoval(): Proposal {
+  if (!exists(witnessFile)) return { nothing: `${witnessFile} does not exist` };
+  // Only a unit that mentions witness.json is removed. `cfha sites install` writes a unit of the same name, which must stay.
+  const own = [buildWitnessUnit('', [])].filter(({ path }) => readText(path)?.includes(witnessFile) === true);
+  return {
+    plan: [...own.map(({ path }) => `stop the voter, and remove ${path}`), `remove ${witnessFile}`],
+    warnings: ['This witness stops voting. If too few witnesses remain, no site can take over.'],
+    run: async (report) => {
+      await removeHostFiles(own, createSpawnExec());
+      deleteFile(witnessFile);
+      createProgressOutput(report)(`The witness is removed. ${voterFile}, with its last vote, stays.`);
+      return 0;
+    },
+  };
 }

@@ -1,12 +1,11 @@
 // cfha sites failover, and cfha sites confirm-off
 import { declareCommand } from '../../declaration.ts';
-import { yesOption } from '../../options/shared.ts';
 import { declareSwitch } from '../../options/values.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 const failoverOptions = {
   'accept-loss': declareSwitch('Promote this site even if the other site may have WAL that this site lacks'),
-  yes: yesOption,
+  ...siteChangeOptions,
 } as const;
 
 const failoverExitCodes = { 0: 'this site is the primary', 1: 'failed', 2: 'refused; nothing was changed' };
@@ -17,12 +16,12 @@ export const failoverDeclaration = declareCommand({
   group: 'roles',
   target: 'site',
   effect: 'changes data',
-  options: { ...failoverOptions, config: configOption },
+  options: failoverOptions,
   examples: [['cfha sites failover', 'on the first site, if the second site has taken over and is then lost']],
   exitCodes: failoverExitCodes,
-  run: async ({ yes, acceptLoss, config }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { failoverCommand } = await import('../../../sites/role-commands.ts');
-    return failoverCommand({ yes, acceptLoss, config }, terminal());
+    return failoverCommand(options, terminal());
   },
 });
 
@@ -34,11 +33,11 @@ export const confirmOffDeclaration = declareCommand({
   target: 'site',
   effect: 'changes data',
   positionals: { host: { type: 'string', demandOption: true, describe: 'Name of the other site, as in global.yaml' } },
-  options: { ...failoverOptions, config: configOption },
+  options: failoverOptions,
   examples: [['cfha sites confirm-off db1', 'on db2, after you have switched db1 off']],
   exitCodes: failoverExitCodes,
-  run: async ({ host, yes, acceptLoss, config }, { terminal }) => {
-    const { confirmOffCommand } = await import('../../../sites/role-commands.ts');
-    return confirmOffCommand({ host, yes, acceptLoss, config }, terminal());
+  run: async (options, { terminal }) => {
+    const { failoverCommand } = await import('../../../sites/role-commands.ts');
+    return failoverCommand({ ...options, offHost: options.host }, terminal());
   },
 });

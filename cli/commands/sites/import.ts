@@ -1,8 +1,7 @@
 // cfha sites import and cfha sites migrate. These commands replace Red Hat's `pgsql-*` failover scripts for CloudForms by cfha.
 import { declareCommand } from '../../declaration.ts';
-import { planOptions, yesOption } from '../../options/shared.ts';
 import { declareSwitch } from '../../options/values.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 export const importDeclaration = declareCommand({
   word: 'import',
@@ -26,11 +25,9 @@ export const migrateDeclaration = declareCommand({
   target: 'site',
   effect: 'changes data',
   options: {
-    release: declareSwitch('Remove cfha, and put the scripts back'),
-    plan: planOptions.plan,
-    yes: yesOption,
+    ...siteChangeOptions,
+    release: { ...declareSwitch('Remove cfha, and put the scripts back'), alias: 'back' },
     json: declareSwitch('Print the steps and the problems as JSON'),
-    config: configOption,
   },
   examples: [
     ['cfha sites migrate --plan', 'on the second site, as root: see the steps'],

@@ -1,7 +1,7 @@
 // cfha sites install
 import { declareCommand } from '../../declaration.ts';
 import { declareSwitch } from '../../options/values.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 export const installDeclaration = declareCommand({
   word: 'install',
@@ -12,12 +12,12 @@ export const installDeclaration = declareCommand({
   effect: 'changes data',
   options: {
     cron: declareSwitch('On the second site: check the first site every minute from cron'),
-    config: configOption,
+    ...siteChangeOptions,
   },
   examples: [['cfha sites install', 'on the witnesses, then on the second site, then on the first']],
   exitCodes: { 0: 'done', 1: 'failed', 2: 'the file, this host or its firewall is invalid' },
-  run: async ({ cron, config }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { installCommand } = await import('../../../sites/host-commands.ts');
-    return installCommand({ cron, config }, terminal());
+    return installCommand(options, terminal());
   },
 });

@@ -2,7 +2,7 @@
 // `pgsql-*` scripts. The first site is normally the primary, and the second site its standby. A failback makes the first site the primary
 // again after a failover.
 import { declareCommand, type Command } from '../../declaration.ts';
-import { configOption } from './config-option.ts';
+import { configOption, siteChangeOptions } from './config-option.ts';
 
 const jobs = {
   'check-start': 'Start PostgreSQL at boot of the first site, unless the second site is the primary',
@@ -18,7 +18,7 @@ const jobs = {
 const jobOptions = {
   path: { type: 'string', hidden: true },
   name: { type: 'string', hidden: true },
-  config: configOption,
+  ...siteChangeOptions,
 } as const;
 
 function declareJob(word: string, summary: string): Command {
@@ -30,9 +30,9 @@ function declareJob(word: string, summary: string): Command {
     effect: 'changes data',
     options: jobOptions,
     examples: [[`cfha sites ${word}`, 'the call in the unit or in cron']],
-    run: async ({ path, name, config }, { terminal }) => {
+    run: async ({ path, name, ...options }, { terminal }) => {
       const { jobCommand } = await import('../../../sites/host-commands.ts');
-      return jobCommand(word, { config, rest: [path, name].flatMap((argument) => argument ?? []) }, terminal());
+      return jobCommand(word, { ...options, rest: [path, name].flatMap((argument) => argument ?? []) }, terminal());
     },
   });
 }

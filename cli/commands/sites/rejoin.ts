@@ -1,8 +1,7 @@
 // cfha sites rejoin
 import { declareCommand } from '../../declaration.ts';
-import { yesOption } from '../../options/shared.ts';
 import { declareSwitch } from '../../options/values.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 export const rejoinDeclaration = declareCommand({
   word: 'rejoin',
@@ -12,15 +11,14 @@ export const rejoinDeclaration = declareCommand({
   effect: 'changes data',
   options: {
     clone: declareSwitch('Replace the data by a base backup, even if a rewind is possible'),
-    yes: yesOption,
-    config: configOption,
+    ...siteChangeOptions,
   },
   examples: [
     ['cfha sites rejoin', 'on a site that is up again; to make that site the primary, run cfha sites switchover'],
   ],
   exitCodes: { 0: 'this site is a standby of the other site', 1: 'failed', 2: 'refused; nothing was changed' },
-  run: async ({ clone, yes, config }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { rejoinCommand } = await import('../../../sites/role-commands.ts');
-    return rejoinCommand({ clone, yes, config }, terminal());
+    return rejoinCommand(options, terminal());
   },
 });

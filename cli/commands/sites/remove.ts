@@ -1,7 +1,6 @@
 // cfha sites remove
 import { declareCommand } from '../../declaration.ts';
-import { yesOption } from '../../options/shared.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 export const removeDeclaration = declareCommand({
   word: 'remove',
@@ -9,11 +8,11 @@ export const removeDeclaration = declareCommand({
   group: 'build',
   target: 'site',
   effect: 'changes data',
-  options: { yes: yesOption, config: configOption },
+  options: { ...siteChangeOptions },
   examples: [['cfha sites remove', 'show the consequences, and ask for confirmation']],
   exitCodes: { 0: 'done', 1: 'failed, or not everything was removed', 2: 'refused; nothing was changed' },
-  run: async ({ yes, config }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { removeCommand } = await import('../../../sites/host-commands.ts');
-    return removeCommand({ yes, config }, terminal());
+    return removeCommand(options, terminal());
   },
 });

@@ -23,10 +23,13 @@ export const serviceDeclarations: readonly Command[] = [
     'watch',
     'Run the service of a site: check both servers, fail over, and renew the right to accept clients (lease)',
   ),
-  declareService(
-    'keeper',
-    'Run the service that votes on which site may accept clients; on each witness and each site',
-  ),
+  {
+    ...declareService(
+      'keeper',
+      'Run the service that votes on which site may accept clients; on each witness and each site',
+    ),
+    aliases: ['voter'],
+  },
   declareService('prune', 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs'),
   {
     ...declareService(

@@ -1,7 +1,6 @@
 // cfha sites switchover
 import { declareCommand } from '../../declaration.ts';
-import { yesOption } from '../../options/shared.ts';
-import { configOption } from './config-option.ts';
+import { siteChangeOptions } from './config-option.ts';
 
 export const switchoverDeclaration = declareCommand({
   word: 'switchover',
@@ -9,11 +8,11 @@ export const switchoverDeclaration = declareCommand({
   group: 'roles',
   target: 'site',
   effect: 'changes data',
-  options: { yes: yesOption, config: configOption },
+  options: { ...siteChangeOptions },
   examples: [['cfha sites switchover', 'on the standby, as root']],
   exitCodes: { 0: 'done', 1: 'failed; cfha sites status shows the primary', 2: 'refused; nothing was changed' },
-  run: async ({ yes, config }, { terminal }) => {
+  run: async (options, { terminal }) => {
     const { switchoverCommand } = await import('../../../sites/role-commands.ts');
-    return switchoverCommand({ yes, config }, terminal());
+    return switchoverCommand(options, terminal());
   },
 });

@@ -1,6 +1,6 @@
 // cfha sites witness, and cfha sites witness-secret. A witness is a host without PostgreSQL that votes on which site may accept clients.
 import { declareCommand, type Family } from '../../declaration.ts';
-import { yesOption } from '../../options/shared.ts';
+import { changeOptions } from '../../options/shared.ts';
 import { configOption } from './config-option.ts';
 
 const installExample = 'witness file 10.77.0.13 | ssh root@10.77.0.13 cfha sites witness install';
@@ -34,9 +34,10 @@ const installDeclaration = declareCommand({
   group: 'build',
   target: 'witness',
   effect: 'changes data',
+  options: changeOptions,
   examples: [['cfha sites witness install < witness.json', 'with the output of cfha sites witness file']],
   exitCodes: { 0: 'the witness listens', 1: 'failed', 2: 'refused; nothing was changed' },
-  run: async (_, { terminal }) => (await loadWitnessCommands()).installWitnessCommand(terminal()),
+  run: async (options, { terminal }) => (await loadWitnessCommands()).installWitnessCommand(options, terminal()),
 });
 
 const removeDeclaration = declareCommand({
@@ -45,10 +46,10 @@ const removeDeclaration = declareCommand({
   group: 'build',
   target: 'witness',
   effect: 'changes data',
-  options: { yes: yesOption },
+  options: changeOptions,
   examples: [['cfha sites witness remove', 'show the consequences, and ask for confirmation']],
   exitCodes: { 0: 'done', 1: 'failed', 2: 'refused; nothing was changed' },
-  run: async ({ yes }, { terminal }) => (await loadWitnessCommands()).removeWitnessCommand(yes, terminal()),
+  run: async (options, { terminal }) => (await loadWitnessCommands()).removeWitnessCommand(options, terminal()),
 });
 
 const runDeclaration = declareCommand({

@@ -264,7 +264,7 @@ export const faults: readonly Case[] = [
       const left = await pair.sh('db2', `ls /etc/systemd/system /etc/cron.d | grep cfha-global || true; nft list tables | grep cfha_global || true; ls /usr/sbin | grep pgsql- || true; su -c "psql -XAtqc 'select slot_name from pg_replication_slots'" postgres`); // prettier-ignore
       expect(left.trim() === '', `this is left: ${left}`);
       await pair.sh('db2', `systemctl is-active ${pair.service}`);
-      expect((await cfha(pair, 'db2', 'remove --yes')).startsWith('Nothing to do.'), 'it was done');
+      expect((await cfha(pair, 'db2', 'remove --yes')).includes('\nNothing to do.'), 'it was done');
       pair.say(await cfha(pair, 'db2', 'install'));
       await pair.sh('db2', 'nft delete table inet shut');
       await untilStandby(pair, 'db2');

@@ -22,6 +22,15 @@ async function run(pair: Pair, node: string, command: string): Promise<string> {
   return printed;
 }
 
+/** The plan must match `says`, and leave the server, its role and the units as they are. */
+async function expectPlan(pair: Pair, node: string, [command, says]: readonly [string, RegExp]): Promise<void> {
+  const script = `head -1 ${data}/postmaster.pid; ls -di ${data} ${data}/*.signal /etc/systemd/system/cfha*`;
+  const describe = async () => (await pair.on(node, ['sh', '-c', script], slowly)).stdout;
+  const before = await describe();
+  expect(says.test(await run(pair, node, `${command} --plan --yes`)), `the plan of ${command} lacks ${says.source}`);
+  expect((await describe()) === before, `${command} --plan has changed ${node}`);
+}
+
 async function untilSucceeds(pair: Pair, node: string, script: string): Promise<void> {
   const attempt = () => pair.on(node, ['sh', '-c', script], slowly);
   await untilFits(`${node}: ${script}`, attempt, ({ code }) => code === 0);
@@ -75,10 +84,13 @@ const failback: Step<Pair> = {
   name: 'standby-release, primary-initialize and standby-initialize bring every row back to the first site',
   covers: ['sites standby-release', 'sites primary-initialize', 'sites standby-initialize'],
   play: async (pair) => {
+    await expectPlan(pair, 'db2', ['standby-release', /send its data to db1/]);
     await run(pair, 'db2', 'standby-release');
     await expectClosed(pair, 'db2');
+    await expectPlan(pair, 'db1', ['primary-initialize', /that db2 has sent/]);
     await run(pair, 'db1', 'primary-initialize');
     await addRow(pair, 'db1');
+    await expectPlan(pair, 'db2', ['standby-initialize', /base backup of db1/]);
     await run(pair, 'db2', 'standby-initialize');
     await expectPrimary(pair, 'db1');
   },
@@ -117,8 +129,10 @@ const reinstall: Step<Pair> = {
   name: 'remove and install leave the second site a standby',
   covers: ['sites remove', 'sites install'],
   play: async (pair) => {
+    await expectPlan(pair, 'db2', ['remove', /remove .*cfha-global-watch/]);
     await run(pair, 'db2', 'remove --yes');
     await pair.sh('db2', '! systemctl is-active cfha-global-watch');
+    await expectPlan(pair, 'db2', ['install', /write .*cfha-global-watch/]);
     await run(pair, 'db2', 'install');
     await expectPrimary(pair, 'db1');
   },
@@ -136,6 +150,7 @@ const takeover: Step<Pair> = {
     await untilStopped(pair, 'db1');
     await run(pair, 'db1', 'check-start');
     await pair.sh('db1', `test ! -e ${data}/postmaster.pid`);
+    await expectPlan(pair, 'db1', ['rejoin --json', /^{"event":"plan".*\d bytes of WAL after/]);
     await rewind(pair, 'db1');
     await expectPrimary(pair, 'db2');
   },
@@ -146,6 +161,7 @@ const failover: Step<Pair> = {
   covers: ['sites failover', 'sites check-access'],
   play: async (pair) => {
     await pair.sh('db2', `systemctl stop cfha-global-watch ${pair.service}`);
+    await expectPlan(pair, 'db1', ['failover', /The WAL of db1 ends at \w+\//]);
     await run(pair, 'db1', 'failover --yes');
     await addRow(pair, 'db1');
     await pair.sh('db2', `systemctl start ${pair.service}`);
@@ -171,6 +187,7 @@ const switchover: Step<Pair> = {
   name: 'switchover promotes the clone, and check-start starts the first site as its standby',
   covers: ['sites switchover', 'sites check-start'],
   play: async (pair) => {
+    await expectPlan(pair, 'db2', ['switchover', /\d bytes behind/]);
     await run(pair, 'db2', 'switchover --yes');
     await expectPrimary(pair, 'db2');
     await stopServer(pair, 'db1');
@@ -185,6 +202,8 @@ const confirmOff: Step<Pair> = {
   play: async (pair) => {
     await pair.testbed.power('off', 'db2');
     // The command refuses until the lease of db2 has ended.
+    await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --plan --yes');
+    await pair.sh('db1', `test -e ${data}/standby.signal`);
     await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --yes');
     await addRow(pair, 'db1');
     await pair.testbed.power('on', 'db2');
@@ -199,6 +218,7 @@ const confirmOff: Step<Pair> = {
 async function prepareMigration(pair: Pair): Promise<void> {
   await pair.sh('db2', `cp -p ${passfile} ${home}/.pgpass`);
   await replaceCfhaWithScripts(pair);
+  await expectPlan(pair, gtm, ['witness remove', /stop the voter/]);
   await run(pair, gtm, 'witness remove --yes');
   await pair.sh(gtm, 'rm /var/lib/cfha/global*');
   const input = await pair.sh('db1', `cfha sites witness file ${addressOf(gtm)}`);
