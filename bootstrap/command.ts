@@ -2,7 +2,7 @@
 import { performChange, type ChangeOptions, type ChangeTerminal } from '../lib/command/change.ts';
 import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import type { ExitCode } from './apply/run-result.ts';
+import type { ExitCode } from './exit-code.ts';
 import { bootstrapRegion } from './run.ts';
 import type { BootstrapRequest, GoalChange } from './request.ts';
 import type { AdoptionMode } from './context.ts';

@@ -3,7 +3,7 @@ import type { Connections } from '../lib/host/connections.ts';
 import type { Log } from '../lib/host/log.ts';
 import type { AdoptionMode, RegionContext, CfhaExecutable } from './context.ts';
 import type { Printer } from './apply/printer.ts';
-import type { ExitCode } from './apply/run-result.ts';
+import type { ExitCode } from './exit-code.ts';
 import type { Message } from './messages/messages.ts';
 import type { RegionFile } from './region-file/region-file.ts';
 import type { SideEffects } from './apply/goal-loop.ts';

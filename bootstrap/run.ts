@@ -11,14 +11,8 @@ import {
   testSettings,
   measureClockOffsets,
 } from './look/preflight-scripts.ts';
-import {
-  printDrift,
-  reportOutcome,
-  printOffers,
-  findUnreachedGoals,
-  printPlan,
-  type ExitCode,
-} from './apply/run-result.ts';
+import { printDrift, reportOutcome, printOffers, findUnreachedGoals, printPlan } from './apply/run-result.ts';
+import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
 import {
   listNodeDifferenceFindings,

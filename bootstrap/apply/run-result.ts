@@ -20,11 +20,7 @@ import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest, BootstrapRunContext } from '../request.ts';
 import { readStatusObjection } from './final-status.ts';
 import { moveSecretsToInput } from './secret-parameters.ts';
-
-/**
- * The exit codes. 0 done, 1 failed, 2 invalid region file or failed preflight, 3 differences from the region file remain, 130 interrupted.
- */
-export type ExitCode = 0 | 1 | 2 | 3 | 130;
+import type { ExitCode } from '../exit-code.ts';
 
 export type UnreachedGoal<F = Facts> = {
   readonly goal: Goal<F>;

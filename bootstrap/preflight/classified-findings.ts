@@ -1,5 +1,5 @@
 // Sorts the results (findings) of bootstrap's preflight checks by their effect on the run, and prints a failed preflight.
-import type { ExitCode } from '../apply/run-result.ts';
+import type { ExitCode } from '../exit-code.ts';
 import { isNote, isPreflightWarningCode, type Message } from '../messages/messages.ts';
 import type { BootstrapRunContext } from '../request.ts';
 

@@ -2,7 +2,8 @@
 // plan, or changes the hosts until every goal (desired state) is reached.
 import type { GoalLoopOutcome, SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { surveyAndInstall } from '../../bootstrap/apply/package-installation.ts';
-import { findUnreachedGoals, reportUnfinished, type ExitCode } from '../../bootstrap/apply/run-result.ts';
+import { findUnreachedGoals, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
+import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import { createCommandSideEffects } from '../../bootstrap/apply/side-effects.ts';
 import { listSecrets } from '../../bootstrap/secrets.ts';
 import { checkInstalledExecutables } from '../../bootstrap/look/installed-executable.ts';

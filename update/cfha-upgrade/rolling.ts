@@ -2,13 +2,8 @@
 // region stays healthy.
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { reachGoals, type GoalLoopOutcome, type SideEffects } from '../../bootstrap/apply/goal-loop.ts';
-import {
-  findUnreachedGoals,
-  printOffers,
-  printPlan,
-  reportUnfinished,
-  type ExitCode,
-} from '../../bootstrap/apply/run-result.ts';
+import { findUnreachedGoals, printOffers, printPlan, reportUnfinished } from '../../bootstrap/apply/run-result.ts';
+import type { ExitCode } from '../../bootstrap/exit-code.ts';
 import type { RegionContext } from '../../bootstrap/context.ts';
 import type { Facts } from '../../bootstrap/look/facts.ts';
 import { checkInstalledExecutables, tryNewExecutable } from '../../bootstrap/look/installed-executable.ts';
