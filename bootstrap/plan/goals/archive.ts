@@ -1,11 +1,19 @@
 // Goals for the WAL archive: its settings on every node, one directory that all nodes share, and the timer that prunes it.
 import { findWalArchive, listArchivePrograms, pruneTimerUnit, type WalArchive } from '../../files/wal-archive.ts';
 import type { RegionContext } from '../../context.ts';
-import { getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import { getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../goal.ts';
 import { executablePath } from '../../inventory/paths.ts';
 import { keepsSystemId } from '../../restore/backup-source.ts';
-import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import {
+  listUnitProblems,
+  requireOnEachNode,
+  reloadSystemdCommand,
+  requireFiles,
+  listProblemsOnNodes,
+  listNodeNames,
+} from './nodes.ts';
+import { asServiceUserArgv } from './data/standby-data.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
 export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] {
@@ -54,23 +62,12 @@ function listUsedArchiveProblems(
 }
 
 function buildArchiveConfiguredGoal(context: RegionContext, { directory }: CfhaArchive): Goal {
-  const { archiveFiles } = context;
-  const all = listNodeNames(context);
-  const missing = (host: HostFacts) => archiveFiles.filter((file) => !isFileUpToDate(file, host));
+  const { lacks, commands } = requireFiles(context, context.archiveFiles, reloadSystemdCommand);
   return {
     id: 'archive/files',
     title: 'the settings of the WAL archive and its timer are installed on all nodes',
-    lacks: (facts) => [
-      ...listUsedArchiveProblems(context, directory, facts),
-      ...listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
-    ],
-    commands: (facts) =>
-      all.flatMap((name) => {
-        const wanted = missing(getHostFacts(facts, name));
-        if (wanted.length === 0) return [];
-        const reload = { on: name, summary: 'reload systemd', run: ['systemctl', 'daemon-reload'] as const };
-        return [...wanted.map((file) => writeFileCommand(name, file)), reload];
-      }),
+    lacks: (facts) => [...listUsedArchiveProblems(context, directory, facts), ...lacks(facts)],
+    commands,
   };
 }
 
@@ -109,7 +106,7 @@ function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { dir
             {
               on: first.name,
               summary: 'mark the directory as the WAL archive of the region',
-              run: ['env', '-C', '/', 'runuser', '-u', 'postgres', '--', executablePath, 'wal', 'init'],
+              run: asServiceUserArgv(executablePath, 'wal', 'init'),
             },
           ]
         : [],
@@ -117,22 +114,15 @@ function buildArchiveReadyGoal({ spec, layout: { first } }: RegionContext, { dir
 }
 
 function buildPruneTimerRunningGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
-  const runs = ({ units }: HostFacts) => units[pruneTimerUnit]?.active === true && units[pruneTimerUnit].enabled;
   return {
     id: 'archive/timer',
     title: `${pruneTimerUnit} runs on all nodes and is enabled`,
-    lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) =>
-        runs(host) ? [] : [`${pruneTimerUnit} does not run or is not enabled`],
-      ),
-    commands: (facts) =>
-      all
-        .filter((name) => !runs(getHostFacts(facts, name)))
-        .map((name) => ({
-          on: name,
-          summary: `enable and start ${pruneTimerUnit}`,
-          run: ['systemctl', 'enable', '--now', pruneTimerUnit],
-        })),
+    ...requireOnEachNode(
+      context,
+      (host) => listUnitProblems([pruneTimerUnit], host),
+      (_, on) => [
+        { on, summary: `enable and start ${pruneTimerUnit}`, run: ['systemctl', 'enable', '--now', pruneTimerUnit] },
+      ],
+    ),
   };
 }

@@ -11,32 +11,26 @@ import {
   getHostFacts,
   isDebianDefaultCluster,
   type CorosyncFacts,
-  type Facts,
   type HostFacts,
 } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { listProblemsOnNodes, listNodeNames } from './nodes.ts';
+import { requireOnEachNode, listProblemsOnNodes, listNodeNames } from './nodes.ts';
 
 // Stops the default cluster that Debian's package installs. `pcs cluster setup` removes the remaining files of that cluster later.
 // `pcs cluster destroy` is not used, because it takes 4 s for each node.
 const removeDefaultClusterScript = 'systemctl stop pacemaker corosync; rm -f /etc/corosync/corosync.conf';
 
 export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
-  const has = (facts: Facts, name: string) => isDebianDefaultCluster(getHostFacts(facts, name).corosync);
   return {
     id: 'cluster/default-removed',
     title: 'the default cluster of the distribution’s packages is removed',
-    lacks: (facts) =>
-      all.filter((name) => has(facts, name)).map((name) => `${name}: the default cluster "debian" exists`),
-    commands: (facts) =>
-      all
-        .filter((name) => has(facts, name))
-        .map((name) => ({
-          on: name,
-          summary: 'remove cluster "debian"',
-          run: ['sh', '-euc', removeDefaultClusterScript, 'debian'] as const,
-        })),
+    ...requireOnEachNode(
+      context,
+      ({ corosync }) => (isDebianDefaultCluster(corosync) ? ['the default cluster "debian" exists'] : []),
+      (_, on) => [
+        { on, summary: 'remove cluster "debian"', run: ['sh', '-euc', removeDefaultClusterScript, 'debian'] },
+      ],
+    ),
   };
 }
 

@@ -5,7 +5,7 @@ import type { RegionContext } from '../../context.ts';
 import { isJobWanted, jobFilePaths, jobs } from '../../files/jobs.ts';
 import { getHostFacts, type HostFacts } from '../../look/facts.ts';
 import type { Command, Goal } from '../goal.ts';
-import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { listUnitProblems, listFileWrites, listFileProblems, listProblemsOnNodes, listNodeNames } from './nodes.ts';
 import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 
@@ -21,18 +21,14 @@ export function buildJobsInstalledGoal(context: RegionContext): Goal {
 
 const listWantedUnits = ({ spec }: RegionContext): readonly string[] =>
   jobs.filter((job) => isJobWanted(spec, job)).map(({ unit }) => unit);
-const listOutdatedFiles = ({ jobFiles }: RegionContext, host: HostFacts) =>
-  jobFiles.filter((file) => !isFileUpToDate(file, host));
 const listSurplusFiles = ({ jobFiles }: RegionContext, { files }: HostFacts) =>
   jobFilePaths.filter((path) => getOwn(files, path) !== undefined && !jobFiles.some((file) => file.path === path));
 
 function listJobDifferences(context: RegionContext, host: HostFacts): readonly string[] {
   return [
-    ...listOutdatedFiles(context, host).map(({ path }) => `${path} is missing or differs`),
+    ...listFileProblems(context.jobFiles, host),
     ...listSurplusFiles(context, host).map((path) => `${path} exists, but the region file no longer needs it`),
-    ...listWantedUnits(context)
-      .filter((unit) => getOwn(host.units, unit)?.active !== true || getOwn(host.units, unit)?.enabled !== true)
-      .map((unit) => `${unit} does not run or is not enabled`),
+    ...listUnitProblems(listWantedUnits(context), host),
   ];
 }
 
@@ -66,7 +62,7 @@ function listJobUpdateCommands(context: RegionContext, host: HostFacts, on: stri
     ),
     ...(beginsBackups ? [describe('record when backups were enabled', recordBackupsEnabledArgv(on))] : []),
     ...listSurplusFiles(context, host).map((path) => describe(`remove ${path}`, ['rm', '--', path])),
-    ...listOutdatedFiles(context, host).map((file) => writeFileCommand(on, file)),
+    ...listFileWrites(context.jobFiles, host, on),
     ...listWantedUnits(context).map((unit) =>
       describe(`enable and start ${unit}`, ['systemctl', 'enable', '--now', unit]),
     ),

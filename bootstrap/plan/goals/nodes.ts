@@ -22,45 +22,75 @@ export function listProblemsOnNodes(
   return names.flatMap((name) => missing(getHostFacts(facts, name), name).map((what) => `${name}: ${what}`));
 }
 
-/**
- * Returns the `commands` function for a goal. That function skips the nodes that are in the desired state already: those for which
- * `goal.lacks` has no line "NODE: PROBLEM".
- */
-function restrictToIncompleteNodes(
-  goal: Pick<Goal, 'lacks'>,
-  names: NodeNames,
-  commands: (name: string) => readonly Command[],
-): Goal['commands'] {
-  return (facts) =>
-    names.filter((name) => goal.lacks(facts).some((what) => what.startsWith(`${name}: `))).flatMap(commands);
+type ListForNode<T> = (host: HostFacts, name: string) => readonly T[];
+type Requirement = Pick<Goal, 'lacks' | 'commands'>;
+
+/** Returns the parts of a goal that each node reaches on its own. Only a node with a problem gets commands. */
+export function requireOnEachNode(
+  context: RegionContext,
+  listProblems: ListForNode<string>,
+  listCommands: ListForNode<Command>,
+): Requirement {
+  const names = listNodeNames(context);
+  return {
+    lacks: (facts) => listProblemsOnNodes(names, facts, listProblems),
+    commands: (facts) =>
+      names.flatMap((name) => {
+        const host = getHostFacts(facts, name);
+        return listProblems(host, name).length === 0 ? [] : listCommands(host, name);
+      }),
+  };
+}
+
+/** `more`: the commands that follow on a node which has got a file. */
+export function requireFiles(
+  context: RegionContext,
+  files: readonly WantedFile[],
+  ...more: ((on: string) => Command)[]
+): Requirement {
+  return requireOnEachNode(
+    context,
+    (host) => listFileProblems(files, host),
+    (host, on) => [...listFileWrites(files, host, on), ...more.map((build) => build(on))],
+  );
+}
+
+export function listFileProblems(files: readonly WantedFile[], host: HostFacts): string[] {
+  return files.filter((file) => !isFileUpToDate(file, host)).map(({ path }) => `${path} is missing or differs`);
+}
+
+export function listFileWrites(files: readonly WantedFile[], host: HostFacts, on: string): Command[] {
+  return files.filter((file) => !isFileUpToDate(file, host)).map((file) => writeFileCommand(on, file));
+}
+
+export function listUnitProblems(wanted: readonly string[], { units }: HostFacts): string[] {
+  return wanted
+    .filter((unit) => getOwn(units, unit)?.active !== true || getOwn(units, unit)?.enabled !== true)
+    .map((unit) => `${unit} does not run or is not enabled`);
+}
+
+export function reloadSystemdCommand(on: string): Command {
+  return { on, summary: 'reload systemd', run: ['systemctl', 'daemon-reload'] };
 }
 
 export function buildExecutableInstalledGoal(context: RegionContext): Goal {
   const { agentFiles } = context;
   const { path, bytes, sha256 } = context.executable;
-  const names = listNodeNames(context);
-  const lacks: Goal['lacks'] = (facts) =>
-    listProblemsOnNodes(names, facts, (host) => {
-      const file = host.files[executablePath];
-      return [
-        ...(file?.sha256 === sha256 && file.mode === '0755' && file.owner === 'root'
-          ? []
-          : [`${executablePath} is not this version of cfha`]),
-        ...agentFiles.filter((one) => !isFileUpToDate(one, host)).map((one) => `${one.path} is missing or differs`),
-      ];
-    });
+  const listProblems = (host: HostFacts): string[] => {
+    const file = host.files[executablePath];
+    const isCurrent = file?.sha256 === sha256 && file.mode === '0755' && file.owner === 'root';
+    return [
+      ...(isCurrent ? [] : [`${executablePath} is not this version of cfha`]),
+      ...listFileProblems(agentFiles, host),
+    ];
+  };
+  const run = writeFileArgv({ path: executablePath, mode: '0755', owner: 'root', bytes });
   return {
     id: 'nodes/executable',
     title: 'cfha and the resource agent are installed',
-    lacks,
-    commands: restrictToIncompleteNodes({ lacks }, names, (name) => [
-      {
-        on: name,
-        summary: `install ${executablePath}`,
-        run: writeFileArgv({ path: executablePath, mode: '0755', owner: 'root', bytes }),
-        inputFile: path,
-      },
-      ...agentFiles.map((file) => writeFileCommand(name, file)),
+    ...requireOnEachNode(context, listProblems, (_, on) => [
+      { on, summary: `install ${executablePath}`, run, inputFile: path },
+      ...agentFiles.map((file) => writeFileCommand(on, file)),
     ]),
   };
 }
@@ -106,50 +136,34 @@ export function writeFileCommand(name: string, file: WantedFile): Command {
 }
 
 export function buildPasswordFilesInstalledGoal(context: RegionContext): Goal {
-  const { secretFiles } = context;
-  const missing = (host: HostFacts) => secretFiles.filter((file) => !isFileUpToDate(file, host));
-  const all = listNodeNames(context);
   return {
     id: 'nodes/secrets',
     title: 'the password files are installed, readable only by their owners',
-    lacks: (facts) =>
-      listProblemsOnNodes(all, facts, (host) => missing(host).map((file) => `${file.path} is missing or differs`)),
-    commands: (facts) =>
-      all.flatMap((name) => missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file))),
+    ...requireFiles(context, context.secretFiles),
   };
 }
 
 export function buildPostgresUnitDisabledGoal(context: RegionContext): Goal {
   const { unit } = context.layout;
-  const all = listNodeNames(context);
-  const lacks: Goal['lacks'] = (facts) =>
-    listProblemsOnNodes(all, facts, ({ units }) =>
-      getOwn(units, unit)?.enabled === true ? [`${unit} is enabled`] : [],
-    );
   return {
     id: 'postgres/service',
     title: `${unit} does not start PostgreSQL at boot, only the cluster starts it`,
-    lacks,
-    commands: restrictToIncompleteNodes({ lacks }, all, (name) => [
-      { on: name, summary: `disable ${unit}`, run: ['systemctl', 'disable', unit] },
-    ]),
+    ...requireOnEachNode(
+      context,
+      ({ units }) => (getOwn(units, unit)?.enabled === true ? [`${unit} is enabled`] : []),
+      (_, on) => [{ on, summary: `disable ${unit}`, run: ['systemctl', 'disable', unit] }],
+    ),
   };
 }
 
 export function buildPcsdRunningGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
-  const lacks: Goal['lacks'] = (facts) =>
-    listProblemsOnNodes(all, facts, ({ units }) =>
-      units['pcsd.service']?.active === true && units['pcsd.service'].enabled
-        ? []
-        : ['pcsd does not run or is not enabled'],
-    );
   return {
     id: 'cluster/pcsd',
     title: 'pcsd runs and is enabled',
-    lacks,
-    commands: restrictToIncompleteNodes({ lacks }, all, (name) => [
-      { on: name, summary: 'enable and start pcsd', run: ['systemctl', 'enable', '--now', 'pcsd.service'] },
-    ]),
+    ...requireOnEachNode(
+      context,
+      (host) => listUnitProblems(['pcsd.service'], host).map(() => 'pcsd does not run or is not enabled'),
+      (_, on) => [{ on, summary: 'enable and start pcsd', run: ['systemctl', 'enable', '--now', 'pcsd.service'] }],
+    ),
   };
 }

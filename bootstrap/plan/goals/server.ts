@@ -7,7 +7,16 @@ import { getHostFacts, type Facts, type HostFacts, type PendingSetting, type Ser
 import type { Command, Goal } from '../goal.ts';
 import { formatLogDirectoryRights, formatLogDirectoryRule } from '../../files/server-log.ts';
 import { formatRegionMarkerLine } from '../../files/server-settings.ts';
-import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import {
+  requireFiles,
+  listFileWrites,
+  listFileProblems,
+  requireOnEachNode,
+  isFileUpToDate,
+  listProblemsOnNodes,
+  listNodeNames,
+  writeFileCommand,
+} from './nodes.ts';
 import { reloadCommand, isManagedByPacemaker } from './data/standby-data.ts';
 import { standbyLimitNames, parseIntegerSetting } from '../../../lib/postgres/settings/standby-limits.ts';
 import { commentOutSettingsArgv } from '../../files/data-directory.ts';
@@ -74,25 +83,20 @@ function listSettingRemovalCommands(context: RegionContext, on: string, host: Ho
  */
 export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] {
   const { certificateFiles } = context;
-  const all = listNodeNames(context);
   if (Object.keys(certificateFiles).length === 0) return [];
-  const missing = (host: HostFacts, name: string) =>
-    (getOwn(certificateFiles, name) ?? []).filter((file) => !isFileUpToDate(file, host));
+  const listFiles = (name: string) => getOwn(certificateFiles, name) ?? [];
   return [
     {
       id: 'nodes/certificates',
       title: 'each node has its own certificate and the CA certificate',
-      lacks: (facts) =>
-        listProblemsOnNodes(all, facts, (host, name) =>
-          missing(host, name).map(({ path }) => `${path} is missing or differs`),
-        ),
-      commands: (facts) =>
-        all.flatMap((name) => {
-          const host = getHostFacts(facts, name);
-          const files = missing(host, name).map((file) => writeFileCommand(name, file));
-          const needsReload = files.length > 0 && host.data.state === 'ours' && host.server.state !== 'stopped';
-          return needsReload ? [...files, reloadCommand(context, name)] : files;
-        }),
+      ...requireOnEachNode(
+        context,
+        (host, name) => listFileProblems(listFiles(name), host),
+        (host, on) => [
+          ...listFileWrites(listFiles(on), host, on),
+          ...(host.data.state === 'ours' && host.server.state !== 'stopped' ? [reloadCommand(context, on)] : []),
+        ],
+      ),
     },
   ];
 }
@@ -104,7 +108,6 @@ export function buildCertificatesInstalledGoals(context: RegionContext): Goal[] 
 export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
   const { group } = context.spec.postgres.log;
   if (group === undefined) return [];
-  const all = listNodeNames(context);
   const wanted = formatLogDirectoryRights(group);
   const listProblems = ({ logDirectory = 'missing' }: HostFacts) =>
     logDirectory === wanted ? [] : [`${groupLogDirectory} is ${logDirectory}, and must be ${wanted}`];
@@ -112,16 +115,14 @@ export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
     {
       id: 'postgres/log-directory',
       title: `the group ${group} can read ${groupLogDirectory}`,
-      lacks: (facts) => listProblemsOnNodes(all, facts, listProblems),
-      commands: (facts) =>
-        all
-          .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)
-          .map((name) => ({
-            on: name,
-            summary: `create ${groupLogDirectory} for the group ${group}`,
-            run: ['systemd-tmpfiles', '--create', '-'],
-            input: formatLogDirectoryRule(group),
-          })),
+      ...requireOnEachNode(context, listProblems, (_, on) => [
+        {
+          on,
+          summary: `create ${groupLogDirectory} for the group ${group}`,
+          run: ['systemd-tmpfiles', '--create', '-'],
+          input: formatLogDirectoryRule(group),
+        },
+      ]),
     },
   ];
 }
@@ -129,18 +130,9 @@ export function buildLogDirectoryGoals(context: RegionContext): Goal[] {
 /** The goal that logrotate rotates PostgreSQL's log. The goal exists only with `postgres.log.rotate: logrotate`. */
 export function buildLogRotatedGoals(context: RegionContext): Goal[] {
   const { logFiles } = context;
-  const all = listNodeNames(context);
   if (logFiles.length === 0) return [];
-  const missing = (host: HostFacts) => logFiles.filter((file) => !isFileUpToDate(file, host));
   return [
-    {
-      id: 'postgres/logrotate',
-      title: 'logrotate rotates the server’s log',
-      lacks: (facts) =>
-        listProblemsOnNodes(all, facts, (host) => missing(host).map(({ path }) => `${path} is missing or differs`)),
-      commands: (facts) =>
-        all.flatMap((name) => missing(getHostFacts(facts, name)).map((file) => writeFileCommand(name, file))),
-    },
+    { id: 'postgres/logrotate', title: 'logrotate rotates the server’s log', ...requireFiles(context, logFiles) },
   ];
 }
 

@@ -10,12 +10,11 @@ import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
-import { isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import { requireOnEachNode, isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   const { spec, layout } = context;
   if (spec.storage === undefined) return [];
-  const all = listNodeNames(context);
   const wanted = (name: string) => deriveNodeStorage(spec, layout, name);
   const listFileSystemProblems = ({ storage: found }: HostFacts): string[] =>
     found?.state === 'made'
@@ -27,20 +26,13 @@ export function buildStorageMountedGoals(context: RegionContext): Goal[] {
     {
       id: 'storage/made',
       title: `${spec.storage.device} has a file system for the data on all nodes`,
-      lacks: (facts) => listProblemsOnNodes(all, facts, listFileSystemProblems),
-      commands: (facts) =>
-        all.flatMap((name) => {
-          const one = wanted(name);
-          if (one === undefined || listFileSystemProblems(getHostFacts(facts, name)).length === 0) return [];
-          const what = one.group === '' ? one.device : `/dev/${one.group}/${one.volume} on ${one.device}`;
-          return [
-            {
-              on: name,
-              summary: `format ${what} with ${one.filesystem}, if the device is blank`,
-              run: ['sh', '-c', formatStorageScript(one), 'storage'] as const,
-            },
-          ];
-        }),
+      ...requireOnEachNode(context, listFileSystemProblems, (_, on) => {
+        const one = wanted(on);
+        if (one === undefined) return [];
+        const what = one.group === '' ? one.device : `/dev/${one.group}/${one.volume} on ${one.device}`;
+        const summary = `format ${what} with ${one.filesystem}, if the device is blank`;
+        return [{ on, summary, run: ['sh', '-c', formatStorageScript(one), 'storage'] }];
+      }),
     },
     buildFileSystemMountedGoal(context, 'storage/mounted', (name) => wanted(name)?.mount),
   ];

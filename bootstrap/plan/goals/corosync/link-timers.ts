@@ -2,9 +2,9 @@
 // these options at a reload. So bootstrap edits corosync.conf itself.
 import type { RegionContext } from '../../../context.ts';
 import { calculateStallTimes, listLinkTimers } from '../../../inventory/corosync-timeouts.ts';
-import { getHostFacts, type HostFacts } from '../../../look/facts.ts';
+import type { HostFacts } from '../../../look/facts.ts';
 import type { Command, Goal } from '../../goal.ts';
-import { listNodeNames, listProblemsOnNodes } from '../nodes.ts';
+import { requireOnEachNode } from '../nodes.ts';
 import { editFileFunctions } from '../../../../lib/host/system-files/foreign-file.ts';
 import { getOwn } from '../../../../lib/own-property.ts';
 
@@ -42,7 +42,6 @@ const listLinks = ({ corosync }: HostFacts): readonly string[] =>
   corosync?.nodes.some(({ second }) => second !== undefined) === true ? ['0', '1'] : ['0'];
 
 export function buildLinkTimersGoal(context: RegionContext): Goal {
-  const all = listNodeNames(context);
   const timers = Object.entries(listLinkTimers(context.spec)).map(([name, value]) => [`knet_${name}`, value] as const);
   const options = timers.map((pair) => pair.join('=')).join(' ');
   const listProblems = (host: HostFacts): string[] =>
@@ -52,13 +51,8 @@ export function buildLinkTimersGoal(context: RegionContext): Goal {
   return {
     id: 'cluster/link-timers',
     title: `Corosync’s links have the timers for a stall of ${String(calculateStallTimes(context.spec).survived)} s`,
-    lacks: (facts) => listProblemsOnNodes(all, facts, listProblems),
-    commands: (facts) =>
-      all
-        .filter((name) => listProblems(getHostFacts(facts, name)).length > 0)
-        .map((on) => {
-          const run = setLinkOptionsArgv(listLinks(getHostFacts(facts, on)).length, options);
-          return { on, summary: 'set the timers of Corosync’s links', run };
-        }),
+    ...requireOnEachNode(context, listProblems, (host, on) => [
+      { on, summary: 'set the timers of Corosync’s links', run: setLinkOptionsArgv(listLinks(host).length, options) },
+    ]),
   };
 }

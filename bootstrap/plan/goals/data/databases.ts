@@ -16,7 +16,7 @@ import { getHostFacts, type Facts, type HostFacts, type ServerFacts } from '../.
 import { listAgentParameters } from '../../../region-file/schema.ts';
 import type { Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
-import { psqlAsServiceUserArgv } from './standby-data.ts';
+import { runSqlArgv } from './standby-data.ts';
 
 type PrimaryFacts = Extract<ServerFacts, { state: 'primary' }>;
 
@@ -71,24 +71,10 @@ function findDatabaseMismatches(
 
 export function buildDatabasesPresentGoal(context: RegionContext): Goal {
   const { spec, layout, verifiers } = context;
-  const { port, databases: more } = spec.postgres;
+  const { databases: more } = spec.postgres;
   const { socketdir } = listAgentParameters(spec);
   const primary = (facts: Facts) =>
     listNodeNames(context).find((name) => getHostFacts(facts, name).server.state === 'primary') ?? layout.first.name;
-  const socket = socketdir === undefined ? [] : ['-h', socketdir];
-  const psql = [
-    `${layout.bindir}/psql`,
-    '-XAtq',
-    '-v',
-    'ON_ERROR_STOP=1',
-    ...socket,
-    '-p',
-    String(port),
-    '-d',
-    'postgres',
-    '-f',
-    '-',
-  ] as const;
   return {
     id: 'database/present',
     title:
@@ -109,7 +95,7 @@ export function buildDatabasesPresentGoal(context: RegionContext): Goal {
       {
         on: primary(facts),
         summary: 'create roles and databases',
-        run: psqlAsServiceUserArgv(...psql),
+        run: runSqlArgv(context, socketdir),
         input:
           formatPasswordRemovalSql(getHostFacts(facts, primary(facts))) + formatRolesAndDatabasesSql(spec, verifiers),
       },

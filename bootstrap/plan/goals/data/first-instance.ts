@@ -10,7 +10,7 @@ import { listUnreadableSourceNotes } from '../../../preflight/findings/source/so
 import { listMoveNotes } from '../../../preflight/findings/source/move-notes.ts';
 import { writeFileCommand } from '../nodes.ts';
 import {
-  psqlAsServiceUserArgv,
+  runSqlArgv,
   asServiceUserArgv,
   renameDirectoryCommand,
   prepareDirectoryCommand,
@@ -114,7 +114,7 @@ function listFillDataDirectoryCommands(context: RegionContext): Command[] {
 
 /** Returns the commands that create roles and databases. The server accepts no TCP connections while these commands run. */
 function listDatabaseCommands(context: RegionContext, folder: string): Command[] {
-  const { spec, layout, verifiers } = context;
+  const { spec, verifiers } = context;
   const socket = findSocketDirectory({ data: folder, port: spec.postgres.port });
   const ifLinked = (summary: string, run: Command['run']): Command[] =>
     socket === folder ? [] : [buildFirstNodeCommand(context, summary, run)];
@@ -133,20 +133,6 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
       : ['synchronous_standby_names=', 'max_worker_processes=0', 'max_logical_replication_workers=0']),
   ];
   const { before, after } = listSourceCommands(context, folder);
-  const psql = [
-    `${layout.bindir}/psql`,
-    '-XAtq',
-    '-v',
-    'ON_ERROR_STOP=1',
-    '-h',
-    socket,
-    '-p',
-    String(spec.postgres.port),
-    '-d',
-    'postgres',
-    '-f',
-    '-',
-  ] as const;
   return [
     ...ifLinked('create a link for the private socket', ['ln', '-sfT', '--', folder, socket]),
     buildFirstNodeCommand(
@@ -156,7 +142,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ),
     ...before,
     {
-      ...buildFirstNodeCommand(context, 'create roles and databases', psqlAsServiceUserArgv(...psql)),
+      ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
       input: formatRolesAndDatabasesSql(spec, verifiers),
     },
     ...after,

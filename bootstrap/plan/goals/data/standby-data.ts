@@ -19,9 +19,11 @@ export function asServiceUserArgv(...argv: Argv): Argv {
   return ['env', '-C', '/', 'runuser', '-u', serviceUser, '--', ...argv];
 }
 
-/** Returns the command that runs psql as the service user, with the session settings that cfha always uses. */
-export function psqlAsServiceUserArgv(...argv: Argv): Argv {
-  return ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--', ...argv];
+/** Returns the command that runs the SQL of its input as the service user, with the session settings that cfha always uses. */
+export function runSqlArgv({ spec, layout }: RegionContext, socket: string | undefined): Argv {
+  const server = [...(socket === undefined ? [] : ['-h', socket]), '-p', String(spec.postgres.port), '-d', 'postgres'];
+  const psql = [`${layout.bindir}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', ...server, '-f', '-'];
+  return ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--', ...psql];
 }
 
 /** Returns the command that starts PostgreSQL. If the start fails, the command prints the end of the server's log. */
@@ -85,7 +87,7 @@ export function listBaseBackupCommands(
     {
       on: name,
       summary: 'take a base backup over the network, and verify it',
-      // The replication role may not choose the language of messages, as `psqlAsServiceUserArgv` would.
+      // The replication role may not choose the language of messages, as `runSqlArgv` would.
       run: ['env', '-C', '/', `PGOPTIONS=${addFixedSettings({}).options}`, 'runuser', '-u', serviceUser, '--', ...take],
       inputFrom: { on: from.name, run: asServiceUserArgv('sh', '-euc', printWalLinkScript, 'wal-link', data) },
       showsProgress: true,
