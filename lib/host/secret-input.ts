@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 import { getOwn } from '../own-property.ts';
+import { readOrUndefined } from './files/bounded-read.ts';
 
 export type SecretInput = {
   readonly fromEnvironment: (name: string) => string | undefined;
@@ -30,7 +31,7 @@ const eraseKeys = ['\u007f', '\b'];
 // Reads /dev/tty, because standard input may be a pipe. The function reads byte by byte, without the terminal's line editing. Otherwise
 // Ctrl-C would send a signal, and Node.js would handle the signal only after the line is complete.
 function askForSecret(question: string): string | undefined {
-  const terminal = openControllingTerminal();
+  const terminal = readOrUndefined(() => openSync('/dev/tty', 'r+'));
   if (terminal === undefined) return undefined;
   const stty = (...args: string[]) =>
     spawnSync('stty', ['-F', '/dev/tty', ...args], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
@@ -46,14 +47,6 @@ function askForSecret(question: string): string | undefined {
     if (before !== '') stty(before);
     writeSync(terminal, '\n');
     closeSync(terminal);
-  }
-}
-
-function openControllingTerminal(): number | undefined {
-  try {
-    return openSync('/dev/tty', 'r+');
-  } catch {
-    return undefined; // this process has no terminal
   }
 }
 

@@ -45,12 +45,11 @@ export function selectPromotedRoleName(featureSet = '3.10'): 'Master' | 'Promote
 /** Replaces the role names Master and Slave by Promoted and Unpromoted, in the attributes of a constraint or an operation. */
 export function normalizeRoleNames(attributes: Values): Values {
   return Object.fromEntries(
-    Object.entries(attributes).map(([name, value]) => [name, name.endsWith('role') ? normalizeRoleName(value) : value]),
+    Object.entries(attributes).map(([name, value]) => [
+      name,
+      name.endsWith('role') ? (parseRole(value) ?? value) : value,
+    ]),
   );
-}
-
-function normalizeRoleName(role: string): string {
-  return parseRole(role) ?? role;
 }
 
 /**

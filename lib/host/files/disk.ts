@@ -25,7 +25,7 @@ import {
 import { dirname } from 'node:path';
 import { limits } from '../../limits.ts';
 import { withErrorPath } from '../system-error.ts';
-import { readBoundedText, withRegularFile } from './bounded-read.ts';
+import { readOrUndefined, readTextIfSmall, readBoundedText, withRegularFile } from './bounded-read.ts';
 import { encodeLosslessly } from './lossless-text.ts';
 import { decodeSavedText } from './saved-text.ts';
 import { withUmask } from './umask.ts';
@@ -34,8 +34,7 @@ export type FileOwner = { readonly uid: number; readonly gid: number };
 
 /** Returns the text of a regular file of at most 16 MiB; undefined if the file cannot be read. A named pipe does not block the call. */
 export function readText(file: string): string | undefined {
-  const found = readBoundedText(file, limits.nodeTextFile.max);
-  return 'text' in found ? found.text : undefined;
+  return readTextIfSmall(file, limits.nodeTextFile.max);
 }
 
 /** Like `readText`, for a file of cfha that an administrator may have saved with an editor. */
@@ -199,39 +198,23 @@ export function canWriteDirectory(
 
 /** Returns the names in a directory; none if it cannot be read. */
 export function listDirectory(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory);
-  } catch {
-    return [];
-  }
+  return readOrUndefined(() => readdirSync(directory)) ?? [];
 }
 
 /** Returns the owner of a file or directory; undefined if it is missing. */
 export function readFileOwner(path: string): FileOwner | undefined {
-  try {
-    const { uid, gid } = statSync(path);
-    return { uid, gid };
-  } catch {
-    return undefined;
-  }
+  const entry = readOrUndefined(() => statSync(path));
+  return entry && { uid: entry.uid, gid: entry.gid };
 }
 
 /** Returns the path with all symbolic links resolved; the unchanged path if the target is missing. */
 export function realPath(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    return path;
-  }
+  return readOrUndefined(() => realpathSync(path)) ?? path;
 }
 
 /** Returns true for a directory, and for a link to one. */
 export function isDirectory(path: string): boolean {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    return false;
-  }
+  return readOrUndefined(() => statSync(path))?.isDirectory() === true;
 }
 
 /** Returns true if the path exists. */
@@ -251,20 +234,12 @@ export function isMissing(path: string): boolean {
 
 /** Returns true for a file of this user that gives no permissions to its group or to others. */
 export function isPrivateFile(file: string, uid: number): boolean {
-  try {
-    const entry = statSync(file);
-    return entry.isFile() && entry.uid === uid && (entry.mode & 0o077) === 0;
-  } catch {
-    return false;
-  }
+  const entry = readOrUndefined(() => statSync(file));
+  return entry?.isFile() === true && entry.uid === uid && (entry.mode & 0o077) === 0;
 }
 
 /** Returns true for an executable file. */
 export function isExecutableFile(file: string): boolean {
-  try {
-    const entry = statSync(file);
-    return entry.isFile() && (entry.mode & 0o111) !== 0;
-  } catch {
-    return false;
-  }
+  const entry = readOrUndefined(() => statSync(file));
+  return entry?.isFile() === true && (entry.mode & 0o111) !== 0;
 }

@@ -3,6 +3,7 @@
 // The port is open while its number is in the nftables set `open`. An element of a set can have a timeout, so the kernel closes the gate
 // even if cfha does not run. The rules apply to every packet, so a closed gate also ends existing connections.
 import { OperationalError, type Argv, type Result } from '../processes/exec.ts';
+import { parseJson } from '../../json.ts';
 
 export const gateTableName = 'cfha_global';
 const gateTable = `inet ${gateTableName}`;
@@ -86,12 +87,8 @@ function readGateStateFromSet({ elem = [] }: NftSet, port: number): GateState {
 type NftSet = { readonly name?: string; readonly elem?: readonly unknown[] };
 
 function parseRuleset(text: string): readonly Record<string, unknown>[] | undefined {
-  try {
-    const { nftables } = JSON.parse(text) as { nftables?: unknown };
-    return Array.isArray(nftables) ? (nftables as Record<string, unknown>[]) : undefined;
-  } catch {
-    return undefined;
-  }
+  const { nftables } = (parseJson(text) ?? {}) as { nftables?: unknown };
+  return Array.isArray(nftables) ? (nftables as Record<string, unknown>[]) : undefined;
 }
 
 /** Returns the port of a set's element, which is `5432` or `{ elem: { val: 5432, timeout: 2, expires: 1 } }`. */

@@ -1,6 +1,6 @@
 // Reads what a process is doing. Only /proc is read, so a disk that hangs delays nothing. proc_pid_io(5), proc_pid_status(5).
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
-import type { Process } from './processes.ts';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { readProcessFile, type Process } from './processes.ts';
 import { readOrUndefined } from '../files/bounded-read.ts';
 
 export type ProcessActivity = {
@@ -14,9 +14,7 @@ export type ProcessActivity = {
 
 export function readProcessActivity({ pid }: Pick<Process, 'pid'>): ProcessActivity {
   // The file `io` of the task lacks the bytes of ended children, unlike that of the process.
-  const text = [`task/${pid}/io`, 'status']
-    .map((file) => readOrUndefined(() => readFileSync(`/proc/${pid}/${file}`, 'utf8')) ?? '')
-    .join('');
+  const text = readProcessFile(pid, `task/${pid}/io`) + readProcessFile(pid, 'status');
   const readCount = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+)$`, 'm').exec(text)?.[1] ?? 0);
   return {
     pid,

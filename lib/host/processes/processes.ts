@@ -8,7 +8,7 @@ export type Process = { readonly pid: number; readonly startTicks: string; reado
 
 /** Returns the process with that pid; undefined if there is none, or if it is a zombie. */
 export function findProcess(pid: number): Process | undefined {
-  return parseProcessStat(pid, readOrUndefined(() => readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? '');
+  return parseProcessStat(pid, readProcessFile(pid, 'stat'));
 }
 
 /**
@@ -27,7 +27,7 @@ const splitProcessStat = (text: string): readonly string[] => text.slice(text.la
 
 /** Returns the letter of a process's state, such as T for one that a signal has stopped; undefined if it has ended. */
 export function readProcessState({ pid, startTicks }: Process): string | undefined {
-  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? '';
+  const text = readProcessFile(pid, 'stat');
   return parseProcessStat(pid, text)?.startTicks === startTicks ? splitProcessStat(text)[0] : undefined;
 }
 
@@ -78,12 +78,12 @@ export function listChildren({ pid }: Pick<Process, 'pid'>): readonly Process[] 
  * title.
  */
 export function readCommandLine({ pid }: Pick<Process, 'pid'>): string {
-  return (readOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '').replaceAll('\0', ' ').trimEnd();
+  return readProcessFile(pid, 'cmdline').replaceAll('\0', ' ').trimEnd();
 }
 
 /** Returns how many bytes a process has read and written; 0 if it has ended, or belongs to another user. proc_pid_io(5). */
 export function readTransferredBytes(pid: number): number {
-  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/io`, 'utf8')) ?? '';
+  const text = readProcessFile(pid, 'io');
   return [...text.matchAll(/^[rw]char: (\d+)$/gm)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
 }
 
@@ -145,9 +145,7 @@ export function isServerProcess(pid: number, server: ServerIdentity): boolean {
 /** Returns true if the real, effective and saved uid of a process all equal `uid`. An undefined uid matches every user. */
 function isUserProcess(pid: number, uid: number | undefined): boolean {
   if (uid === undefined) return true;
-  const ids = /^Uid:\s+(\d+)\s+(\d+)\s+(\d+)\s/m.exec(
-    readOrUndefined(() => readFileSync(`/proc/${pid}/status`, 'utf8')) ?? '',
-  );
+  const ids = /^Uid:\s+(\d+)\s+(\d+)\s+(\d+)\s/m.exec(readProcessFile(pid, 'status'));
   return ids?.slice(1).every((id) => Number(id) === uid) === true;
 }
 
@@ -222,13 +220,18 @@ export function sendSignal(target: Process, name: NodeJS.Signals): void {
 
 /** Returns the arguments with which a process was started; none if they cannot be read. */
 export function readArguments(pid: number): readonly string[] {
-  return (readOrUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8')) ?? '').split('\0').slice(0, -1);
+  return readProcessFile(pid, 'cmdline').split('\0').slice(0, -1);
 }
 
 /** Returns the environment with which a process was started; no variables if it cannot be read. */
 export function readEnvironment(pid: number): Readonly<Record<string, string>> {
-  const text = readOrUndefined(() => readFileSync(`/proc/${pid}/environ`, 'utf8')) ?? '';
+  const text = readProcessFile(pid, 'environ');
   return Object.fromEntries(
     [...text.matchAll(/([^=\0]+)=([^\0]*)\0/g)].map(([, name = '', value = '']) => [name, value]),
   );
+}
+
+/** Returns an empty text for a process that has gone. */
+export function readProcessFile(pid: number, name: string): string {
+  return readOrUndefined(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
 }

@@ -2,7 +2,7 @@
 // can put symbolic links into the log's directory.
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { readFileSize, readFirstLine, readTail } from '../../host/files/bounded-read.ts';
+import { readOrUndefined, readFileSize, readFirstLine, readTail } from '../../host/files/bounded-read.ts';
 import { listDirectory } from '../../host/files/disk.ts';
 
 /** `logfile`: the server's standard error. `data`: the data directory. */
@@ -62,10 +62,6 @@ function listLogFiles({ logfile, data }: LogPlace): readonly string[] {
 
 /** Returns 0 unless the path is a regular file. */
 function readChangeTime(file: string): number {
-  try {
-    const entry = statSync(file);
-    return entry.isFile() ? entry.mtimeMs : 0;
-  } catch {
-    return 0;
-  }
+  const entry = readOrUndefined(() => statSync(file));
+  return entry?.isFile() === true ? entry.mtimeMs : 0;
 }

@@ -2,7 +2,7 @@
 // this purpose. A program with an older libpq connects through a relay: a local proxy that checks the server's authentication requests
 // (docs/decisions/0020).
 import { basename, join } from 'node:path';
-import { readBoundedText } from '../../../host/files/bounded-read.ts';
+import { readTextIfSmall } from '../../../host/files/bounded-read.ts';
 import { OperationalError, type Argv, type Result } from '../../../host/processes/exec.ts';
 import { isPrivateFile, replaceFile } from '../../../host/files/disk.ts';
 import type { User } from '../../../host/identity.ts';
@@ -185,8 +185,7 @@ function buildUpstream(pairs: Conninfo, user: User): UpstreamServer {
 const buildLibpqFilePath = (user: User, name: string): string => join(user.home, '.postgresql', name);
 
 function readOptionalFile(file: string): string | undefined {
-  const found = readBoundedText(file, limits.credentialFile.max);
-  return 'text' in found ? found.text : undefined;
+  return readTextIfSmall(file, limits.credentialFile.max);
 }
 
 const directConnectionParameters = [
