@@ -1,6 +1,5 @@
 // Finds the lines that an administrator has added to pg_hba.conf and that contradict the access rules of the region file.
-import type { AccessRecord, AccessRule } from './access-file.ts';
-import { formatRule } from './access-file.ts';
+import { type AccessRecord, type AccessRule, formatRule } from './access-file.ts';
 import { findAddressOverlap, findNameListOverlap, findRuleOverlap, findTypeOverlap } from './rule-overlap.ts';
 import { isLoopback } from '../../lib/host/network/address.ts';
 import { getOwn } from '../../lib/own-property.ts';

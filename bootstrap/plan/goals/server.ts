@@ -69,8 +69,7 @@ export function buildSettingsWrittenGoal(context: RegionContext): Goal {
 
 function listSettingRemovalCommands(context: RegionContext, on: string, host: HostFacts): Command[] {
   const removed = listSettingsToRemove(context, host);
-  return [...new Set(removed.map(({ file }) => file))].map((file) => {
-    const lines = removed.filter((one) => one.file === file);
+  return [...Map.groupBy(removed, ({ file }) => file)].map(([file, lines]) => {
     const summary = `remove ${lines.map(({ name }) => name).join(', ')} from ${file}, and keep a copy: ${file}.before-cfha`;
     return { on, summary, run: commentOutSettingsArgv(context.layout.data, file, lines) };
   });

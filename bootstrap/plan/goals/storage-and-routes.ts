@@ -10,7 +10,14 @@ import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
 import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
-import { requireOnEachNode, isFileUpToDate, listProblemsOnNodes, listNodeNames, writeFileCommand } from './nodes.ts';
+import {
+  reloadSystemdCommand,
+  listFileWrites,
+  listFileProblems,
+  requireOnEachNode,
+  listProblemsOnNodes,
+  listNodeNames,
+} from './nodes.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
   const { spec, layout } = context;
@@ -157,14 +164,14 @@ export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
   const nodes = spec.nodes.filter(({ routes: wanted }) => wanted.length > 0);
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
-  const missing = (host: HostFacts, name: string) =>
-    (getOwn(routeFiles, name) ?? []).filter((file) => !isFileUpToDate(file, host));
+  const listFiles = (name: string) => getOwn(routeFiles, name) ?? [];
   const lacking = (host: HostFacts, name: string): string[] => {
-    const wanted = nodes.find((node) => node.name === name)?.routes ?? [];
+    const wanted = nodes.find((node) => node.name === name)?.routes;
+    if (wanted === undefined) return [];
     const unit = host.units[routesUnit];
     const has = (to: string, via: string) => (host.routes ?? []).some((route) => route.to === to && route.via === via);
     return [
-      ...missing(host, name).map((file) => `${file.path} is missing or differs`),
+      ...listFileProblems(listFiles(name), host),
       ...(unit?.active === true && unit.enabled ? [] : [`${routesUnit} is not active and enabled`]),
       ...wanted.filter(({ to, via }) => !has(to, via)).map(({ to, via }) => `no route to ${to} via ${via}`),
     ];
@@ -173,16 +180,12 @@ export function buildRoutesPresentGoals(context: RegionContext): Goal[] {
     {
       id: 'nodes/routes',
       title: `the routes of ${names.join(', ')} exist, now and at boot`,
-      lacks: (facts) => listProblemsOnNodes(names, facts, lacking),
-      commands: (facts) =>
-        names
-          .filter((name) => lacking(getHostFacts(facts, name), name).length > 0)
-          .flatMap((name) => [
-            ...missing(getHostFacts(facts, name), name).map((file) => writeFileCommand(name, file)),
-            { on: name, summary: 'reload systemd', run: ['systemctl', 'daemon-reload'] as const },
-            { on: name, summary: 'enable the routes', run: ['systemctl', 'enable', routesUnit] as const },
-            { on: name, summary: 'add the routes', run: ['systemctl', 'restart', routesUnit] as const },
-          ]),
+      ...requireOnEachNode(context, lacking, (host, on) => [
+        ...listFileWrites(listFiles(on), host, on),
+        reloadSystemdCommand(on),
+        { on, summary: 'enable the routes', run: ['systemctl', 'enable', routesUnit] },
+        { on, summary: 'add the routes', run: ['systemctl', 'restart', routesUnit] },
+      ]),
     },
   ];
 }

@@ -51,8 +51,7 @@ export function listManualAccessNotes(context: RegionContext, { hosts }: Facts):
   const lines = ours.flatMap(([name, host]) =>
     mergeHostAccess(context, host).foreign.map((record) => ({ name, line: record.line, rule: formatRule(record) })),
   );
-  return [...new Set(lines.map(({ rule }) => rule))].map((rule) => {
-    const places = lines.filter((one) => one.rule === rule);
+  return [...Map.groupBy(lines, ({ rule }) => rule)].map(([rule, places]) => {
     const without = ours.map(([name]) => name).filter((name) => !places.some((place) => place.name === name));
     return {
       code: 'ACCESS_FOREIGN',

@@ -9,8 +9,9 @@ import {
   isAlive,
   listServerProcesses,
   sendSignal,
+  type Process,
+  type ServerIdentity,
 } from '../../host/processes/processes.ts';
-import type { Process, ServerIdentity } from '../../host/processes/processes.ts';
 import { listLeftoverCommands, listSilentConnections } from './children.ts';
 
 export type ShutdownSchedule = {
