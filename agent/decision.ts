@@ -39,7 +39,6 @@ export function lookAgainAfter(...steps: readonly Step[]): Decision {
   return { steps, then: 'look again' };
 }
 
-/** Returns the ms since the action has started. */
 export function calculateElapsedMs({ snapshot, call }: RuleArguments): number {
   return call.timeoutMs - calculateTimeoutMarginMs(call) - snapshot.remainingMs;
 }

@@ -19,7 +19,6 @@ export interface NodeInterface {
   report(decision: Decision, snapshot: Snapshot): void;
 }
 
-/** The exit code of an action, and its reason. */
 export type ActionResult = { readonly exit: ExitCodeName; readonly because?: Reason };
 
 /** A request of the loop to its caller: take a snapshot, log a decision, or execute a step. */
@@ -54,7 +53,6 @@ export function* generateLoopRequests(
   }
 }
 
-/** Runs one action until it has an exit code. */
 export async function runAction(action: Action, call: AgentCall, nodeInterface: NodeInterface): Promise<ActionResult> {
   const turns = generateLoopRequests(action, call);
   let next = turns.next();

@@ -216,12 +216,10 @@ function classifyFailure({ kind, lockout }: SessionFailure): ServerState {
   return lockout === undefined ? statesByFailure[kind] : 'locked';
 }
 
-/** Returns the server's answer; undefined if it has not answered. */
 export function getServerStatus(snapshot: Snapshot): ServerStatus | undefined {
   return snapshot.session !== undefined && 'answer' in snapshot.session ? snapshot.session.answer : undefined;
 }
 
-/** Returns the error message of the query to the server. */
 export function describeServerFailure(snapshot: Snapshot): string {
   return snapshot.session !== undefined && 'failure' in snapshot.session
     ? snapshot.session.failure.message

@@ -278,6 +278,5 @@ export type Warning = Omit<Problem, 'code'> & { readonly code: keyof typeof stat
 /** The smallest acceptable safe_wal_size of a replication slot, for the warning and for its alert. */
 export const minSlotSafeBytes: number = 512 * 1024 ** 2;
 
-/** The remedy for a node without quorum. */
 export const quorumRemedy =
   'start the missing nodes: power them on, check the network and its firewalls, or run pcs cluster start --all. Only if you have made sure that all of them are off: pcs quorum unblock';

@@ -53,7 +53,6 @@ export function findScriptName(job: Job): string {
   return Object.keys(jobsByScriptName).find((name) => getOwn(jobsByScriptName, name) === job) ?? job;
 }
 
-/** Returns the job with this script name; undefined if there is none. */
 export function findJobByScriptName(name: string): Job | undefined {
   return getOwn(jobsByScriptName, name);
 }

@@ -1,6 +1,5 @@
 // The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
-// accept clients. Two more services prune the WAL archive, and create the gate: the packet filter that opens or closes PostgreSQL's port to
-// clients.
+// accept clients. Two more services prune the WAL archive, and create the gate.
 import { runReportingErrors } from '../lib/host/terminal.ts';
 import { pruneSiteArchive } from './archive/commands.ts';
 import { readGateState, createGate } from './gate/gate.ts';
@@ -27,10 +26,7 @@ async function runSiteService(name: string, site: Site, terminal: CommandTermina
   return 0;
 }
 
-/**
- * Creates the gate (cfha's packet filter) if it is missing, and opens the port in the host's own firewall. A failure to open the port is
- * only logged.
- */
+/** Creates the gate if it is missing, and opens the port in the host's own firewall. A failure to open the port is only logged. */
 async function prepareGate(site: Site): Promise<void> {
   if ((await readGateState(site.exec, site.spec.postgres.port)) === 'absent') await createGate(site);
   const logLine = await openFirewallPort(site.spec, site.exec);

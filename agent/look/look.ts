@@ -221,7 +221,6 @@ function queryCib(context: Pick<ActionContext, 'exec' | 'deadline'>): Promise<Re
   return context.exec({ argv: queryCibArgv, timeoutMs: calculateCibTimeoutMs(context) });
 }
 
-/** Returns the time limit for a query of the CIB, in ms. */
 function calculateCibTimeoutMs(context: Pick<ActionContext, 'deadline'>): number {
   return Math.max(500, Math.min(10_000, timeLeftMs(context) / 2));
 }

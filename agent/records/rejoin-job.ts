@@ -40,7 +40,6 @@ export function removeRejoinJobRecord(resource: string): void {
   deleteFile(buildJobRecordPath(resource));
 }
 
-/** Returns the state of the background job; undefined if there is none. */
 export async function readRejoinJobState(resource: string, exec: Exec): Promise<RejoinJob | undefined> {
   if (!hasRejoinJob(resource)) return undefined;
   if (isUnitActive(await exec({ argv: isUnitActiveArgv(buildRejoinUnitName(resource)), timeoutMs: 5000 })))

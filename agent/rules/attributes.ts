@@ -51,7 +51,6 @@ export function setAttribute(snapshot: Snapshot, call: AgentCall, wanted: Attrib
   return known && readAttribute(snapshot, call, wanted) === wanted.value ? [] : [{ do: 'set attribute', ...wanted }];
 }
 
-/** Returns the step that writes an attribute of this node. */
 export function setOwnAttribute(
   snapshot: Snapshot,
   call: AgentCall,

@@ -255,7 +255,6 @@ export function monitorSingleServer(snapshot: Snapshot, call: AgentCall): Decisi
   return failed === undefined ? exitAfter('success', steps) : exitAfter('generic', steps, failed);
 }
 
-/** The rule for a monitor of a stopped server. */
 export function monitorStoppedServer(snapshot: Snapshot, call: AgentCall): Decision {
   const { cause } = snapshot;
   const because: Reason | undefined = cause === undefined ? undefined : { code: 'SERVER_ENDED', cause };

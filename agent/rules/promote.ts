@@ -32,7 +32,6 @@ import { banRoguePrimary, findRogueReason } from './election/rogue-primary.ts';
 import { createMissingSlots, takeOverLogicalSlots } from './sync/slots.ts';
 import { deleteReceiverStatus } from './stop.ts';
 
-/** The rule for the promotion of a standby. */
 export function promoteStandby(snapshot: Snapshot, call: AgentCall): Decision {
   if (snapshot.cluster === undefined)
     return exit('generic', { code: 'CLUSTER_UNREADABLE', message: snapshot.clusterFailure ?? '' });

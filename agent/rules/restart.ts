@@ -11,7 +11,6 @@ import { buildStandbyRestartSteps } from './settings/standby-obstacle.ts';
 /** `from`: the pid of the postmaster to stop; undefined if the pid is not recorded yet. */
 type RestartRequest = { readonly id: string; readonly from: string | undefined };
 
-/** Returns the unfinished restart request; undefined if there is none. */
 function readRestartRequest({ snapshot, call }: RuleArguments): RestartRequest | undefined {
   const value = readAttribute(snapshot, call, { node: call.node, key: 'restart' });
   const [, id, from] = /^(\d{1,15})(?: from (\d{1,10}))?$/.exec(value ?? '') ?? [];

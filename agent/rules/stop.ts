@@ -113,7 +113,6 @@ export function finishDemotion(snapshot: Snapshot, call: AgentCall): Decision {
   return exitAfter('success', steps, promotion.because);
 }
 
-/** The rule for a stop of a running server. */
 export function stopServer(snapshot: Snapshot, call: AgentCall): Decision {
   const attributes = isReplicated(call)
     ? [

@@ -9,7 +9,6 @@ import type { Reason } from '../reasons.ts';
 import { isSlotSyncEnabled } from './sync/logical-wait.ts';
 import { findSlotNameProblem } from './sync/slots.ts';
 
-/** The facts about this node that validation needs. */
 export type NodeFacts = {
   readonly user: User | undefined;
   readonly callerUid: number;

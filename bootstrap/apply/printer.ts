@@ -27,13 +27,13 @@ export type Printer = {
   readonly notes: (findings: { readonly accepted: readonly Message[]; readonly notes: readonly Message[] }) => void;
   /** Prints the output of --plan. `difference`: how the CIB would change, as crm_diff prints it. */
   readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined) => void;
-  /** Prints the output of --check: each desired state (goal) that is not reached, and how the nodes differ from it. */
+  /** Prints the output of --check: each goal that is not reached, and how the nodes differ from it. */
   readonly drift: (goals: readonly Omit<PlannedGoal, 'commands'>[]) => void;
   /** Prints the final line of a run. JSON output also has `outcome` and the fields of `details`. */
   readonly end: (outcome: string, sentence: string, details: object) => void;
 };
 
-/** A desired state (goal) that is not reached, how the nodes differ from it (`lacks`), and the commands that would establish it. */
+/** A goal that is not reached, how the nodes differ from it (`lacks`), and the commands that would establish it. */
 export type PlannedGoal = {
   readonly goal: Pick<Goal, 'id' | 'title'>;
   readonly lacks: readonly string[];

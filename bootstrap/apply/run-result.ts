@@ -29,8 +29,8 @@ export type UnreachedGoal<F = Facts> = {
 };
 
 /**
- * Returns each desired state (goal) that the nodes are not in. `lacks`: how the nodes differ from that state. `restarts`: the resources or
- * servers that its commands restart.
+ * Returns each goal that the nodes have not reached. `lacks`: how the nodes differ from that state. `restarts`: the resources or servers
+ * that its commands restart.
  */
 export function findUnreachedGoals<F>(goals: readonly Goal<F>[], facts: F): UnreachedGoal<F>[] {
   return goals

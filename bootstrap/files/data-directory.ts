@@ -84,7 +84,6 @@ export const includeCfhaConfFunction = `${configValuesFunction}include_cfha_conf
 const includeCfhaConfProgram = `${includeCfhaConfFunction}require_settings_file "$1/postgresql.conf"
 include_cfha_conf "$1/postgresql.conf"`;
 
-/** Returns the command that makes postgresql.conf include cfha.conf. */
 export function includeCfhaConfArgv(data: string, user = serviceUser): Argv {
   return runInDirectoryArgv({ data, user }, includeCfhaConfProgram, ['include', data]);
 }

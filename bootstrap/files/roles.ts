@@ -30,7 +30,6 @@ export function listDatabases({ postgres: { database, databases } }: RegionSpec)
   return [{ name, owner, extensions }, ...databases];
 }
 
-/** Returns the passwords by the name of the role, for the roles that have one. */
 export function listRolePasswords({ postgres }: RegionSpec, passwords: Passwords): Readonly<Record<string, string>> {
   const { replication, database } = postgres;
   return { ...passwords.roles, [replication.user]: passwords.replication, [database.owner]: passwords.owner };

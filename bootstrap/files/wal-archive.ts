@@ -12,7 +12,6 @@ export type WalArchive =
   | { readonly by: 'cfha'; readonly directory: string; readonly keepDays: number }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };
 
-/** Returns the WAL archive that the region file configures; undefined without `postgres.archive`. */
 export function findWalArchive({ postgres: { archive } }: RegionSpec): WalArchive | undefined {
   const {
     directory,
@@ -32,7 +31,6 @@ function listArchiveCommands(archive: WalArchive): { archive: string; restore: s
     : { archive: `${executablePath} wal archive %p %f`, restore: `${executablePath} wal restore %f %p` };
 }
 
-/** Returns the value of restore_command; undefined without a WAL archive. */
 export function findRestoreCommand(spec: RegionSpec): string | undefined {
   const archive = findWalArchive(spec);
   return archive && listArchiveCommands(archive).restore;

@@ -45,7 +45,6 @@ const sshFileKeys = [
   ['ssh', 'known_hosts'],
 ] as const;
 
-/** Returns the key paths of `ca`, `cert` and `key` in each `nodes[].tls`. */
 function listCertificateKeyPaths(file: unknown): readonly KeyPath[] {
   return listEntryPaths(file, ['nodes']).flatMap((node) => ['ca', 'cert', 'key'].map((name) => [...node, 'tls', name]));
 }

@@ -12,7 +12,6 @@ export const passwordKeyPaths = {
   quorum: ['quorum', 'password'],
 } as const satisfies Record<string, KeyPath>;
 
-/** Key path of the fence device's password if the region file has only one device. */
 export const singleDevicePasswordKeyPath: KeyPath = ['fencing', 'password'];
 
 /** The lists in which each entry has the key `password`. */

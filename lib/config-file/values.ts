@@ -26,7 +26,6 @@ export function key<T extends z.ZodType>(type: T, is: string, without = 'require
   return copy;
 }
 
-/** Stores `must`, the description of the permitted values, for a Zod type. Returns the type. */
 export function registerExpectedValue<T extends z.ZodType>(type: T, must: string): T {
   keyDescriptions.add(type, { must });
   return type;
@@ -104,7 +103,6 @@ export function oneOf<const W extends readonly [string, ...string[]]>(words: W) 
   return registerExpectedValue(z.enum(words, { error }), must);
 }
 
-/** Returns the Zod type of a list with `min` to `max` elements of `type`. */
 export function valueList<T extends z.ZodType>(type: T, must: string, [min, max]: readonly [number, number]) {
   const list = z
     .array(type, { error: must })

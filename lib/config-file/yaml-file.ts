@@ -11,7 +11,6 @@ import { findKeyOffset, findPosition, parseKeyPath, type FilePosition } from './
 import { YamlRefusal } from './yaml/refusal.ts';
 import { parseOnlyDocument } from './yaml/syntax.ts';
 
-/** A problem in a configuration file. */
 export type Problem = {
   readonly path: string;
   readonly given: string;
@@ -20,7 +19,6 @@ export type Problem = {
   readonly at?: FilePosition;
 };
 
-/** Returns the problem as one line for an administrator. */
 export function formatProblem({ path, given, expected, at }: Problem): string {
   const where = at === undefined ? '' : `line ${at.line}, column ${at.column}: `;
   return revealHiddenCharacters(`${where}${path}: given ${given}; expected ${expected}`);
@@ -68,7 +66,6 @@ export function parseConfigText<S>(
   return result.success && problems.length === 0 ? { spec: result.data } : { problems: parsed.placed(problems) };
 }
 
-/** Returns the problems that a schema has found in `value`. */
 export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value: unknown): Problem[] {
   const issues = result.error?.issues.slice(0, limits.fileProblems.max) ?? [];
   return issues.flatMap((issue) => convertIssueToProblems(issue, value));
@@ -93,7 +90,6 @@ function adviseOnQuotes(value: unknown, expectedType: string): string {
   return isQuoted ? ', without quotes' : '';
 }
 
-/** Returns the value at a path of keys; undefined if there is none. */
 export function findValueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>(
     (inner, key) =>

@@ -4,7 +4,6 @@ import type { Argv, Exec } from './processes/exec.ts';
 
 export type User = { readonly name: string; readonly uid: number; readonly gid: number; readonly home: string };
 
-/** Returns a user from the text of /etc/passwd; undefined if it has no such user. */
 export function findPasswdEntry(text: string, name: string): User | undefined {
   const fields = text
     .split('\n')

@@ -10,7 +10,6 @@ export type Log = {
   close: () => Promise<void>;
 };
 
-/** A log that discards its entries. */
 export const discardingLog: Log = { write: () => undefined, close: () => Promise.resolve() };
 
 /** Returns the value of a setting, with `(not shown)` instead of each secret. */

@@ -14,7 +14,6 @@ export const maxProgramHours = 48;
 export const maxStallHours = 6;
 const progressIntervalMs = 10_000;
 
-/** Returns the path of a program of PostgreSQL. */
 export const locateProgram = ({ settings }: Job, name: string): string => join(settings.programs, name);
 
 /**

@@ -42,7 +42,6 @@ export function parseCorosyncConf(text: string): CorosyncConf {
   };
 }
 
-/** Returns the options of the section `totem`. */
 export function parseTotemOptions(text: string): ReadonlyMap<string, string> {
   return new Map(listSections(parseSections(text), 'totem').flatMap(({ entries }) => entries));
 }

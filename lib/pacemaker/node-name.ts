@@ -6,7 +6,6 @@ export function isSameNode(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
 }
 
-/** Returns the value of a node in a mapping whose keys are names of nodes. */
 export function findValueForNode<T>(all: Readonly<Record<string, T>> | undefined, node: string): T | undefined {
   const found = Object.entries(all ?? {}).find(([name]) => isSameNode(name, node));
   return found?.[1];

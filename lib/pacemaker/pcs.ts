@@ -3,7 +3,6 @@ import type { Argv } from '../host/processes/exec.ts';
 import type { Values } from './cib/element.ts';
 import type { Dialect } from './dialect.ts';
 
-/** An operation of a resource, such as monitor, and its options. */
 export type ResourceOperation = { readonly name: string } & Values;
 
 type NodeAddress = { readonly name: string; readonly address: string; readonly second_address?: string | undefined };

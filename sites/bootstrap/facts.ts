@@ -18,7 +18,7 @@ export type MemberFacts = {
   readonly votesFor: readonly string[];
   /** Undefined if the site is not installed, or its status cannot be read. */
   readonly status: SiteStatus | undefined;
-  /** The last epoch (turn of a primary) in which this site streamed as a standby; undefined if the site has never saved a state. */
+  /** The last epoch in which this site streamed as a standby; undefined if the site has never saved a state. */
   readonly followedEpoch: number | undefined;
   /** Whether the data directory has standby.signal, and no interrupted pg_rewind has left it inconsistent. */
   readonly startsAsStandby: boolean;
@@ -60,7 +60,6 @@ export function isPairBuilt(facts: PairFacts): boolean {
     .some(({ data, config }) => data.state === 'ours' || config !== undefined);
 }
 
-/** Returns the sites on which PostgreSQL runs as a primary. */
 export function listPrimaries({ hosts }: Facts): string[] {
   return Object.entries(hosts).flatMap(([name, { server }]) => (server.state === 'primary' ? name : []));
 }

@@ -1,5 +1,5 @@
-// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. A goal is one state that bootstrap establishes and
-// checks. Most goals up to the SELinux labels are shared with `cfha bootstrap`.
+// Lists all goals of `cfha sites bootstrap`, in the order in which it reaches them. Most goals up to the SELinux labels are shared with
+// `cfha bootstrap`.
 import type { Goal } from '../../bootstrap/plan/goal.ts';
 import { buildAccessWrittenGoal } from '../../bootstrap/plan/goals/access.ts';
 import { buildDatabasesPresentGoal } from '../../bootstrap/plan/goals/data/databases.ts';

@@ -40,8 +40,8 @@ export function buildPrimaryRunningGoal({ config: { first, second, witnesses } }
     lacks: (facts) => {
       const [primary] = listPrimaries(facts);
       if (primary === undefined) return ['PostgreSQL runs as a primary on neither site'];
-      // The goal waits until the witnesses have granted the primary its first epoch (turn as the primary). A standby may be promoted
-      // automatically only if it has streamed during that epoch. A standby that is cloned after this wait meets that condition at once.
+      // The goal waits until the witnesses have granted the primary its first epoch. A standby may be promoted automatically only if it has
+      // streamed during that epoch. A standby that is cloned after this wait meets that condition at once.
       const awaitsEpoch = witnesses !== undefined && isAlone(facts) && !getMember(facts, primary).status?.here.epoch;
       return awaitsEpoch ? [`${primary}: the witnesses have not voted yet; is port ${witnesses.port} open?`] : [];
     },

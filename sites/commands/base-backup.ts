@@ -69,7 +69,6 @@ function refuseObstacle(obstacle: string | undefined): void {
 /** The parts of `Site` that are needed to work on the data directory. */
 type SiteData = Pick<Site, 'spec' | 'user' | 'exec'>;
 
-/** Returns the paths, the user and the pg_ctl with which this site's data directory is replaced. */
 export function buildDataReplacement({ spec: { postgres }, user, exec }: SiteData): DataReplacement {
   return { pgctl: `${postgres.programs}/pg_ctl`, user, exec, paths: buildDataPaths(postgres.data) };
 }

@@ -61,9 +61,8 @@ export async function confirmStreamingAndRemoveOldData(site: Site): Promise<0 | 
 }
 
 /**
- * Saves the epoch (the number of the primary's turn) in which this standby streams. With witnesses, a standby is promoted automatically
- * only if it has saved the last epoch. Without this call, no automatic failover would be possible until `cfha sites watch` saves the epoch
- * at its next check.
+ * Saves the epoch in which this standby streams. With witnesses, a standby is promoted automatically only if it has saved the last epoch.
+ * Without this call, no automatic failover would be possible until `cfha sites watch` saves the epoch at its next check.
  */
 export async function saveStreamedEpoch(site: Site): Promise<void> {
   const facts = await lookAtSite(site);
@@ -128,10 +127,7 @@ export async function runPrimaryInitialize(site: Site, facts: Facts, backup: Fai
   return 0;
 }
 
-/**
- * Tries for up to 30 s to acquire the next epoch (turn as the primary). Returns whether the epoch was granted; always true in a pair
- * without witnesses.
- */
+/** Tries for up to 30 s to acquire the next epoch. Returns whether the epoch was granted; always true in a pair without witnesses. */
 async function acquireNextEpoch(site: Site, facts: Facts): Promise<boolean> {
   if (facts.reports === undefined) return true;
   return waitUntil(() => takeSteps(planEpochAcquisition(calculateNextEpoch(facts)), site), 30);

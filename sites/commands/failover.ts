@@ -21,8 +21,8 @@ import { readGateState } from '../gate/gate.ts';
 import type { Plan } from '../../lib/command/plan.ts';
 
 /**
- * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease (its right to
- * accept clients) expires, which takes at most 30 s.
+ * How long the command tries to get the votes for a promotion, in seconds. The voters refuse until the other site's lease expires, which
+ * takes at most 30 s.
  */
 const epochWaitSeconds = 45;
 

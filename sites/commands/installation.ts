@@ -214,9 +214,9 @@ function listMissingPrograms(spec: InstallOptions['spec']): readonly string[] {
 }
 
 /**
- * At the first installation, creates the file in which this host's voter records its last granted lease (a site's right to accept clients).
- * If the file is missing at a later installation, prints a warning and creates no new file. A voter that has forgotten a running lease
- * could grant the other site a lease too.
+ * At the first installation, creates the file in which this host's voter records its last granted lease. If the file is missing at a later
+ * installation, prints a warning and creates no new file. A voter that has forgotten a running lease could grant the other site a lease
+ * too.
  */
 export function prepareVoterRecord(leaseMs: number, out: InstallOptions['out']): void {
   const mark = `${voterFile}.made`;
@@ -240,8 +240,7 @@ function linkJobScripts(cfha: string): void {
 
 export function installHostFiles(files: readonly HostFile[], exec: Exec): Promise<void> {
   const enable = files.flatMap(({ enable: name }) => name ?? []);
-  // The unit of the gate (the packet filter) is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart
-  // PostgreSQL too.
+  // The unit of the gate is started, never restarted: PostgreSQL's unit requires that unit, so systemd would restart PostgreSQL too.
   const start = enable.filter((unit) => unit.includes('gate'));
   const restart = enable.filter((unit) => /keeper|watch|timer/.test(unit));
   return installUnits({ files, enable, start, restart }, exec);

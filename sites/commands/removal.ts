@@ -1,5 +1,5 @@
-// `cfha sites remove`: removes the units and links that `cfha sites install` has created, and the gate (the packet filter on PostgreSQL's
-// port). The data and the files in /var/lib/cfha stay.
+// `cfha sites remove`: removes the units and links that `cfha sites install` has created, and the gate. The data and the files in
+// /var/lib/cfha stay.
 import { lstatSync, readlinkSync } from 'node:fs';
 import { exists, deleteFile as removeFile } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec, type Result } from '../../lib/host/processes/exec.ts';

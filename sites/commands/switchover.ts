@@ -1,6 +1,5 @@
-// `cfha sites switchover`, which runs on the standby. The primary closes its gate (the packet filter on PostgreSQL's port), stops
-// PostgreSQL, and releases its lease (the right to accept clients). The standby is promoted after it has received all WAL up to the
-// shutdown checkpoint. The former primary then becomes a standby.
+// `cfha sites switchover`, which runs on the standby. The primary closes its gate, stops PostgreSQL, and releases its lease. The standby is
+// promoted after it has received all WAL up to the shutdown checkpoint. The former primary then becomes a standby.
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { execAs } from '../../lib/host/identity.ts';
 import { canConnect } from '../../lib/host/network/port-probe.ts';
@@ -185,8 +184,8 @@ async function hasReceivedCheckpoint(site: Site, checkpoint: Lsn): Promise<boole
 }
 
 /**
- * Acquires the next epoch (turn as the primary) from the voters, and promotes this site. Returns false if the epoch was not granted, or if
- * `permits` returns false for the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
+ * Acquires the next epoch from the voters, and promotes this site. Returns false if the epoch was not granted, or if `permits` returns
+ * false for the current facts. Throws `OperationalError` if the port must stay closed to clients after the promotion.
  */
 export async function acquireEpochAndPromote(
   site: Site,
@@ -210,8 +209,8 @@ async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch):
 }
 
 /**
- * Acquires the next epoch (turn as the primary) for this site; returns undefined if that fails. This function does not promote PostgreSQL,
- * so the caller can safely try again after a failure.
+ * Acquires the next epoch for this site; returns undefined if that fails. This function does not promote PostgreSQL, so the caller can
+ * safely try again after a failure.
  */
 async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean): Promise<AcquiredEpoch | undefined> {
   // prettier-ignore

@@ -18,6 +18,5 @@ export const listHostNames = (site: SiteSpec): readonly string[] => listSiteHost
 export const listHostAddresses = (site: SiteSpec): readonly string[] =>
   listSiteHosts(site).map(({ address }) => address);
 
-/** Returns the addresses of the nodes of all regions in the pair. */
 export const listNodeAddresses = (spec: BothSites): readonly string[] =>
   siteNames.flatMap((site) => (isRegion(spec[site]) ? listHostAddresses(spec[site]) : []));

@@ -70,10 +70,7 @@ export function listPeerNodes(site: Pick<Site, 'spec' | 'site'>): readonly SiteH
   return site.spec[site.site].nodes?.filter((node) => node !== own) ?? [];
 }
 
-/**
- * Returns the address at which this host's voter (the service that votes on failovers) listens; undefined if the host does not belong to
- * the pair.
- */
+/** Returns the address at which this host's voter listens; undefined if the host does not belong to the pair. */
 export function findOwnVoterAddress({ spec, site }: PairHost): string | undefined {
   return site === undefined ? spec.witnesses?.hosts.find(isOwnAddress) : findOwnHost({ spec, site }).address;
 }
@@ -88,7 +85,6 @@ export async function findServiceUser(spec: PairSpec, exec: Exec): Promise<User>
   return user;
 }
 
-/** Returns the host name and the address of the other site. */
 export function getOtherSiteSpec({ spec, site }: Pick<Site, 'spec' | 'site'>): PairSpec['first'] {
   return spec[findOtherSite(site)];
 }

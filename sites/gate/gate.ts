@@ -60,8 +60,8 @@ export async function createGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Pr
 
 /**
  * Creates the gate open and without a time limit, in one nftables transaction, so that no client is cut off. `cfha sites migrate` needs
- * this on a running primary. The time limit is set when this site first renews its lease (its right to accept clients). The caller must
- * ensure that nothing can promote the other site until then.
+ * this on a running primary. The time limit is set when this site first renews its lease. The caller must ensure that nothing can promote
+ * the other site until then.
  */
 export async function createOpenGate(site: Pick<Site, 'exec' | 'spec' | 'site'>): Promise<void> {
   const rules = buildGateRules(site);
@@ -92,7 +92,7 @@ export async function openGate(
   if (forMs < 50) return false;
   const { code } = await exec({ argv: nftArgv, input: buildOpenGateInput(port, forMs), timeoutMs: nftTimeoutMs });
   // The timeout after which the kernel closes the gate starts only when nft runs. After a slow nft call the port could stay open after this
-  // site's lease (its right to accept clients) has expired. So the gate is closed again if the call took more than a sixth of the timeout.
+  // site's lease has expired. So the gate is closed again if the call took more than a sixth of the timeout.
   if (until.now() <= until.untilMs - forMs + forMs / 6) {
     // A failed nft transaction changes nothing, so the gate and its state file keep the time limit of the previous call.
     if (code === 0) writeGateRecord({ open: true, untilMs: until.untilMs });

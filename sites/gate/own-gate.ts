@@ -1,5 +1,4 @@
-// Reads the state of this host's gate for the health endpoint, which does not run as root. The gate is the packet filter that opens or
-// closes PostgreSQL's port to clients.
+// Reads the state of this host's gate for the health endpoint, which does not run as root.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { isMissing, readText } from '../../lib/host/files/disk.ts';
 import { configFile } from '../config/site-name.ts';

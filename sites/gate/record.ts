@@ -1,5 +1,5 @@
-// The file from which the health endpoint reads the state of the gate, the packet filter on PostgreSQL's port. The endpoint does not run as
-// root, so it cannot read the nftables rules directly.
+// The file from which the health endpoint reads the state of the gate. The endpoint does not run as root, so it cannot read the nftables
+// rules directly.
 import { parseJson } from '../../lib/json.ts';
 
 /** The file with the gate's state. Every user can read the file. A reboot removes both the file and the gate. */

@@ -1,5 +1,4 @@
-// Limits how many connections a voter accepts, in total and from each address, and how long a connection lasts. A voter is the TCP service
-// that votes on which site may accept clients.
+// Limits how many connections a voter accepts, in total and from each address, and how long a connection lasts.
 import type { Server, Socket } from 'node:net';
 import { limits } from '../../lib/limits.ts';
 

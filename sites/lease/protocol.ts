@@ -1,6 +1,6 @@
-// A voter is the service that votes on which site may accept clients. This is the protocol between a site and a voter: one JSON line in
-// each direction, over TCP. Each line is signed with an HMAC, in the field `seal`. The HMAC covers the message, the receiver's nonce and
-// the voter's address. So a message cannot be changed, replayed, or sent to another voter.
+// The protocol between a site and a voter: one JSON line in each direction, over TCP. Each line is signed with an HMAC, in the field
+// `seal`. The HMAC covers the message, the receiver's nonce and the voter's address. So a message cannot be changed, replayed, or sent to
+// another voter.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
@@ -100,7 +100,6 @@ function calculateHmac({ key, voter, direction, site, nonce }: HmacInputs, body:
     .digest('hex');
 }
 
-/** Returns a value as one signed line of the protocol. */
 export function signLine(hmacInputs: HmacInputs, value: unknown): string {
   const body = JSON.stringify(value);
   return `${JSON.stringify({ body, seal: calculateHmac(hmacInputs, body) })}\n`;

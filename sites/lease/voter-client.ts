@@ -1,4 +1,4 @@
-// Sends a request to one voter and reads its answer. A voter is the service that grants a site the lease: the right to accept clients.
+// Sends a request to one voter and reads its answer.
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import type { LeaseRequest, VoterAnswer } from './voter.ts';

@@ -1,9 +1,8 @@
-// Derives the key of each voter from the secret that both sites share. A voter is the service, on each site and each witness, that votes on
-// which site may accept clients. A witness has only its own key, so it can forge no message of another voter.
+// Derives the key of each voter from the secret that both sites share. A witness has only its own key, so it can forge no message of
+// another voter.
 import { hkdfSync } from 'node:crypto';
 import type { SiteName } from '../config/site-name.ts';
 
-/** The version of the protocol between sites and voters. */
 export const protocolVersion = 2;
 export type MessageDirection = 'request' | 'answer';
 

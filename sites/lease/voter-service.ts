@@ -1,5 +1,5 @@
-// The voter's network service, which runs on each site and each witness. The voter grants one site at a time the lease: the right to accept
-// clients. The voter writes a granted lease to its disk before it answers.
+// The voter's network service, which runs on each site and each witness. The voter grants one site at a time the lease. The voter writes a
+// granted lease to its disk before it answers.
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { monotonicMs } from '../../lib/host/clock.ts';

@@ -19,7 +19,6 @@ export type BackupCall = readonly ['receive-backup', '--bytes' | '--about', stri
 /** The arguments of `cfha sites`. */
 export type SiteCall = (typeof fixedCalls)[number] | BackupCall;
 
-/** Returns the command that ssh sends for a call. */
 export function siteCallArgv(user: string, call: SiteCall): readonly string[] {
   return remoteProgramArgv(user, [...remoteCommand, ...call]);
 }

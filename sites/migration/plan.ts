@@ -19,7 +19,7 @@ export const surveySchema = z.object({
   toRestore: lines,
   /**
    * The state of `cfha sites watch` here. `absent`: the service does not run. `started`: the service runs, but the primary has no lease
-   * (right to accept clients) yet, or the standby cannot take over yet.
+   * yet, or the standby cannot take over yet.
    */
   cfha: z.enum(['absent', 'started', 'ready']),
   /** Whether the start at boot must change. cfha needs PostgreSQL's service disabled on the first site, and enabled on the second. */

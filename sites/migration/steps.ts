@@ -52,8 +52,8 @@ async function retireScripts(site: MigratingSite): Promise<void> {
 }
 
 /**
- * Keeps the first site's port open during the installation, by creating the gate (the packet filter) open in advance. The gate's unit would
- * create a closed gate, but leaves an existing one as it is.
+ * Keeps the first site's port open during the installation, by creating the gate open in advance. The gate's unit would create a closed
+ * gate, but leaves an existing one as it is.
  */
 async function keepPortOpen(site: Site): Promise<void> {
   const facts = await lookAtSite(site);

@@ -67,7 +67,7 @@ export async function readCfhaState(site: Site, facts: Facts): Promise<Survey['c
 
 /**
  * Whether `cfha sites watch` controls this site. A primary's port must be open to clients, and with witnesses only until the lease expires.
- * With witnesses, a standby must have saved the primary's epoch (the number of its turn), without which it cannot take over.
+ * With witnesses, a standby must have saved the primary's epoch, without which it cannot take over.
  */
 function isControlledByWatch({ server, gate, reports, state, needsConfirmation }: Facts): boolean {
   // With `failover.automatic: false`, the first site opens a closed port only after it has reached the second site's standby. That is

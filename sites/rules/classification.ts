@@ -1,6 +1,4 @@
 // Classifies a site's facts as one named state, a `Situation`. situations.ts decides the steps for each situation.
-// The gate is the packet filter that opens or closes PostgreSQL's port to clients. An epoch is one site's numbered turn as the primary. The
-// voters, a service on each site and each witness, grant the epochs.
 import type { SiteName } from '../config/site-name.ts';
 import { answersAsStandby, type Facts } from './facts.ts';
 import type { VoterReports } from '../lease/voter.ts';
@@ -73,10 +71,7 @@ function findPrimarySituation(facts: Facts): Situation {
 const findSituationWithoutWitnesses = (facts: Facts): Situation =>
   isWaitingForConfirmation(facts) ? 'waiting for confirmation' : 'primary without witnesses';
 
-/**
- * Whether the pair is new. In a new pair no voter has recorded an epoch (a site's turn as the primary). An epoch that this site has
- * requested itself does not count.
- */
+/** Whether the pair is new. In a new pair no voter has recorded an epoch. An epoch that this site has requested itself does not count. */
 function isNewPair({ site, state }: Facts, { own, other, witnesses }: VoterReports): boolean {
   return [own, other, ...witnesses].every(
     (report) =>
@@ -95,14 +90,14 @@ function findStandbySituation(facts: Facts): Situation {
   return findSituationAtFailureLimit(facts, reports);
 }
 
-/** Whether the voters have granted the last epoch (turn as the primary) that this site has requested. */
+/** Whether the voters have granted the last epoch that this site has requested. */
 function isRequestedEpochGranted({ site, state }: Facts, reports: VoterReports): boolean {
   return isEpochGranted(reports, site, state.requested);
 }
 
 /**
- * If the other site's lease (its right to accept clients) expires within this time (ms), this site waits and is then promoted. If the lease
- * lasts longer, this site decides again at its next check.
+ * If the other site's lease expires within this time (ms), this site waits and is then promoted. If the lease lasts longer, this site
+ * decides again at its next check.
  */
 const maxLeaseWaitMs = 1500;
 

@@ -46,7 +46,6 @@ export type GateStatus = 'open' | 'closed' | 'absent';
 
 /** What a node reads from Pacemaker, on a site that is a region (a Pacemaker cluster). */
 export type RegionFacts = {
-  /** The name of this node. */
   readonly node: string;
   /**
    * `leading`: the region may have a primary. `following`: its nodes stream from the other site. `waiting`: neither. Undefined if Pacemaker
@@ -104,7 +103,7 @@ export type Step =
   /** Opens PostgreSQL's port to clients without a time limit. Only a pair without witnesses has this step. */
   | { readonly do: 'open gate' }
   | { readonly do: 'end sessions' }
-  /** Renews the lease (the right to accept clients), and opens PostgreSQL's port until the lease expires. */
+  /** Renews the lease, and opens PostgreSQL's port until the lease expires. */
   | { readonly do: 'renew lease'; readonly epoch: number }
   /** Asks the voters for a new epoch, which makes this site the primary. If the voters refuse, the following steps are not taken. */
   | { readonly do: 'acquire lease'; readonly epoch: number }

@@ -1,6 +1,5 @@
 // Decides what each job does. A job replaces one of Red Hat's `pgsql-*` scripts, and has that script's exit codes and log lines. Unlike the
-// scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time. The gate is the packet filter on
-// PostgreSQL's port.
+// scripts, the jobs also apply cfha's rules against two sites that accept clients at the same time.
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, createDecision, createRefusal, type Decision, type Facts, type LogLine } from './facts.ts';
 import { decideSiteSteps } from './situations.ts';

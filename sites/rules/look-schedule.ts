@@ -3,7 +3,6 @@
 import type { Facts, Step } from './facts.ts';
 import { calculateLeaseMs } from '../lease/majority.ts';
 
-/** The facts that one look has collected, and the steps that the rules decided from those facts. */
 export type LookResult = { readonly facts: Facts; readonly steps: readonly Step[] };
 
 type FailoverTiming = { readonly interval: number; readonly failures: number };
@@ -25,8 +24,7 @@ export function isFailureCountDue({ interval }: FailoverTiming, { beganMs, count
 
 /**
  * Returns when the next look starts (monotonic clock, ms). A standby looks once per `failover.interval`. A site that might hold the lease
- * (the time-limited right to accept clients) looks at least six times per lease duration. One lost renewal request then does not make the
- * lease expire.
+ * looks at least six times per lease duration. One lost renewal request then does not make the lease expire.
  */
 export function calculateNextLookMs(
   failover: FailoverTiming,

@@ -28,8 +28,8 @@ export function hasWitnessesForFailover({ reports }: Facts): boolean {
 }
 
 /**
- * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch (turn as the primary).
- * That standby has not been promoted.
+ * Whether this primary cannot renew its lease, because the voters have already granted its standby a later epoch. That standby has not been
+ * promoted.
  */
 function isLeaseBlocked(facts: Facts): boolean {
   const { server, site, reports, state, other } = facts;

@@ -1,6 +1,4 @@
 // Summarises the status of a pair of sites for `cfha sites status`: where clients can write, the lag, and what to do.
-// The gate is the packet filter on PostgreSQL's port. The lease is the right to accept clients. An epoch is one site's numbered turn as the
-// primary. The voters, a service on each site and each witness, grant both.
 import type { SiteRole } from '../../lib/pacemaker/cib/site-role.ts';
 import { findOtherSite, siteNames } from '../config/site-name.ts';
 import { answersAsPrimary, type Facts, type GateStatus, type ServerState } from './facts.ts';

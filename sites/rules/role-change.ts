@@ -1,5 +1,4 @@
 // Decides whether a site is allowed to rejoin, switch over or fail over. Returns the reason for a refusal.
-// The gate is the packet filter on PostgreSQL's port. An epoch is one site's numbered turn as the primary, which the witnesses grant.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, type Facts } from './facts.ts';
@@ -139,7 +138,7 @@ export function findPermanentObstacle(facts: Facts, options: FailoverOptions): s
 
 /**
  * Whether this site is a primary on which `cfha sites failover` has nothing to do. The command is needed on a primary that was promoted
- * outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new epoch (turn as the primary).
+ * outside cfha, or whose lease the witnesses do not renew. There it asks the witnesses for a new epoch.
  */
 const isLegitimatePrimary = (facts: Facts): boolean =>
   facts.server === 'primary' && !isRogue(facts) && !needsNewEpoch(facts);
@@ -237,8 +236,7 @@ export function findConfirmationObstacle(facts: Facts, signs: SignsOfLife): stri
 }
 
 /**
- * Returns for how many ms the other site's lease (its right to accept clients) still prevents a promotion here. Returns 0 without
- * witnesses, or if too few voters answer.
+ * Returns for how many ms the other site's lease still prevents a promotion here. Returns 0 without witnesses, or if too few voters answer.
  */
 function calculateOtherLeaseMs({ reports, site }: Facts): number {
   return (reports && calculateEpochWaitMs(reports, site)) ?? 0;

@@ -1,7 +1,5 @@
 // Decides which steps a site takes in each `Situation` (classification.ts). An interruption between two steps leaves a safe state, from
 // which `cfha sites watch` continues at its next check.
-// The gate is the packet filter on PostgreSQL's port. The lease is the time-limited right to accept clients. An epoch is one site's
-// numbered turn as the primary. The voters, a service on each site and each witness, grant both.
 import { findOtherSite } from '../config/site-name.ts';
 import { createDecision, type Decision, type Facts, type LogLine, type Step } from './facts.ts';
 import { findSituation, type Situation } from './classification.ts';
@@ -17,7 +15,6 @@ import { calculateEpochWaitMs, calculateNextEpoch, findAgreedEpoch } from '../le
 
 type SituationRule = (facts: Facts) => Decision;
 
-/** The rule that decides the steps for each situation. */
 // prettier-ignore
 export const rulesBySituation: Readonly<Record<Situation, SituationRule>> = {
   'no gate':                   createMissingGate,
@@ -75,8 +72,8 @@ export function decideSiteSteps(facts: Facts, counted = true): Decision {
 }
 
 /**
- * Returns the steps that ask the voters for a new epoch (a turn as the primary). The requested epoch is saved first, so that the site
- * recognises it after an interruption.
+ * Returns the steps that ask the voters for a new epoch. The requested epoch is saved first, so that the site recognises it after an
+ * interruption.
  */
 export function planEpochAcquisition(epoch: number): readonly Step[] {
   return [
@@ -173,10 +170,9 @@ function followPrimary(facts: Facts): Decision {
 }
 
 /**
- * Returns the epoch (turn as the primary) whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless
- * this site streams on the other site's timeline. Returns 0 if the other site is a region that has promoted another node, and this standby
- * has not reached the new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic
- * promotion.
+ * Returns the epoch whose WAL this standby receives, as the other site's voter reports it. Returns undefined unless this site streams on
+ * the other site's timeline. Returns 0 if the other site is a region that has promoted another node, and this standby has not reached the
+ * new timeline. That failover keeps the epoch, but this standby lacks the new data. The 0 prevents its automatic promotion.
  */
 function findStreamedEpoch(facts: Facts): number | undefined {
   if (isBehindRegionFailover(facts)) return 0;

@@ -1,6 +1,5 @@
 // Decides when a primary stops because the other site was promoted. In a pair with witnesses, the decision depends on which site the
-// witnesses name for the last epoch. An epoch is one site's numbered turn as the primary. The other site's PostgreSQL must also answer as a
-// primary, but that answer alone stops nothing.
+// witnesses name for the last epoch. The other site's PostgreSQL must also answer as a primary, but that answer alone stops nothing.
 import { findOtherSite } from '../config/site-name.ts';
 import { answersAsPrimary, createDecision, type Decision, type Facts, type Step } from './facts.ts';
 import { findAgreedEpoch, isEpochSuperseded } from '../lease/majority.ts';

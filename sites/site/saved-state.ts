@@ -1,5 +1,4 @@
-// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks. An epoch is
-// one site's numbered turn as the primary.
+// The file in which a site saves its state across a reboot: the site's epochs (`SiteState`) and the number of failed checks.
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';

@@ -1,5 +1,5 @@
 // Executes the steps that a site's rules have returned. After a failed step the remaining steps are skipped, and `cfha sites watch` decides
-// again at its next check. The gate is the packet filter that opens or closes PostgreSQL's port to clients.
+// again at its next check.
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { asUserArgv } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';

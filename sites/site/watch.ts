@@ -102,8 +102,8 @@ async function runWatchLoop(
 }
 
 /**
- * Reacts to a change of the gate, the packet filter on PostgreSQL's port. If the gate has just closed, resets the clients' connections. If
- * the gate has just opened, asks the witnesses to test the port. Returns whether the gate is open now.
+ * Reacts to a change of the gate. If the gate has just closed, resets the clients' connections. If the gate has just opened, asks the
+ * witnesses to test the port. Returns whether the gate is open now.
  */
 async function handleGateChange(
   { gate, region }: Facts,

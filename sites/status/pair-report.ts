@@ -1,5 +1,5 @@
-// Combines the statuses of both sites into one report. A site reports only its own packet filter (gate), its own services, and the voters
-// that it reaches. So only this report is complete. The functions have no side effects.
+// Combines the statuses of both sites into one report. A site reports only its own gate, its own services, and the voters that it reaches.
+// So only this report is complete. The functions have no side effects.
 import type { SiteProblem } from '../../meta/site-problems.ts';
 import { formatPairPromises } from '../rules/pair-promises.ts';
 import { formatArchiveFindings, formatLag, formatOwnSite, type PairStatus } from '../rules/pair-status.ts';
@@ -44,7 +44,7 @@ export function combineSiteReports(sites: readonly SiteReport[]): PairReport {
 
 /**
  * Whether a site that has not reported may accept clients. A failed ssh login proves nothing, and neither does a failed check by the other
- * site. The result is false only if another host reports that this site is a standby, or has no valid lease (right to accept clients).
+ * site. The result is false only if another host reports that this site is a standby, or has no valid lease.
  */
 function maySilentSiteBeWritable(site: SiteReport, statuses: readonly PairStatus[]): boolean {
   const holder = site.region ?? site.host;

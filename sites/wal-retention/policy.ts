@@ -186,7 +186,6 @@ function readMaxSlotWalBytes(row: Row): bigint | undefined {
   return row['limit_mb'] === '-1' ? undefined : readMegabytesAsBytes(row, 'limit_mb');
 }
 
-/** Returns the bytes for a column whose unit is megabytes. */
 function readMegabytesAsBytes(row: Row, column: string): bigint {
   return BigInt(readText(row, column, /^\d{1,12}$/)) * 1_048_576n;
 }

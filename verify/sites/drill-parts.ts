@@ -54,8 +54,8 @@ export const refuseWithoutAutomaticFailover = ({ needsConfirmation }: PairBaseli
 export const firewallTable = 'cfha_verify';
 
 /**
- * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' packet filters (gates) never block such a client,
- * so the client cannot test them. The client would also go down together with its site.
+ * Returns a refusal if cfha, and therefore the drill's client, runs on a site. The sites' gates never block such a client, so the client
+ * cannot test them. The client would also go down together with its site.
  */
 export const refuseIfRunningOnSite = ({ runsOnSite }: PairBaseline): string | undefined =>
   runsOnSite

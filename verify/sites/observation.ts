@@ -43,7 +43,7 @@ export function findPairProblems(states: HostStates<PairStatus>, { primary, stan
   ];
 }
 
-/** Returns the state of PostgreSQL and of the gate (the packet filter for clients) on each site, in one line. */
+/** Returns the state of PostgreSQL and of the gate on each site, in one line. */
 export function describePair({ states }: Pick<DrillObservation<PairStatus>, 'states'>): string {
   return Object.entries(states)
     .map(([host, status]) => `${host}: ${status === undefined ? 'no answer' : describeServerAndGate(status)}`)

@@ -31,7 +31,6 @@ export const staticChecks: readonly Check[] = [
   ...replicationChecks,
 ];
 
-/** Returns which facts are missing for a check; undefined if no fact is missing. */
 function describeMissingFacts(asks: RequiredFacts, { cib, nodes, silent, drift }: VerifyFacts): string | undefined {
   switch (asks) {
     case 'configuration':

@@ -26,7 +26,6 @@ export function needsWalComparison(action: string, context: RuleArguments): bool
   );
 }
 
-/** Returns true for a standby that follows no primary. */
 function isStandbyWithoutPrimary({ snapshot, call }: RuleArguments): boolean {
   const answer = getServerStatus(snapshot);
   return answer?.inRecovery === true && !answer.walReceiver && listPeers(call).length > 0;

@@ -192,7 +192,6 @@ export function buildPreservedWalName({
  */
 export const unknownForkSuffix = 'fork-unknown';
 
-/** Describes the WAL that only this node has. */
 export function describeLocalOnlyWal({ bytes, timeline, fork, end, forkUnknown }: DivergedEvidence): string {
   return forkUnknown === undefined
     ? `${bytes} bytes of WAL exist only on this node (timeline ${timeline}, ${fork} to ${end})`

@@ -76,7 +76,6 @@ export function getKnownSettings({ configured }: Snapshot): KnownSettings | unde
   return configured !== undefined && 'settings' in configured ? configured : undefined;
 }
 
-/** Returns the file and line of a setting as text. */
 export function formatSettingPlace({ file, line }: SettingSource): string {
   return line === undefined ? file : `${file} line ${line}`;
 }

@@ -54,7 +54,6 @@ export function recordObstacle(because: Reason | undefined, context: RuleArgumen
   });
 }
 
-/** Returns the step that deletes the attribute `obstacle`, for a node that is the primary. */
 export function deleteStandbyObstacle(snapshot: Snapshot, call: AgentCall): readonly Step[] {
   return setOwnAttribute(snapshot, call, { key: 'obstacle', value: undefined });
 }

@@ -13,7 +13,6 @@ export function isSlotSyncEnabled(call: Pick<AgentCall, 'parameters'>): boolean 
   return call.parameters.logical_slots === 'synchronised';
 }
 
-/** Returns the content of logical_wait.conf for these slots. */
 export function formatLogicalWaitConf(slots: readonly string[]): string {
   return `synchronized_standby_slots = '${slots.join(', ')}'\n`;
 }

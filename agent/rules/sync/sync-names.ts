@@ -23,7 +23,6 @@ export function parseRepModeConf(text: string): readonly string[] | undefined {
   return value === undefined ? undefined : [...value.matchAll(/"([^"]*)"/g)].map((match) => match[1] ?? '');
 }
 
-/** Returns the names in synchronous_standby_names, as rep_mode.conf has them. */
 export function getSyncNames(snapshot: Snapshot): readonly string[] {
   return snapshot.syncNames ?? [];
 }

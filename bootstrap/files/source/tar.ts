@@ -68,7 +68,6 @@ find .cfha-unpacking ! -type l -perm /7000 -exec chmod ug-s,-t -- {} +
 rm -rf -- .cfha-unpacking
 chmod 0700 .`;
 
-/** Returns the command that unpacks a tar file into an empty directory, as the service user. */
 export function unpackTarArgv(tar: string, directory: string, user = serviceUser): Argv {
   const program = `${tarFunctions}opener=$1; unpack=$2; tar=$3; directory=$4; user=$5
 open_tar "$tar" "$user" sh -euc "$unpack" unpack "$directory" COMPRESSION "$(python)" "$6"`;

@@ -94,7 +94,6 @@ export function isFixableDuringAdoption({ restarts }: CibDifference): boolean {
   return restarts === undefined || restarts === postgresRestartText;
 }
 
-/** Returns the pcs commands that correct all given differences in a CIB file. */
 export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor): Argv[] {
   return all.flatMap(({ commands }) => commands(pcs));
 }

@@ -219,7 +219,6 @@ function buildRestoreCommandParameter(spec: RegionSpec): Partial<Record<Paramete
   return command === undefined ? {} : { restore_command: command };
 }
 
-/** Whether the cluster has the region's PostgreSQL resource. */
 export function hasPostgresResource({ cluster }: RegionSpec, found: Configuration): boolean {
   return getOwn(found.resources, cluster.resources.postgresql) !== undefined;
 }

@@ -27,7 +27,6 @@ function findInvalidAnswers(file: unknown): readonly string[] {
   return listSchemaProblems(read, file).map(formatProblem);
 }
 
-/** Returns the problems of a single answer, in the format of `findInvalidAnswers`. */
 export function findAnswerProblems(name: keyof Answers, answer: string): readonly string[] {
   if (answer === '') return ['this question needs an answer'];
   const examples = Object.fromEntries(Object.entries(questions).map(([other, { example }]) => [other, example]));

@@ -10,7 +10,6 @@ export type PasswordFile = { readonly file: string; readonly password: string };
 
 export const replicationPasswordFile = 'replicator.password';
 
-/** Returns the name of the file with the password of a fence device. */
 export const fencePasswordFile = (id: string): string =>
   id === singleDeviceName ? 'fencing.password' : `${id}.password`;
 

@@ -42,7 +42,6 @@ export const parsePairs = (text: string): [string, string][] =>
     ([, name = '', , inQuotes, plain = '']) => [name, inQuotes ?? plain],
   );
 
-/** Returns the region file that the answers describe. */
 export function buildRegionFile(answers: Answers) {
   const [address = '', prefix = ''] = answers.vip.split(/\/(.*)/);
   return {

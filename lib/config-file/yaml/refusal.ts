@@ -20,7 +20,6 @@ export class YamlRefusal extends Error {
   }
 }
 
-/** Returns the fault of an input that is beyond a limit. */
 export function describeExcess(given: string, limit: Limit): Fault {
   return { given, expected: `at most ${formatLimit(limit)}` };
 }

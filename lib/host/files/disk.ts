@@ -43,7 +43,6 @@ export function readSavedText(file: string): string | undefined {
   return text && decodeSavedText(encodeLosslessly(text));
 }
 
-/** Calls `work` with the open file `path`, and closes the file. */
 function useHandle(path: string, handle: number, work: (handle: number) => void): void {
   withErrorPath(path, () => {
     try {
@@ -201,7 +200,6 @@ export function listDirectory(directory: string): readonly string[] {
   return readOrUndefined(() => readdirSync(directory)) ?? [];
 }
 
-/** Returns the owner of a file or directory; undefined if it is missing. */
 export function readFileOwner(path: string): FileOwner | undefined {
   const entry = readOrUndefined(() => statSync(path));
   return entry && { uid: entry.uid, gid: entry.gid };
@@ -217,7 +215,6 @@ export function isDirectory(path: string): boolean {
   return readOrUndefined(() => statSync(path))?.isDirectory() === true;
 }
 
-/** Returns true if the path exists. */
 export function exists(path: string): boolean {
   return existsSync(path);
 }
@@ -238,7 +235,6 @@ export function isPrivateFile(file: string, uid: number): boolean {
   return entry?.isFile() === true && entry.uid === uid && (entry.mode & 0o077) === 0;
 }
 
-/** Returns true for an executable file. */
 export function isExecutableFile(file: string): boolean {
   const entry = readOrUndefined(() => statSync(file));
   return entry?.isFile() === true && (entry.mode & 0o111) !== 0;

@@ -18,7 +18,6 @@ export async function hashOpenFile(handle: number): Promise<string> {
   return hash.digest('hex');
 }
 
-/** The standard input of this process. */
 export const getStandardInput = (): AsyncIterable<Buffer> => process.stdin;
 
 /** Returns the whole standard input; undefined if the input is too long, or does not end in time. */

@@ -2,7 +2,6 @@
 // https://firewalld.org/documentation/man-pages/firewall-cmd.html, iptables(8)
 import type { Argv } from '../processes/exec.ts';
 
-/** The programs that can manage a host's firewall. */
 export type FirewallProgram = 'nftables' | 'iptables' | 'firewalld';
 
 export type PortOpening = {

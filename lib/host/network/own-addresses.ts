@@ -2,7 +2,6 @@
 import { networkInterfaces } from 'node:os';
 import { isSameAddress } from './address.ts';
 
-/** Returns true if this host has the address. */
 export function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((list) => list?.some((one) => isSameAddress(one.address, address)));
 }

@@ -4,7 +4,6 @@ import { connect } from 'node:net';
 type Target = { readonly host: string; readonly port: number };
 type PortAnswer = 'open' | 'refused' | 'silent';
 
-/** Returns true if the port accepts a connection within `timeoutMs`. */
 export async function canConnect(target: Target, timeoutMs: number): Promise<boolean> {
   return (await probePort(target, timeoutMs)) === 'open';
 }

@@ -98,7 +98,6 @@ export function hasControllingTerminal(): boolean {
   return splitProcessStat(readOrUndefined(() => readFileSync('/proc/self/stat', 'utf8')) ?? '')[4] !== '0';
 }
 
-/** Returns the pid of this process. */
 export function getOwnPid(): number {
   return process.pid;
 }
@@ -185,7 +184,6 @@ function hasDataOption(pid: number, named: string): boolean {
   return words.some((word, at) => word === '-D' && words[at + 1] === named);
 }
 
-/** Returns all processes of a PostgreSQL server. */
 export function listServerProcesses(server: ServerIdentity): readonly Process[] {
   return listPids()
     .filter((pid) => isServerProcess(pid, server))

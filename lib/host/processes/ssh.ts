@@ -139,7 +139,6 @@ function selectControlParent(): string {
   return /^\/[\w/.-]{0,36}$/.test(tmpdir()) ? tmpdir() : '/tmp';
 }
 
-/** Returns a function that opens connections to hosts, and one that closes all of them. */
 export function openSshConnections(alive: KeepAlive): {
   to: (target: SshTarget) => SshConnection;
   close: () => Promise<void>;

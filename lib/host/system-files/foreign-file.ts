@@ -31,7 +31,6 @@ append_line() {
 
 const addHostScript = `${editFileFunctions}append_line /etc/hosts "$1 $2"`;
 
-/** Returns the command that adds a name to /etc/hosts. */
 export function addHostArgv(address: string, name: string): Argv {
   return ['sh', '-euc', addHostScript, 'hosts', address, name];
 }

@@ -7,7 +7,6 @@ export type SystemFile = Readonly<{ path: string; text: string }>;
 type Reader =
   'systemd' | 'logrotate' | 'nft' | 'iptables' | 'ip6tables' | 'firewalld' | 'haproxy' | 'keepalived' | 'none';
 
-/** The text that a reader gets from the file `path`. */
 export type ReaderInput = SystemFile & Readonly<{ reader: Reader }>;
 
 /** Returns the file with the reader of its directory. */
@@ -42,7 +41,7 @@ const unitComplaintsFunction = String.raw`unit_complaints() {
 `;
 
 // logrotate also exits with 0 after a line that it ignores. Messages about the logs do not count, because they depend on the host's
-// logrotate.conf. It prints "Handling" when it has read the whole file. firewall-cmd exits with 0 after a bad rule among several, so its
+// logrotate.conf. The line "Handling" shows that the whole file was read. firewall-cmd exits with 0 after a bad rule among several, so its
 // answers are counted. The firewalls read from a pipe, because SELinux may keep them from a temporary file.
 const fileComplaintsFunction = String.raw`failure_of() { said=$("$@" 2>&1) || printf '%s: %s\n' "$1" "$said"; }
 logrotate_complaints() {

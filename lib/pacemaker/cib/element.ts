@@ -27,7 +27,6 @@ export function descendants(owner: Element | undefined, name: string): readonly 
   ]);
 }
 
-/** Returns the id of an element; empty if it has none. */
 export function getElementId(element: Element | undefined): string {
   return element?.attributes['id'] ?? '';
 }

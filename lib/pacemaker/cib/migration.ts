@@ -28,7 +28,6 @@ export function setAgentArgv(resource: string, agent: AgentName): Argv {
   return ['cibadmin', '--modify', '--scope=resources', `--xml-text=${xml}`];
 }
 
-/** Returns the command that replaces the agent of a resource in a CIB file. */
 export function setAgentInFileArgv(file: string, resource: string, agent: AgentName): Argv {
   return ['env', `CIB_file=${file}`, ...setAgentArgv(resource, agent)];
 }

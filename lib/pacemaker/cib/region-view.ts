@@ -225,7 +225,6 @@ export function listSynchronisedSlots(view: View, node: NodeView | undefined): r
   return (getAttribute(view, node, 'synchronisedSlots') ?? '').split(' ').filter(Boolean);
 }
 
-/** Returns the name of a node; empty without a node. */
 export function getNodeName(node: NodeView | undefined): string {
   return node?.name ?? '';
 }

@@ -80,7 +80,6 @@ function readOpeningTag(reader: ScanPosition): { readonly element: UnfinishedEle
   return { element: { name, attributes: Object.fromEntries(attributes), children: [] }, empty: end[1] === '/' };
 }
 
-/** Returns the value of an XML attribute with its entities, such as `&amp;`, decoded. */
 export function decodeEntities(value: string): string {
   return value.includes('&') ? value.replace(entityPattern, decodeEntity) : value;
 }

@@ -4,12 +4,10 @@ import { isConnectionUri, parseConnectionUri, type Parameter } from './libpq/con
 
 export type Conninfo = Readonly<Record<string, string>>;
 
-/** Quotes a value for a connection string if necessary. */
 export function quoteConninfoValue(value: string): string {
   return /^$|[\s'\\]/.test(value) ? `'${value.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'` : value;
 }
 
-/** Returns a connection string with these keys and values. */
 export function formatConninfo(pairs: Conninfo): string {
   return Object.entries(pairs)
     .map(([key, value]) => `${key}=${quoteConninfoValue(value)}`)

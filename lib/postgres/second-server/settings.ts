@@ -70,7 +70,6 @@ export function deriveSecondServerSettings(facts: SecondServerFacts): ServerSett
 const readControlSetting = ({ stdout }: Result, name: string): string | undefined =>
   new RegExp(`^${name} setting: +(\\w+)$`, 'm').exec(stdout)?.[1];
 
-/** Returns settings as the lines of a configuration file. */
 export function formatSettings(settings: ServerSettings): string {
   return Object.entries(settings)
     .map(([name, value]) => `${name} = ${quoteConfigValue(String(value))}\n`)

@@ -23,7 +23,6 @@ export type ShutdownSchedule = {
   readonly meanwhile?: readonly { readonly ms: number; readonly call: () => void }[];
 };
 
-/** The kind of shutdown that ended the server. */
 export type ShutdownResult = 'fast' | 'immediate' | 'killed' | 'still alive';
 
 const pollMs = 10;

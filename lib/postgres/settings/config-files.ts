@@ -8,7 +8,6 @@ import { limits } from '../../limits.ts';
 import { getOwn } from '../../own-property.ts';
 import { parseConfigText, type ConfigLine } from './config-text.ts';
 
-/** The value of a setting, and the place that sets it. */
 export type SettingSource = {
   readonly value: string;
   /** The path of the file, or a description of the command line. */

@@ -54,7 +54,6 @@ function unescapeConfigValue(text: string): string {
   return decodeLosslessly(Buffer.from(unescaped.replace(/\0.*/s, ''), 'latin1'));
 }
 
-/** Quotes a value for a configuration file. */
 export function quoteConfigValue(value: string): string {
   return `'${value.replaceAll(/['\\]/g, '$&$&').replaceAll('\n', '\\n')}'`;
 }
@@ -67,7 +66,6 @@ export function removeConfigLines(text: string, isUnwanted: (setting: ConfigLine
   return lines.filter((_, index) => !numbers.has(index + 1)).join('');
 }
 
-/** Returns a configuration file with more lines at its end. */
 export function appendConfigLines(text: string, lines: readonly string[]): string {
   const complete = text === '' || text.endsWith('\n') ? text : `${text}\n`;
   return complete + lines.map((line) => `${line}\n`).join('');

@@ -24,7 +24,6 @@ export function formatLsnDigits(lsn: Lsn): string {
   return lsn.toString(16).toUpperCase().padStart(16, '0');
 }
 
-/** Returns the later of two LSNs. Each may be undefined. */
 export function selectLaterLsn(a: Lsn | undefined, b: Lsn | undefined): Lsn | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return a > b ? a : b;

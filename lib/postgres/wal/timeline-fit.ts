@@ -4,7 +4,6 @@ import { findTimelineAt, type EarlierTimeline, type TimelineHistory } from './ti
 import { formatLsn, parseLsn } from './lsn.ts';
 import type { TimelinePosition, ControlPositions } from '../data/control-file.ts';
 
-/** The content of a timeline history file. */
 export type HistoryFile = { readonly timeline: number; readonly ancestors: readonly EarlierTimeline[] };
 
 /** Returns why a server with this pg_control cannot recover to the timeline of a history file; undefined if the server can. */

@@ -86,7 +86,6 @@ export function buildHistoryFileName(timeline: number): string {
   return `${formatHexDigits(timeline)}.history`;
 }
 
-/** Returns the name of the WAL segment that contains an LSN of a timeline. */
 export function buildSegmentName(timeline: number, at: Lsn, segmentBytes: number): string {
   const number = at / BigInt(segmentBytes);
   const perLog = 0x100000000n / BigInt(segmentBytes);
@@ -100,7 +99,6 @@ function formatHexDigits(value: number | bigint): string {
 /** A range of WAL on one timeline. `from` is included, `to` is not. */
 export type WalSpan = { readonly timeline: number; readonly from: Lsn; readonly to: Lsn };
 
-/** Returns the range of WAL of each timeline in a history. */
 export function listTimelineSpans({ ancestors, timeline, end }: TimelineHistory): readonly WalSpan[] {
   return [...ancestors, { timeline, until: end }].map(({ timeline: id, until }, n) => ({
     timeline: id,
@@ -109,12 +107,10 @@ export function listTimelineSpans({ ancestors, timeline, end }: TimelineHistory)
   }));
 }
 
-/** Returns the timeline of the WAL at an LSN. */
 export function findTimelineAt(history: TimelineHistory, at: Lsn): number {
   return listTimelineSpans(history).find(({ from, to }) => from <= at && at < to)?.timeline ?? history.timeline;
 }
 
-/** Returns the ranges of WAL after an LSN. */
 export function listSpansAfter(history: TimelineHistory, fork: Lsn): readonly WalSpan[] {
   return listTimelineSpans(history)
     .filter(({ to }) => to > fork)

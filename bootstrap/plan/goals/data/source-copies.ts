@@ -48,7 +48,6 @@ function buildCommand(context: RegionContext, summary: string, argv: Argv): Comm
   return buildRootCommand(context, summary, asServiceUserArgv(...argv));
 }
 
-/** Returns a command that connects to the source server. */
 function buildClientCommand(context: RegionContext, summary: string, argv: Argv): Command {
   return { ...buildCommand(context, summary, argv), input: `${context.passwords.source}\n` };
 }
