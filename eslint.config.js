@@ -1,6 +1,7 @@
 import tseslint from 'typescript-eslint';
 import { noDroppedError } from './scripts/lint/no-dropped-error.ts';
 import { noNameAsKey } from './scripts/lint/no-name-as-key.ts';
+import { noOwnConsent } from './scripts/lint/no-own-consent.ts';
 import { productFolders } from './scripts/folders.ts';
 import { noLiteralSpread } from './scripts/lint/no-literal-spread.ts';
 
@@ -253,6 +254,7 @@ export default tseslint.config(
         rules: {
           'no-dropped-error': noDroppedError,
           'no-name-as-key': noNameAsKey,
+          'no-own-consent': noOwnConsent,
           'no-literal-spread': noLiteralSpread,
         },
       },
@@ -260,6 +262,12 @@ export default tseslint.config(
     rules: { 'cfha/no-literal-spread': 'error' },
   },
   { files: programs, ignores: ['lib/own-property.ts'], rules: { 'cfha/no-name-as-key': 'error' } },
+  {
+    files: programs,
+    // cfha init asks for the values of a region file.
+    ignores: ['lib/command/change.ts', 'bootstrap/region-file/init/**'],
+    rules: { 'cfha/no-own-consent': 'error' },
+  },
   {
     files: [...dataPaths, 'agent/act/rejoin.ts'],
     rules: { 'cfha/no-dropped-error': 'error' },

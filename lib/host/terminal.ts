@@ -98,15 +98,6 @@ export function openTerminal({ output, askForLine }: Dialogue = getLocalDialogue
   };
 }
 
-/** Asks the administrator whether to continue. Returns true without a question if `yes` is set. */
-export async function askToContinue(yes: boolean, { ask, err }: Terminal, what: string): Promise<boolean> {
-  if (yes) return true;
-  err(`${what}\n`);
-  const consent = ask !== undefined && (await ask('Continue? [y/N] '));
-  if (!consent) err(`cfha: ${ask === undefined ? 'add --yes' : 'nothing was changed'}\n`);
-  return consent;
-}
-
 /**
  * Runs a command of cfha and returns its exit code. If `work` throws `OperationalError`, prints the error in one line and returns 1.
  */
