@@ -33,7 +33,7 @@ export type Proposal = (Work | (NoSteps & { readonly code?: number })) & {
 };
 
 export type Change = {
-  /** Looks, and writes nothing. It is called again after a question, and then the second proposal runs. */
+  /** Looks, and writes nothing. Called again after a question, and then the second proposal runs. */
   readonly plan: () => Proposal | Promise<Proposal>;
   /**
    * By default, the administrator answers a yes-no question. `implied`: the call is the consent, because timers and Ansible make it.

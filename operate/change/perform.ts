@@ -23,7 +23,7 @@ export type RegionCommandOptions = ChangeOptions & {
   readonly pause?: boolean | undefined;
 };
 
-/** Creates a command that depends on more than the CIB. It is called for each plan, so that its facts are not older than the consent. */
+/** Creates a command that depends on more than the CIB. Called for each plan, so that the facts are not older than the consent. */
 type CommandFactory = (view: View, exec: Exec) => RegionCommand | Promise<RegionCommand>;
 
 type RunContext = StepContext & {

@@ -88,7 +88,7 @@ async function proposeMigration(site: MigratingSite, options: MigrationOptions, 
     summary: `migrate the pair to ${options.release ? 'the scripts' : 'cfha'}`,
     print: () => {
       print();
-      if (!options.yes && !options.plan) terminal.err(`${describeConsequences(options, site.spec)}\n`);
+      terminal.err(`${describeConsequences(options, site.spec)}\n`);
     },
     run: () => terminal.runUninterrupted(notice, () => takePlannedSteps(plan, site)),
   };
