@@ -6,6 +6,10 @@ export type ScriptOutput = {
   readonly one: (key: string) => string | undefined;
   /** Returns the values of all output lines with this key. */
   readonly all: (key: string) => readonly string[];
+  /** Like `all`, with each value split into its words. */
+  readonly rows: (key: string) => readonly (readonly string[])[];
+  /** Reads lines of the form `key NAME WORD…`, and returns the words by name. */
+  readonly lists: (key: string) => Readonly<Record<string, readonly string[]>>;
 };
 
 /** Parses the output of a script. Throws `OperationalError` if the script failed or its last line is not `end`. */
@@ -22,7 +26,9 @@ export function parseScriptOutput({ code, stdout, stderr, failure }: Result): Sc
     return blank < 0 ? [line, ''] : [line.slice(0, blank), line.slice(blank + 1)];
   });
   const all = (key: string) => pairs.filter(([name]) => name === key).map(([, value]) => value);
-  return { one: (key) => all(key).at(-1), all };
+  const rows = (key: string) => all(key).map((value) => value.split(' ').filter((word) => word !== ''));
+  const lists = (key: string) => Object.fromEntries(rows(key).map(([name = '', ...words]) => [name, words]));
+  return { one: (key) => all(key).at(-1), all, rows, lists };
 }
 
 /** Decodes base64 to text; returns undefined for an empty or missing value. */

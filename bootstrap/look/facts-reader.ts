@@ -15,6 +15,7 @@ import { parseCibConfiguration } from '../../lib/pacemaker/cib/configuration.ts'
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { decodeMountText } from '../../lib/host/storage/mount-table.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
+import { parseUnits } from '../inventory/common-facts.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
 import type {
   DataFacts,
@@ -25,7 +26,6 @@ import type {
   SbdDiskFacts,
   ServerFacts,
   StorageFacts,
-  UnitFacts,
 } from './facts.ts';
 import { decodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { hideQuotedPiece } from '../files/configuration-test.ts';
@@ -39,26 +39,16 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
   const corosync = decodeBase64(answer.one('corosync'));
   const host: HostFacts = {
     files: Object.fromEntries(answer.all('file').map(parseFileFacts)),
-    names: Object.fromEntries(
-      answer
-        .all('name')
-        .map((line) => splitWords(line))
-        .map(([name = '', ...all]) => [name, all]),
-    ),
+    names: answer.lists('name'),
     addresses: answer.all('address'),
-    units: Object.fromEntries(answer.all('unit').map(parseUnitFacts)),
+    units: parseUnits(answer),
     outdatedServices: answer.all('outdated'),
     corosync: corosync === undefined ? undefined : parseCorosyncConf(corosync),
     authenticated: answer.all('authenticated').filter((name) => name !== 'known_hosts'),
     data: parseDataFacts(answer.one('data') ?? ''),
     server: parseServerFacts(answer),
     ...parseAccessFacts(answer),
-    extensions: Object.fromEntries(
-      answer
-        .all('extensions')
-        .map(splitWords)
-        .map(([name = '', ...all]) => [name, all]),
-    ),
+    extensions: answer.lists('extensions'),
     missingExtensions: answer.all('no-extension'),
     ...parseSettingsState(answer),
     firewall: answer.one('firewall') === 'yes',
@@ -78,8 +68,8 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
 
 /** Parses the mounts, the state of the storage device, and static routes. */
 function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
-  const of = (key: string) => answer.all(key).map((line) => splitWords(line).map(decodeMountText));
-  const [state, ...is] = splitWords(answer.one('storage') ?? '');
+  const of = (key: string) => answer.rows(key).map((words) => words.map(decodeMountText));
+  const [state, ...is] = answer.rows('storage').at(-1) ?? [];
   // ip prints a route to a single address without its prefix.
   const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));
   const value = (key: string, at: string) => of(key).find(([place]) => place === at)?.[1];
@@ -107,7 +97,7 @@ function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folde
 }
 
 function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
-  const all = answer.all('label').map(splitWords);
+  const all = answer.rows('label');
   if (all.length === 0) return {};
   const of = all.map(([folder = '', wanted = '', is]): [string, LabelFacts] => [
     decodeMountText(folder),
@@ -117,13 +107,10 @@ function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {
 }
 
 function parseSbdFacts(answer: ScriptOutput): Pick<HostFacts, 'sbd'> {
-  const disks = answer
-    .all('sbd-disk')
-    .map(splitWords)
-    .map(([disk = '', state, uuid = '', ...timeouts]): [string, SbdDiskFacts] => {
-      if (state === 'made') return [disk, { state, uuid, timeouts: timeouts.map(Number) }];
-      return [disk, { state: state === 'absent' || state === 'blank' ? state : 'foreign' }];
-    });
+  const disks = answer.rows('sbd-disk').map(([disk = '', state, uuid = '', ...timeouts]): [string, SbdDiskFacts] => {
+    if (state === 'made') return [disk, { state, uuid, timeouts: timeouts.map(Number) }];
+    return [disk, { state: state === 'absent' || state === 'blank' ? state : 'foreign' }];
+  });
   const hasWatchdog = answer.one('sbd-watchdog') === 'yes';
   if (disks.length === 0 && !hasWatchdog) return {};
   return { sbd: { hasWatchdog, disks: Object.fromEntries(disks) } };
@@ -135,19 +122,9 @@ function isStorageState(text: string | undefined): text is StorageFacts['state']
 
 const formatMode = (mode: string): string => mode.padStart(4, '0').slice(-4);
 
-const splitWords = (line: string): string[] => line.split(' ').filter((word) => word !== '');
-
 function parseFileFacts(line: string): [string, FileFacts] {
   const [sha256 = '', mode = '', owner = '', ...path] = line.split(' ');
   return [path.join(' '), { sha256, mode: formatMode(mode), owner }];
-}
-
-// Parses a line such as `pcsd.service active active enabled enabled`. Each value follows its label, because systemctl prints the properties
-// in any order.
-function parseUnitFacts(line: string): [string, UnitFacts] {
-  const all = splitWords(`unit ${line}`);
-  const after = (word: string) => all[all.indexOf(word) + 1] ?? '';
-  return [after('unit'), { active: after('active') === 'active', enabled: after('enabled') === 'enabled' }];
 }
 
 function parseDataFacts(line: string): DataFacts {

@@ -7,6 +7,7 @@ import { serviceUser } from '../files/data-directory.ts';
 import { formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
 import { listDatabases, listRoles, publicPasswords } from '../files/roles.ts';
+import { formatUnitQuery, resolveNameScript } from '../inventory/common-facts.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { dataAndServerFactsScript, fileFactsScript, serviceUserFactsPrograms } from './owner-files-script.ts';
 import { certificateFilePath, executablePath, listComparedFiles } from '../inventory/paths.ts';
@@ -26,9 +27,9 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 
-const longRunningServices = [...monitoringUnits, ...jobs.map(({ unit }) => unit)].filter((unit) =>
-  unit.endsWith('.service'),
-);
+const clusterUnits = `pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service`;
+const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
+const longRunningServices = optionalUnits.filter((unit) => unit.endsWith('.service'));
 
 // Prints the hash, mode and owner of the installed cfha. The shell variable `known` has the size, modification time, inode and hash of the
 // executable from the previous run of the script. With `known` the script hashes the executable (117 MB) again only after a change.
@@ -43,18 +44,12 @@ export const executableFactsScript = `if [ -f "$executable" ]; then
 fi
 `;
 
-/** Turns the output of `systemctl show -p Id,ActiveState,UnitFileState` into one line for each unit. */
-export const unitLinesFilter = `sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - -`;
-
 /** The main part of the script that prints a host's state. `formatHostFactsScript` defines its shell variables. */
 const hostFactsProgram = `
-${fileFactsScript}${executableFactsScript}for name in $names; do
-  echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"
-done
+${fileFactsScript}${executableFactsScript}for name in $names; do ${resolveNameScript}; done
 ip -o addr show | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/address \\1/p'
 # shellcheck disable=SC2086
-systemctl show -p Id,ActiveState,UnitFileState pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service ${[...monitoringUnits, ...jobs.map(({ unit }) => unit)].join(' ')} "$unit" $timer |
-  ${unitLinesFilter}
+${formatUnitQuery(`${clusterUnits} ${optionalUnits.join(' ')} "$unit" $timer`)}
 for service in ${longRunningServices.join(' ')}; do
   [ "$(readlink "/proc/$(systemctl show -p MainPID --value "$service")/exe")" = "$executable (deleted)" ] && echo "outdated $service"
 done

@@ -1,5 +1,6 @@
 // The probe script runs the slow tests on a host before bootstrap changes anything. The script is not related to Pacemaker's probes. The
 // tests cover virtual IPs, PostgreSQL's port, disk space, fence devices and `postgres.source`.
+import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
@@ -53,7 +54,7 @@ done
 // Tests the virtual IPs, the quorum device's ports, PostgreSQL's port, the disk space and `postgres.source`.
 const probeProgram = `
 ${virtualIpProgram}for port_ in $quorumports; do
-  timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$quorum" "$port_" 2>/dev/null || echo "closed $port_"
+  timeout 5 ${tryPortCommand} "$quorum" "$port_" 2>/dev/null || echo "closed $port_"
 done
 [ -n "$(ss -Hltn "sport = :$port" 2>/dev/null)" ] && echo 'port used'
 at=$data

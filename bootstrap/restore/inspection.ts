@@ -1,6 +1,7 @@
 // Reads, for the preflight, whose archive a place is and which backups it has. The inspection changes nothing.
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import type { Result } from '../../lib/host/processes/exec.ts';
 import type { CommandWithInputFile } from '../../lib/host/processes/local.ts';
 import { parseJson } from '../../lib/json.ts';
@@ -108,7 +109,7 @@ esac
 if [ "$(${regionNameFilter} <"$work/cfha.conf")" = "$region" ]; then
   port=$(sed -n 's/^port = \\([0-9]*\\)[[:space:]]*$/\\1/p' "$work/cfha.conf" | head -n 1)
   for address in $(backup_file pg_hba.conf | sed -n 's|^host[sl]* replication,postgres [^ ]* \\([0-9a-f.:]*\\)/.* # cfha[[:space:]]*$|\\1|p' | head -n 16); do
-    timeout 2 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$address" "$port" 2>/dev/null || continue
+    timeout 2 ${tryPortCommand} "$address" "$port" 2>/dev/null || continue
     echo "answers $address"
   done
 fi

@@ -1,5 +1,13 @@
 // Reads the lines of pacemaker.log, whose times have no year and no time zone.
 
+/** The shell function `print_cluster_logs SECONDS` prints the logs that have changed since that time, the oldest first. */
+export const clusterLogsFunction = `print_cluster_logs() {
+  find /var/log/pacemaker -maxdepth 1 -type f -name 'pacemaker.log*' -newermt "@$1" -printf '%T@ %p\\n' | sort -n | cut -d ' ' -f 2- | while IFS= read -r file; do
+    case $file in *.gz) gzip -dc "$file" ;; *.xz) xz -dc "$file" ;; *) cat "$file" ;; esac
+  done
+}
+`;
+
 export type ClusterLogLine = {
   /** The time in ms since 1970, on the clock of the node that wrote the line. */
   readonly atMs: number;

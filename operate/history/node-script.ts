@@ -1,9 +1,10 @@
 // Builds the shell script that prints the logs of a node for `cfha history`, and parses the output of that script.
 import * as z from 'zod';
+import { quoted } from '../../lib/host/processes/shell.ts';
 import { parseJson } from '../../lib/json.ts';
 import { statusStateDirectory } from '../../lib/pacemaker/status-record.ts';
 import { humanDelegate, parseFenceHistory } from '../../lib/pacemaker/fencing/history.ts';
-import { parseClusterLog, type ClusterLogLine } from '../../lib/pacemaker/cluster-log.ts';
+import { parseClusterLog, type ClusterLogLine, clusterLogsFunction } from '../../lib/pacemaker/cluster-log.ts';
 import { loggedEventPatterns, type LoggedEvent } from './signs.ts';
 
 /** The file in which cfha-status.service saves log lines for a year, because log rotation deletes the original logs sooner. */
@@ -23,8 +24,7 @@ export type NodeRecords = {
  * reads only root's lines from the journal, because any other user could forge an event by logging with the identifier `cfha`.
  */
 export function buildHistoryScript(sinceSeconds: number): string {
-  const words = loggedEventPatterns.join('|').replaceAll("'", `'"'"'`);
-  return `words='${words}'
+  return `${clusterLogsFunction}words=${quoted(loggedEventPatterns.join('|'))}
 zone=$(readlink -f /etc/localtime | sed -n 's,.*/zoneinfo/,,p')
 echo "@clock $(date +%s.%N) $(date +%z) \${zone:-UTC}"
 echo @cib
@@ -33,13 +33,7 @@ echo
 echo @fencing
 timeout 5 stonith_admin --history='*' --verbose --output-as=xml 2>/dev/null
 echo @log
-find /var/log/pacemaker -maxdepth 1 -type f -name 'pacemaker.log*' -newermt '@${sinceSeconds}' -printf '%T@ %p\\n' | sort -n | cut -d ' ' -f 2- | while IFS= read -r file; do
-  case $file in
-  *.gz) gzip -dc "$file" ;;
-  *.xz) xz -dc "$file" ;;
-  *) cat "$file" ;;
-  esac
-done | grep -E "$words" | tail -n 50000
+print_cluster_logs ${sinceSeconds} | grep -E "$words" | tail -n 50000
 echo @journal
 timeout 20 journalctl --quiet --no-pager --output=short-unix --identifier=corosync --identifier=cfha --since='@${sinceSeconds}' _UID=0 2>/dev/null |
   grep -E "$words" | tail -n 20000

@@ -3,11 +3,12 @@
 import * as z from 'zod';
 import type { SideEffects } from '../../bootstrap/apply/goal-loop.ts';
 import { serviceUser } from '../../bootstrap/files/data-directory.ts';
+import { formatUnitQuery } from '../../bootstrap/inventory/common-facts.ts';
 import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
 import { decodeBase64, parseScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { parseHostFacts } from '../../bootstrap/look/facts-reader.ts';
 import type { HostFacts } from '../../bootstrap/look/facts.ts';
-import { executableFactsScript, formatHostFactsScript, unitLinesFilter } from '../../bootstrap/look/look-script.ts';
+import { executableFactsScript, formatHostFactsScript } from '../../bootstrap/look/look-script.ts';
 import { fileFactsScript, serviceUserFactsPrograms } from '../../bootstrap/look/owner-files-script.ts';
 import { runScript } from '../../bootstrap/look/preflight-scripts.ts';
 import type { Message } from '../../bootstrap/messages/messages.ts';
@@ -28,7 +29,7 @@ import { loginFactsScript } from './site-login.ts';
 
 // witness.json contains a secret key, so the script prints only the sites' addresses from that file.
 const memberScript = `${fileFactsScript}# shellcheck disable=SC2086
-systemctl show -p Id,ActiveState,UnitFileState $units | ${unitLinesFilter}
+${formatUnitQuery('$units')}
 [ ! -e ${configFile} ] || echo "config $(head -c 65536 ${configFile} | base64 -w0)"
 sed -nE 's/^ *"(first|second)": "([0-9.]+)",?$/votes \\2/p' ${witnessFile} 2>/dev/null
 `;

@@ -3,6 +3,7 @@
 import { groupLogDirectory } from '../../bootstrap/inventory/paths.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
+import { clusterLogsFunction } from '../../lib/pacemaker/cluster-log.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { parameters } from '../../meta/parameters.ts';
 import type { CibFacts } from '../../verify/static/facts.ts';
@@ -37,7 +38,7 @@ const omitForeignArgumentsAwk = `{
 const tailServerLogScript = `for file in "$1" "$2"/log/* /var/log/postgresql/*.log ${groupLogDirectory}/*.log; do [ -f "$file" ] && echo "$file"; done |
   xargs -r -d '\\n' ls -t | head -n 1 | xargs -r -d '\\n' tail -c 1000000`;
 
-const bundleScript = `
+const bundleScript = `${clusterLogsFunction}
 most=4000000
 take() (
   printf 'file %s ' "$1"
@@ -48,9 +49,7 @@ take() (
 secret() { [ -f "$1" ] && echo "secret $(head -c 20000 "$1" | base64 -w0)"; }
 cluster_log() {
   from=$(date -d "@$1" '+%m%d%H:%M:%S') to=$(date -d "@$2" '+%m%d%H:%M:%S')
-  find /var/log/pacemaker -maxdepth 1 -type f -name 'pacemaker.log*' -newermt "@$1" -printf '%T@ %p\\n' | sort -n | cut -d ' ' -f 2- | while IFS= read -r file; do
-    case $file in *.gz) gzip -dc "$file" ;; *.xz) xz -dc "$file" ;; *) cat "$file" ;; esac
-  done | awk -v "since=$from" -v "until=$to" "$select"
+  print_cluster_logs "$1" | awk -v "since=$from" -v "until=$to" "$select"
 }
 journal() {
   # shellcheck disable=SC2086 # several words

@@ -35,15 +35,8 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     ports: answer.all('port').map(parseConnectionTest),
     logins: answer.all('login').map(parseConnectionTest),
     fencing: answer.all('fence').map(parseConnectionTest),
-    addresses: answer.all('address').map((line) => {
-      const { to: device, says: address } = splitAtFirstBlank(line);
-      return { device, address };
-    }),
-    names: Object.fromEntries(
-      answer
-        .all('name')
-        .map((line) => [splitAtFirstBlank(line).to, splitAtFirstBlank(line).says.split(' ').filter(Boolean)]),
-    ),
+    addresses: answer.rows('address').map(([device = '', address = '']) => ({ device, address })),
+    names: answer.lists('name'),
     macs: parseKeyValueLines(answer.all('mac')),
     copyObstacle: answer.one('copy-obstacle'),
     ipc: parseRemoveIpcFacts(answer.one('ipc')),
@@ -53,10 +46,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     certificates: answer
       .all('certificate')
       .map((line) => ({ days: Number(splitAtFirstBlank(line).to), file: splitAtFirstBlank(line).says })),
-    disks: answer.all('disk').map((line) => {
-      const [what = '', free = '', all = ''] = line.split(' ');
-      return { what, freeBytes: Number(free), bytes: Number(all) };
-    }),
+    disks: answer.rows('disk').map(([what = '', free, all]) => ({ what, freeBytes: Number(free), bytes: Number(all) })),
     restored: undefined,
     container: parseContainer(answer),
     healthUser: answer.one('health-user'),

@@ -1,4 +1,6 @@
 // The script that collects a node's facts in one round trip. The script changes nothing. node-facts.ts parses its output.
+import { formatUnitQuery, resolveNameScript } from '../../bootstrap/inventory/common-facts.ts';
+import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { layoutFunctions } from '../../lib/postgres/data/layout-script.ts';
 import { expandRestoreCommand } from '../../lib/postgres/wal/restore-command.ts';
 import { agentPath, executablePath } from '../../bootstrap/inventory/paths.ts';
@@ -72,8 +74,7 @@ echo "corosync-hash $(sha256sum </etc/corosync/corosync.conf | cut -d ' ' -f 1)"
 echo "corosync-conf $(base64 -w0 /etc/corosync/corosync.conf)"
 corosync-cmapctl 2>/dev/null | sed -n 's/^\\(\\(runtime\\.\\(config\\.totem\\|votequorum\\)\\|totem\\|quorum\\)\\.[A-Za-z0-9_.]*\\) ([a-z0-9]*) = \\(.*\\)$/cmap \\1 \\4/p'
 corosync-cfgtool -s 2>/dev/null | sed -n 's/^[[:space:]]*nodeid:[[:space:]]*\\([0-9]*\\):[[:space:]]*\\(.*\\)$/link \\1 \\2/p' | grep -v localhost
-systemctl show -p Id,ActiveState,UnitFileState corosync.service pacemaker.service pcsd.service ${packagedPostgresUnits.join(' ')} 2>/dev/null |
-  sed -n 's/^Id=/unit /p; s/^ActiveState=/active /p; s/^UnitFileState=/enabled /p' | paste -d ' ' - - - | grep -v 'enabled *$'
+${formatUnitQuery(`corosync.service pacemaker.service pcsd.service ${packagedPostgresUnits.join(' ')} 2>/dev/null`)} | grep -v 'enabled *$'
 echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 [ "$(systemctl show -p UnitFileState --value cfha-serve.service 2>/dev/null)" = enabled ] && echo "health-user $(systemctl show -p User --value cfha-serve.service)"
 if systemctl is-active --quiet ${watcherName} 2>/dev/null; then
@@ -92,14 +93,14 @@ removed=$(busctl get-property org.freedesktop.login1 /org/freedesktop/login1 org
 echo "ipc $(id -u "$user") \${most:-999} \${removed#b }"
 postgres timeout 20 sh -c "$environment" environment "$config" "$pgdata" 2>/dev/null | grep '^environment /' | sort -u
 ip -o link show | sed -n 's/^[0-9]*: *\\([^:@]*\\).*link\\/ether \\([0-9a-f:]*\\).*/mac \\1 \\2/p'
-for name in $nodes; do echo "name $name $(getent ahosts "$name" | cut -d ' ' -f 1 | sed 's/^::ffff://' | sort -u | tr '\\n' ' ')"; done
+for name in $nodes; do ${resolveNameScript}; done
 for place in "data $pgdata" "WAL $pgdata/pg_wal"; do
   set -- "\${place%% *}" "\${place#* }"
   df -B1 --output=avail,size "$(readlink -f "$2")" 2>/dev/null | sed -n "2s/^ *\\([0-9]*\\) *\\([0-9]*\\).*/disk $1 \\1 \\2/p"
 done
 for name in $nodes; do
   [ "$name" = "$own" ] && continue
-  if timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try "$name" "$port" 2>/dev/null; then echo "port $name yes"; else echo "port $name no connection to TCP port $port"; fi
+  if timeout 5 ${tryPortCommand} "$name" "$port" 2>/dev/null; then echo "port $name yes"; else echo "port $name no connection to TCP port $port"; fi
   said=$(try_login "$name") &&
     echo "login $name yes" || echo "login $name $(printf '%s' "$said" | tr '\\n' ' ')"
 done

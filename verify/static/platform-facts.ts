@@ -28,10 +28,7 @@ export type PlatformFacts = AutomaticUpdates & {
 export function parsePlatform(answer: ScriptOutput): PlatformFacts {
   return {
     libraries: Object.fromEntries(
-      answer
-        .all('library')
-        .map(splitWords)
-        .flatMap(([name = '', version]) => (version === undefined ? [] : [[name, version]])),
+      answer.rows('library').flatMap(([name = '', version]) => (version === undefined ? [] : [[name, version]])),
     ),
     collations: answer
       .all('collation')
@@ -48,5 +45,3 @@ export function parseTablespaces(answer: ScriptOutput): readonly Tablespace[] {
     return { directory: decodeBase64(place) ?? '', state: state.join(' ') };
   });
 }
-
-const splitWords = (line: string): string[] => line.split(' ').filter((word) => word !== '');
