@@ -44,18 +44,18 @@ export const jobFilePaths = [
 ];
 
 // KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
-const describeService = (command: readonly string[], directives: Directives[]) => ({
+const describeService = (command: readonly string[], sandbox: string, more: Directives) => ({
   Unit: { Description: `cfha ${command.join(' ')}`, After: 'pacemaker.service remote-fs.target' },
-  Service: [{ ExecStart: [executablePath, ...command], KillMode: 'mixed', SuccessExitStatus: 130 }, ...directives],
+  Service: [{ ExecStart: [executablePath, ...command], KillMode: 'mixed', SuccessExitStatus: 130 }, sandbox, more],
 });
 
 export const jobServiceTexts = {
-  backup: formatUnit(describeService(['backup', 'run'], [buildJobSandbox(true), { Type: 'oneshot', Nice: 10 }])),
+  backup: formatUnit(describeService(['backup', 'run'], buildJobSandbox(true), { Type: 'oneshot', Nice: 10 })),
   maintenance: formatUnit({
-    ...describeService(['maintenance', '--watch'], [buildJobSandbox(false), { Restart: 'always', RestartSec: 10 }]),
+    ...describeService(['maintenance', '--watch'], buildJobSandbox(false), { Restart: 'always', RestartSec: 10 }),
     Install: startAtBoot,
   }),
-  scan: formatUnit(describeService(['scan', '--only-standby'], [buildJobSandbox(false), { Type: 'oneshot' }])),
+  scan: formatUnit(describeService(['scan', '--only-standby'], buildJobSandbox(false), { Type: 'oneshot' })),
 } as const;
 
 const formatTimer = (job: string, calendar: string): string =>

@@ -59,3 +59,17 @@ test('each password of the region file is read, and listed for masking', () => {
   });
   expect(missed).toEqual([]);
 });
+
+test('only the services that docs/threat-model.md names lack a sandbox', () => {
+  const unconfined = productSources.flatMap(({ code }) =>
+    [...code.matchAll(/ExecStart: (\[.*?\]|\w+)[^;]*/g)]
+      .filter(([restOfUnit]) => !/sandbox/i.test(restOfUnit))
+      .map(([, command]) => command),
+  );
+  expect(unconfined.toSorted()).toEqual([
+    "['/etc/cfha/firewall', 'start']",
+    "[`${bindir}/postgres`, '-D', data]",
+    '[routesScriptPath]',
+    'argv', // the scheduled switchover
+  ]);
+});
