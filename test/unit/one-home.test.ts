@@ -28,6 +28,13 @@ const facts = [
     pattern: /['`]--(checkpoint|wal-method|tablespace-mapping)=|-c(', '| )fast|-X(', '| )(stream|fetch|none)|--label=/,
     copies: ["['--checkpoint=fast']", 'pg_basebackup -D "$data" -X stream'],
   },
+  { home: 'lib/host/network/port-script.ts', pattern: /\/dev\/tcp\//, copies: ['exec 3<>/dev/tcp/db1/22'] },
+  { home: 'lib/config-file/ssh-values.ts', pattern: /known_hosts: key\(/, copies: ['known_hosts: key(filePath)'] },
+  {
+    home: 'lib/host/hosts.ts',
+    pattern: /\brun: \(\w+: string, command: Command/,
+    copies: ['readonly run: (node: string, command: Command) => Promise<Result>'],
+  },
 ];
 
 test.each(facts)('no file repeats what $home says', ({ home, pattern, copies }) => {

@@ -1,5 +1,6 @@
 // The drills in which the whole first site is lost: it shuts down, loses its power, or loses its network. The second site calls the fence
 // agent and stores the undo script. So that site can switch the first site on again even if cfha is killed.
+import { tryPortCommand } from '../../lib/host/network/port-script.ts';
 import { formatAgentCommand } from '../../lib/pacemaker/fencing/agent-call.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -69,7 +70,7 @@ function listPowerOnScripts(s: PairBaseline) {
   const callForBoth = (action: PowerAction) =>
     [s.primary, s.standby].map((host) => `${buildFenceCommand(s, host, action)} >/dev/null 2>&1`);
   // A site that answers is on, even if the fence device cannot be asked.
-  const answers = `timeout 5 bash -c 'exec 3<>"/dev/tcp/$1/$2"' try ${quoted(getOwn(s.addresses, s.primary) ?? s.primary)} ${s.sshPort}`;
+  const answers = `timeout 5 ${tryPortCommand} ${quoted(getOwn(s.addresses, s.primary) ?? s.primary)} ${s.sshPort}`;
   const proof = `${answers} || { ${callForBoth('status').join(' && ')}; }`;
   return [{ on: s.standby, script: callForBoth('on').join('\n'), proof, problem: `${s.primary} may still be off` }];
 }

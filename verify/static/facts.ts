@@ -1,5 +1,6 @@
 // The facts that the read-only (static) checks of `cfha verify` judge: types only. node-script.ts collects them; node-facts.ts and
 // cib-facts.ts parse them.
+import type { UnitFacts } from '../../bootstrap/look/facts.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { PlatformFacts } from './platform-facts.ts';
@@ -95,8 +96,7 @@ export type NodeFacts = {
   readonly corosync: Values;
   /** The state of Corosync's links to the other nodes. */
   readonly links: readonly ConnectionTest[];
-  /** The state of each systemd unit, such as `active enabled`. */
-  readonly units: Values;
+  readonly units: Readonly<Record<string, UnitFacts>>;
   /** Milliseconds by which the node's clock is ahead of this machine's. */
   readonly clockMs: number;
   /** The largest possible error of `clockMs`, in milliseconds: half the round-trip time to the node. */

@@ -1,4 +1,5 @@
 // Parses the output of node-script.ts into facts.
+import { parseUnits } from '../../bootstrap/inventory/common-facts.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../../bootstrap/inventory/script-output.ts';
 import { OperationalError, type Result } from '../../lib/host/processes/exec.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -26,7 +27,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
       const { to, says } = splitAtFirstBlank(line);
       return { to, ok: says.startsWith('connected'), says };
     }),
-    units: Object.fromEntries(answer.all('unit').map(parseUnit)),
+    units: parseUnits(answer),
     clockMs: clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2,
     clockErrorMs: (clock.receivedMs - clock.sentMs) / 2,
     synchronised: getOwn({ yes: true, no: false }, answer.one('synchronised') ?? ''),
@@ -80,13 +81,6 @@ function parseKeyValueLines(lines: readonly string[]): Readonly<Record<string, s
 export function parseConnectionTest(line: string): ConnectionTest {
   const { to, says } = splitAtFirstBlank(line);
   return { to, ok: says === 'yes', says };
-}
-
-/** Returns the name and the state of a systemd unit. The line can list the properties in any order. */
-function parseUnit(line: string): [string, string] {
-  const words = `unit ${line}`.split(' ').filter(Boolean);
-  const after = (word: string) => words[words.indexOf(word) + 1] ?? '';
-  return [after('unit'), `${after('active')} ${after('enabled')}`];
 }
 
 type ServerFactsJson = {

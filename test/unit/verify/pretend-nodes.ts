@@ -82,7 +82,10 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
       'runtime.votequorum.two_node': '1',
       'runtime.votequorum.expected_votes': '2',
     },
-    units: { 'pacemaker.service': 'active enabled', 'postgresql.service': 'inactive disabled' },
+    units: {
+      'pacemaker.service': { active: true, enabled: true },
+      'postgresql.service': { active: false, enabled: false },
+    },
     clockMs: 0,
     clockErrorMs: 5,
     synchronised: true,

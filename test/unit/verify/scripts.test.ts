@@ -132,7 +132,7 @@ end
     lock: true,
     server: undefined,
     links: [{ to: '2', ok: true }],
-    units: { 'pacemaker.service': 'active enabled' },
+    units: { 'pacemaker.service': { active: true, enabled: true } },
     macs: { eth0: '02:77:00:00:00:0b' },
     logins: [{ to: 'db2', ok: false, says: 'FATAL: password authentication failed' }],
     certificates: [{ days: 12, file: '/var/lib/pcsd/pcsd.crt' }],

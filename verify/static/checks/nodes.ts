@@ -87,9 +87,8 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ nodes }) =>
       failIfProblems(
         nodes.flatMap(({ node, units }) =>
-          Object.entries(units).flatMap(([unit, state]) => {
+          Object.entries(units).flatMap(([unit, { enabled }]) => {
             const mustBeEnabled = !unit.startsWith('postgresql');
-            const enabled = state.split(' ')[1] === 'enabled';
             return mustBeEnabled === enabled ? [] : [`${node}: ${unit} is ${enabled ? 'enabled' : 'not enabled'}`];
           }),
         ),

@@ -84,7 +84,7 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   COROSYNC_TOKEN: two({ corosync: { 'runtime.config.totem.token': '500' } }),
   COROSYNC_STALL: two({ corosync: { ...aNode('db1').corosync, 'runtime.config.totem.interface.0.knet_ping_interval': '750' } }),
   COROSYNC_LINKS: two({ links: [{ to: '2', ok: false, says: 'disconnected' }] }),
-  UNITS: two({ units: { 'postgresql.service': 'inactive enabled' } }),
+  UNITS: two({ units: { 'postgresql.service': { active: false, enabled: true } } }),
   GLIBC_ALIKE: two({ platform: aPlatform({ libraries: { glibc: '2.31', ICU: '72' } }) }),
   ICU_ALIKE: two({ platform: aPlatform({ libraries: { glibc: '2.36', ICU: '67' } }) }),
   COLLATIONS: two({ platform: aPlatform({ collations: [{ database: 'vmdb', recorded: '2.28', actual: '2.36' }] }) }),
