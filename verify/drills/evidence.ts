@@ -12,10 +12,7 @@ import type { JournalSource } from './system.ts';
 export type ClockOffsets = Readonly<Record<string, number>>;
 
 export async function readClockOffsets(hosts: Hosts): Promise<ClockOffsets> {
-  const readOffset = async (host: string) => {
-    const clock = await queryClock(hosts, host);
-    return [host, clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2] as const;
-  };
+  const readOffset = async (host: string) => [host, (await queryClock(hosts, host)).clockMs] as const;
   return Object.fromEntries(await Promise.all(hosts.names.map(readOffset)));
 }
 

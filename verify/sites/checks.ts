@@ -2,19 +2,12 @@
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { formatRetention } from '../../sites/wal-retention/policy.ts';
-import type { JudgedCheck, CheckVerdict, Severity } from '../static/check.ts';
+import type { JudgedCheck, Check } from '../static/check.ts';
 import { passIf, failIfProblems, createUnknownVerdict, createInapplicableVerdict } from '../static/check.ts';
 import { acceptsWrites, isStreaming, type PairFacts, type SiteFacts } from './observation.ts';
 import { type AnsweringSite, createBothSitesJudge, createEqualValueJudge, judgeEachSite } from './judges.ts';
 
-export type PairCheck = {
-  readonly code: string;
-  readonly severity: Severity;
-  readonly says: string;
-  readonly source: string;
-  readonly remedy: string;
-  readonly judge: (facts: PairFacts) => CheckVerdict;
-};
+export type PairCheck = Omit<Check<PairFacts>, 'asks'>;
 
 const splitFields = (text: string | undefined): readonly string[] => (text ?? '').split(' ').filter(Boolean);
 

@@ -35,12 +35,9 @@ export function listFactScripts({ spec, site }: PairHost): readonly string[] {
 
 async function readSiteFacts(hosts: Hosts, host: string, spec: PairSpec): Promise<SiteAnswer> {
   try {
-    // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
-    await queryClock(hosts, host);
-    const { remoteMs, sentMs, receivedMs } = await queryClock(hosts, host);
+    const clockSeconds = (await queryClock(hosts, host)).clockMs / 1000;
     const text = createSiteScript(spec, host === spec.first.host ? 'first' : 'second');
     const answer = parseScriptOutput(await runScript(hosts, host, { text, seconds: 60 }));
-    const clockSeconds = (remoteMs - (sentMs + receivedMs) / 2) / 1000;
     return { host, answers: selectScriptValues(answer), status: requireSiteStatus(answer), clockSeconds };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;

@@ -17,7 +17,7 @@ export type CheckVerdict =
   /** `unknown`: facts are missing. `without object`: the check does not apply. */
   | { readonly verdict: 'unknown' | 'without object'; readonly evidence: readonly string[] };
 
-export type Check = {
+export type Check<Facts = VerifyFacts> = {
   readonly code: string;
   readonly severity: Severity;
   readonly asks: RequiredFacts;
@@ -25,7 +25,7 @@ export type Check = {
   readonly says: string;
   /** Why the condition matters, or the document, tool or bug report from which the check comes. `NAME#123` is an issue of that project. */
   readonly source: string;
-  readonly judge: (facts: VerifyFacts) => CheckVerdict;
+  readonly judge: (facts: Facts) => CheckVerdict;
   readonly remedy: string;
 };
 

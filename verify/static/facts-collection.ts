@@ -39,9 +39,12 @@ export async function readCibFromAnyNode(hosts: Hosts, resource: string | undefi
 }
 
 export async function queryClock(hosts: Hosts, node: string): Promise<ClockReading> {
-  const sentMs = timeOfDayMs();
-  const result = await runScript(hosts, node, { text: clockScript, seconds: 20 });
-  return parseClock(result, { sentMs, receivedMs: timeOfDayMs() });
+  const read = async () => {
+    const sentMs = timeOfDayMs();
+    return parseClock(await runScript(hosts, node, { text: clockScript, seconds: 20 }), sentMs, timeOfDayMs());
+  };
+  await read(); // discarded: opening the ssh connection delays the first reading, and makes it inexact
+  return read();
 }
 
 type NodeAnswer = { readonly node: NodeFacts } | { readonly name: string; readonly silent: string };
@@ -56,8 +59,6 @@ async function testConfiguration(hosts: Hosts, name: string, cib: CibFacts): Pro
 
 async function readNodeFacts(hosts: Hosts, name: string, cib: CibFacts): Promise<NodeAnswer> {
   try {
-    // The first clock reading is discarded: opening the ssh connection delays that reading, and makes it inexact.
-    await queryClock(hosts, name);
     const clock = await queryClock(hosts, name);
     const script = { text: createNodeScript(cib), seconds: calculateNodeScriptSeconds(cib) };
     const node = parseNodeFacts(name, await runScript(hosts, name, script), clock);

@@ -6,13 +6,13 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
 
-/** One reading of a node's clock, in ms since 1970. `sentMs` and `receivedMs` are local times, and `remoteMs` is the node's time. */
-export type ClockReading = { readonly sentMs: number; readonly receivedMs: number; readonly remoteMs: number };
+export type ClockReading = Pick<NodeFacts, 'clockMs' | 'clockErrorMs'>;
 
-export function parseClock(result: Result, times: Pick<ClockReading, 'sentMs' | 'receivedMs'>): ClockReading {
+/** `sentMs` and `receivedMs`: the local times before and after the query, in ms since 1970. */
+export function parseClock(result: Result, sentMs: number, receivedMs: number): ClockReading {
   const says = Number(parseScriptOutput(result).one('clock') ?? NaN) / 1e6;
   if (Number.isNaN(says)) throw new OperationalError('the node did not print its time');
-  return { ...times, remoteMs: says };
+  return { clockMs: says - (sentMs + receivedMs) / 2, clockErrorMs: (receivedMs - sentMs) / 2 };
 }
 
 export function parseNodeFacts(node: string, result: Result, clock: ClockReading): NodeFacts {
@@ -28,8 +28,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
       return { to, ok: says.startsWith('connected'), says };
     }),
     units: parseUnits(answer),
-    clockMs: clock.remoteMs - (clock.sentMs + clock.receivedMs) / 2,
-    clockErrorMs: (clock.receivedMs - clock.sentMs) / 2,
+    ...clock,
     synchronised: getOwn({ yes: true, no: false }, answer.one('synchronised') ?? ''),
     server: parseServerFacts(decodeBase64(answer.one('server'))),
     lock: answer.one('lock') === 'yes',

@@ -11,7 +11,7 @@ import {
   createNodeScript,
   createWalRestoreTestScript,
 } from '../../../verify/static/node-script.ts';
-import { parseNodeFacts, parseConnectionTest } from '../../../verify/static/node-facts.ts';
+import { parseNodeFacts, parseConnectionTest, parseClock } from '../../../verify/static/node-facts.ts';
 import { recordUndoScripts, runRecordedUndo } from '../../../verify/drills/undo.ts';
 import { facts } from './pretend-nodes.ts';
 
@@ -122,7 +122,7 @@ end
   const node = parseNodeFacts(
     'db1',
     { code: 0, stdout, stderr: '' },
-    { sentMs: 1000, receivedMs: 1020, remoteMs: 61_010 },
+    parseClock({ code: 0, stdout: 'clock 61010000000\nend\n', stderr: '' }, 1000, 1020),
   );
   expect(node).toMatchObject({
     clockMs: 60_000,
@@ -139,7 +139,7 @@ end
     disks: [{ what: 'WAL', freeBytes: 10, bytes: 100 }],
   });
   expect(() =>
-    parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { sentMs: 0, receivedMs: 0, remoteMs: 0 }),
+    parseNodeFacts('db1', { code: 0, stdout: 'agent abc\n', stderr: '' }, { clockMs: 0, clockErrorMs: 0 }),
   ).toThrow('is incomplete');
   expect(parseConnectionTest('db2 yes')).toEqual({ to: 'db2', ok: true, says: 'yes' });
 });

@@ -27,11 +27,7 @@ function asked(pair: Cluster): NodeFacts {
   };
   const text = createNodeScript({ ...cib, primitives: [], postgres: { ...cib.postgres, attributes } });
   const { status, stdout, stderr } = spawnSync('bash', ['-s'], { input: text, encoding: 'utf8' });
-  return parseNodeFacts(
-    'db1',
-    { code: status ?? undefined, stdout, stderr },
-    { sentMs: 0, receivedMs: 0, remoteMs: 0 },
-  );
+  return parseNodeFacts('db1', { code: status ?? undefined, stdout, stderr }, { clockMs: 0, clockErrorMs: 0 });
 }
 
 export const cases: readonly (FunctionCase | ServersCase)[] = [
