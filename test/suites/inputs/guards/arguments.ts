@@ -6,7 +6,7 @@ import { formatSettingTest } from '../../../../bootstrap/look/setting-test.ts';
 import { ownerShellFunctions } from '../../../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../../../lib/host/processes/shell.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
-import { createBundleScript } from '../../../../support/report/node-script.ts';
+import { createBundleScript } from '../../../../support/report/node-files.ts';
 import type { CibFacts } from '../../../../verify/static/facts.ts';
 import { createLoginVariables, loginShellFunction } from '../../../../verify/static/login-test.ts';
 import { createNodeScript, createWalRestoreTestScript } from '../../../../verify/static/node-script.ts';

@@ -1,22 +1,8 @@
-// Selects the time ranges of the logs that `cfha report` collects, and formats README.txt, the first page of its tar file. No function here
-// does I/O.
+// Formats README.txt, the first page of the tar file of `cfha report`.
 import type { HistoryEntry } from '../../operate/history/entry.ts';
 import { formatHistory } from '../../operate/history/report.ts';
 import type { Diagnosis } from '../diagnose/diagnosis.ts';
 import { formatDiagnosis } from '../diagnose/text.ts';
-import type { LogSpans } from './node-script.ts';
-
-const minuteMs = 60_000;
-const failureKinds: readonly HistoryEntry['kind'][] = ['failover', 'restart', 'fencing', 'refusal'];
-
-/** Returns two time ranges: around the last failure, and the last half hour. If there was no failure, returns the last two hours. */
-export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number): LogSpans {
-  const failure = entries.findLast(({ kind }) => failureKinds.includes(kind));
-  if (failure === undefined) return { now: { sinceMs: nowMs - 120 * minuteMs, untilMs: nowMs } };
-  const endMs = failure.phases.at(-1)?.atMs ?? failure.atMs;
-  const around = { sinceMs: failure.atMs - 10 * minuteMs, untilMs: Math.min(nowMs, endMs + 10 * minuteMs) };
-  return { failure: around, now: { sinceMs: nowMs - 30 * minuteMs, untilMs: nowMs } };
-}
 
 export type ReportFacts = {
   /** The name of the region; empty if it is unknown. */

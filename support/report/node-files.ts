@@ -6,6 +6,7 @@ import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { clusterLogsFunction } from '../../lib/pacemaker/cluster-log.ts';
 import { parseConninfoOrEmpty } from '../../lib/postgres/client/conninfo.ts';
 import { parameters } from '../../meta/parameters.ts';
+import type { HistoryEntry } from '../../operate/history/entry.ts';
 import type { CibFacts } from '../../verify/static/facts.ts';
 import { createScriptVariables } from '../../verify/static/node-script.ts';
 
@@ -17,6 +18,18 @@ export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
  * the report.
  */
 export type LogSpans = Readonly<Partial<Record<'failure' | 'now', TimeSpan>>>;
+
+const minuteMs = 60_000;
+const failureKinds: readonly HistoryEntry['kind'][] = ['failover', 'restart', 'fencing', 'refusal'];
+
+/** Returns two time ranges: around the last failure, and the last half hour. If there was no failure, returns the last two hours. */
+export function selectLogSpans(entries: readonly HistoryEntry[], nowMs: number): LogSpans {
+  const failure = entries.findLast(({ kind }) => failureKinds.includes(kind));
+  if (failure === undefined) return { now: { sinceMs: nowMs - 120 * minuteMs, untilMs: nowMs } };
+  const endMs = failure.phases.at(-1)?.atMs ?? failure.atMs;
+  const around = { sinceMs: failure.atMs - 10 * minuteMs, untilMs: Math.min(nowMs, endMs + 10 * minuteMs) };
+  return { failure: around, now: { sinceMs: nowMs - 30 * minuteMs, untilMs: nowMs } };
+}
 
 /**
  * Selects lines of pacemaker.log by their time, such as `Dec 24 13:00:09.123`. These timestamps have no year, so a range across New Year
