@@ -1,27 +1,17 @@
 // Finds how a running region differs from its region file (drift), for `cfha verify`. The comparison is the same as that of
 // `cfha bootstrap --check`: it checks each goal that bootstrap establishes.
+import { fingerprintFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import { separateOffers } from '../defaults/offers.ts';
+import type { RegionFile } from '../region-file/region-file.ts';
 import type { UnreachedGoal } from './run-result.ts';
-import type { CfhaExecutable } from '../context.ts';
 import { listGoals } from '../plan/plan.ts';
 import { createPrinter } from './printer.ts';
-import type { Certificates } from '../certificates/certificate.ts';
-import type { Passwords } from '../region-file/passwords.ts';
-import type { RegionSpec } from '../region-file/schema.ts';
 import { createSideEffects } from './side-effects.ts';
-
-type DriftCheckInput = {
-  readonly spec: RegionSpec;
-  readonly passwords: Passwords;
-  readonly certificates: Certificates;
-  readonly hosts: Hosts;
-  /** The expected cfha executable; undefined if the executable on the nodes is not to be checked. */
-  readonly executable: CfhaExecutable | undefined;
-};
 
 const silentPrinter = createPrinter({ out: () => undefined, err: () => undefined, json: false });
 
@@ -31,7 +21,13 @@ export type Differences = { readonly drift: readonly string[] | undefined; reado
 const listLines = (unreached: readonly UnreachedGoal[]): readonly string[] =>
   unreached.flatMap(({ goal, lacks }) => lacks.map((lack) => `${goal.id}: ${lack}`));
 
-export async function findDrift({ hosts, ...given }: DriftCheckInput): Promise<Differences> {
+/** The nodes must have this cfha's executable, unless cfha runs from its sources and none is built. */
+export async function findDrift(
+  file: Pick<RegionFile, 'spec' | 'passwords' | 'certificates'>,
+  hosts: Hosts,
+): Promise<Differences> {
+  const path = findOwnExecutable();
+  const given = { ...file, executable: path === undefined ? undefined : await fingerprintFile(path) };
   const usable = selectUsableHosts(await surveyNodes(given.spec, hosts));
   const context = buildContextFromSurveys(given, usable);
   if ('code' in context || usable.length < given.spec.nodes.length) return { drift: undefined };

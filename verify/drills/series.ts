@@ -11,6 +11,18 @@ type DrillSeriesOptions<Baseline> = {
   readonly progress: (result: DrillResult) => void;
 };
 
+/** Returns the named drills and their prerequisites, in the order in which they run. Returns all drills if `names` is empty. */
+export function selectDrills<D extends Pick<Drill<never, never>, 'name' | 'needs'>>(
+  all: readonly D[],
+  names: readonly string[],
+): readonly D[] | { readonly unknown: string } {
+  const unknown = names.find((name) => !all.some((drill) => drill.name === name));
+  if (unknown !== undefined) return { unknown };
+  if (names.length === 0) return all;
+  const wanted = all.flatMap(({ name, needs }) => (names.includes(name) ? [name, needs] : []));
+  return all.filter(({ name }) => wanted.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
+}
+
 export async function runDrills<S extends DrillBaseline, State>(
   drills: readonly Drill<S, State>[],
   system: SystemUnderTest<S, State>,

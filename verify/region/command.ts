@@ -8,9 +8,8 @@ import type { Hosts } from '../../lib/host/hosts.ts';
 import { isOwnAddress } from '../../lib/host/network/own-addresses.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { passwordMethods } from '../../lib/postgres/client/authentication.ts';
-import { fingerprintFile } from '../../lib/host/files/transfer.ts';
-import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
-import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from './drills/order.ts';
+import { selectDrills } from '../drills/series.ts';
+import { regionDrills, findUntestedFencingWarning } from './drills/order.ts';
 import type { RegionDrill } from './drill.ts';
 import type { GapAndLossLimits } from '../drills/result.ts';
 import type { DrillContext } from '../drills/system.ts';
@@ -42,7 +41,7 @@ export function listDrillsCommand({ out }: Pick<Output, 'out'>): VerifyExitCode 
 }
 
 export async function runDrillsCommand(options: DrillOptions, terminal: DrillTerminal): Promise<number> {
-  const selected = selectRegionDrills(options.only);
+  const selected = selectDrills(regionDrills, options.only);
   if ('unknown' in selected) {
     terminal.err(`cfha: there is no drill ${selected.unknown}: run cfha verify --list\n`);
     return 2;
@@ -102,15 +101,9 @@ function selectGapAndLossLimits(
 }
 
 /** Returns the differences between the region and its region file. */
-async function readDrift({ spec, passwords, certificates, folder }: RegionFileContent): Promise<Differences> {
+function readDrift({ spec, passwords, certificates, folder }: RegionFileContent): Promise<Differences> {
   const hosts = connectHosts(spec, folder);
-  const path = findOwnExecutable();
-  try {
-    const executable = path === undefined ? undefined : await fingerprintFile(path);
-    return await findDrift({ spec, passwords, certificates, hosts, executable });
-  } finally {
-    await hosts.close();
-  }
+  return findDrift({ spec, passwords, certificates }, hosts).finally(hosts.close);
 }
 
 function buildDatabaseTarget({ spec, passwords, certificates }: RegionFileContent, host: string): DatabaseTarget {

@@ -17,7 +17,8 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { resolveConfiguredPath, readSmallFile } from '../../lib/host/files/transfer.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { formatFileProblems } from '../../lib/config-file/yaml-file.ts';
-import { selectPairDrills, pairDrills } from './drills.ts';
+import { selectDrills } from '../drills/series.ts';
+import { pairDrills } from './drills.ts';
 import type { PairDrill, PairFenceDevice } from './drill-parts.ts';
 import { usesFenceDevice } from './site-loss-drills.ts';
 import { readFenceDevice } from './fence-device.ts';
@@ -51,7 +52,7 @@ export async function verifyPairCommand(options: VerifyPairCommandOptions, termi
     terminal.out(formatDrillList(pairDrills));
     return 0;
   }
-  const drills = selectPairDrills(options.only);
+  const drills = selectDrills(pairDrills, options.only);
   if ('unknown' in drills)
     return printRefusal(terminal, `there is no drill ${drills.unknown}: run cfha sites verify --list`);
   const pair = readPairHost(options, terminal, false);

@@ -194,12 +194,3 @@ export const pairDrills: readonly PairDrill[] = [
   },
   ...siteLossDrills,
 ];
-
-/** Returns the named drills and their prerequisites, in the order in which they run. Returns all drills if `names` is empty. */
-export function selectPairDrills(names: readonly string[]): readonly PairDrill[] | { readonly unknown: string } {
-  const unknown = names.find((name) => !pairDrills.some((drill) => drill.name === name));
-  if (unknown !== undefined) return { unknown };
-  if (names.length === 0) return pairDrills;
-  const wanted = pairDrills.flatMap(({ name, needs }) => (names.includes(name) ? [name, needs] : []));
-  return pairDrills.filter(({ name }) => wanted.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
-}

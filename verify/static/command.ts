@@ -5,11 +5,10 @@ import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { parseRegionFile } from '../../bootstrap/region-file/region-file.ts';
 import { connectHosts, useThisHost } from '../../lib/host/connections.ts';
-import { fingerprintFile, readSmallFile } from '../../lib/host/files/transfer.ts';
+import { readSmallFile } from '../../lib/host/files/transfer.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
-import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { limits } from '../../lib/limits.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
 import { isFailedCheck, judgeStaticChecks } from './checks.ts';
@@ -77,11 +76,8 @@ async function readStaticFacts(
   const region = readRegionFile(file, err);
   if (region === undefined) return undefined;
   const hosts = connectHosts(region.spec, region.folder);
-  const path = findOwnExecutable();
   try {
-    const facts = await collectFacts(hosts, resource);
-    const executable = path === undefined ? undefined : await fingerprintFile(path);
-    return { ...facts, ...(await findDrift({ ...region, hosts, executable })) };
+    return { ...(await collectFacts(hosts, resource)), ...(await findDrift(region, hosts)) };
   } finally {
     await hosts.close();
   }

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it, test } from '@jest/globals';
-import { selectRegionDrills, regionDrills, findUntestedFencingWarning } from '../../../verify/region/drills/order.ts';
+import { selectDrills } from '../../../verify/drills/series.ts';
+import { regionDrills, findUntestedFencingWarning } from '../../../verify/region/drills/order.ts';
 import type { RegionDrill, RegionBaseline } from '../../../verify/region/drill.ts';
 import { judgeDrill, type GapAndLossLimits, type DrillMeasurements } from '../../../verify/drills/result.ts';
 import { isPrimaryInAnyCib, findRegionProblems } from '../../../verify/region/observation.ts';
@@ -48,9 +49,9 @@ describe('the drills of a region', () => {
   });
 
   it('are selected by name, in that order; an unknown name is returned', () => {
-    const wanted = selectRegionDrills(['crash', 'switchover']);
+    const wanted = selectDrills(regionDrills, ['crash', 'switchover']);
     expect('unknown' in wanted ? wanted : wanted.map(({ name }) => name)).toEqual(['switchover', 'crash']);
-    expect(selectRegionDrills(['crush'])).toEqual({ unknown: 'crush' });
+    expect(selectDrills(regionDrills, ['crush'])).toEqual({ unknown: 'crush' });
   });
 
   const scripts = regionDrills.flatMap((one) => [

@@ -5,8 +5,9 @@ import { buildRepairScript } from '../../../verify/drills/repairs.ts';
 import { parseScriptOutput } from '../../../bootstrap/inventory/script-output.ts';
 import { pairSchema } from '../../../sites/config/schema.ts';
 import type { PairStatus } from '../../../sites/rules/pair-status.ts';
+import { selectDrills } from '../../../verify/drills/series.ts';
 import { judgePairChecks, pairChecks } from '../../../verify/sites/checks.ts';
-import { selectPairDrills, pairDrills } from '../../../verify/sites/drills.ts';
+import { pairDrills } from '../../../verify/sites/drills.ts';
 import type { PairBaseline } from '../../../verify/sites/drill-parts.ts';
 import { parseStatus } from '../../../sites/status/status-json.ts';
 import { createPairPage } from '../../../verify/sites/report-page.ts';
@@ -189,16 +190,16 @@ describe('the scripts', () => {
 
 describe('the drills of a pair', () => {
   it('are selected by name; an unknown name is returned', () => {
-    expect(selectPairDrills([])).toBe(pairDrills);
-    expect(selectPairDrills(['line', 'stop'])).toMatchObject([
+    expect(selectDrills(pairDrills, [])).toBe(pairDrills);
+    expect(selectDrills(pairDrills, ['line', 'stop'])).toMatchObject([
       { name: 'stop', isRequired: true },
       { name: 'line', isRequired: true },
     ]);
-    expect(selectPairDrills(['stop', 'flood'])).toEqual({ unknown: 'flood' });
+    expect(selectDrills(pairDrills, ['stop', 'flood'])).toEqual({ unknown: 'flood' });
   });
 
   it('prove the names of the machines before the device cuts a power', () => {
-    expect(selectPairDrills(['power'])).toMatchObject([{ name: 'fence' }, { name: 'power', needs: 'fence' }]);
+    expect(selectDrills(pairDrills, ['power'])).toMatchObject([{ name: 'fence' }, { name: 'power', needs: 'fence' }]);
   });
 
   it.each<[string, Partial<PairBaseline>, readonly string[]]>([

@@ -42,14 +42,6 @@ export const regionDrills: readonly RegionDrill[] = [
   hostLossDrill,
 ].sort((one, other) => findDrillPosition(one) - findDrillPosition(other));
 
-/** Returns the drills with these names, in the order in which they run; all drills if there are no names. */
-export function selectRegionDrills(names: readonly string[]): readonly RegionDrill[] | { readonly unknown: string } {
-  const unknown = names.find((name) => !regionDrills.some((drill) => drill.name === name));
-  if (unknown !== undefined) return { unknown };
-  if (names.length === 0) return regionDrills;
-  return regionDrills.filter(({ name }) => names.includes(name)).map((drill) => ({ ...drill, isRequired: true }));
-}
-
 /**
  * Returns a warning if some of these drills can take a node down, and the drill `fence` is not among them; otherwise undefined. Only that
  * drill tests whether `pcmk_host_map` names the right machines.
