@@ -82,6 +82,7 @@ async function fetchNodeLogs(
   if (first.stdout.trim() !== '0') return { node, problem: 'only root can read them: run cfha as root' };
   const askedMs = timeOfDayMs();
   const clock = await run(node, { argv: ['date', '+%s.%N'], timeoutMs: commandTimeoutMs });
+  if (clock.code !== 0) return { node, problem: describeProgramExit(clock) };
   const offsetMs = Number(clock.stdout) * 1000 - (askedMs + timeOfDayMs()) / 2;
   const script = buildHistoryScript(Math.floor(sinceMs / 1000));
   const result = await run(node, { argv: ['sh', '-s'], input: script, timeoutMs: logReadTimeoutMs });

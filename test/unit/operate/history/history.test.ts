@@ -8,7 +8,7 @@ import { describeEvidence, type DivergenceEvidence } from '../../../../agent/rul
 import type { Command, Result } from '../../../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../../../lib/host/processes/spawn.ts';
 import { parseClusterLog } from '../../../../lib/pacemaker/cluster-log.ts';
-import { historyCommand } from '../../../../operate/history/command.ts';
+import { historyCommand, readRegionHistory } from '../../../../operate/history/command.ts';
 import { findHistoryEntries } from '../../../../operate/history/entries.ts';
 import { buildHistoryScript, parseNodeRecords } from '../../../../operate/history/node-script.ts';
 import { parseLoggedEvents } from '../../../../operate/history/signs.ts';
@@ -195,4 +195,15 @@ describe('--since', () => {
       expected === undefined ? { problem: expect.any(String) } : { atMs: expected, micros: 0 },
     ),
   );
+});
+
+it('uses no log of a node whose clock cannot be read', async () => {
+  const run = (_: string, { argv: [program] }: Command): Promise<Result> =>
+    Promise.resolve(
+      program === 'date'
+        ? { code: undefined, stdout: '', stderr: '', failure: 'timed out' }
+        : { code: 0, stdout: program === 'id' ? '0' : plug.db1, stderr: '' },
+    );
+  const history = await readRegionHistory({ resource: undefined, sinceMs: 0 }, { names: ['db1'], run });
+  expect(history).toMatchObject({ entries: [], missing: [{ node: 'db1' }] });
 });
