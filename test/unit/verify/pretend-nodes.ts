@@ -110,7 +110,7 @@ export function aNode(node: string, changes: Partial<NodeFacts> = {}): NodeFacts
     environmentFiles: [],
     certificates: [{ file: '/var/lib/pcsd/pcsd.crt', days: 3000 }],
     platform: aPlatform(),
-    disks: [{ what: 'data', freeBytes: 60e9, bytes: 100e9 }],
+    disks: ['data', 'WAL'].map((what) => ({ what, freeBytes: 60e9, bytes: 100e9 })),
     ...changes,
   };
 }

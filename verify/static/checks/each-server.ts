@@ -18,8 +18,17 @@ export function judgeEachServer(
 ): CheckVerdict {
   const served = listNodesWithServer(nodes);
   if (served.length === 0) return createUnknownVerdict('no PostgreSQL server answers');
-  const bad = served.flatMap((node) => {
-    const says = problem(node.server, node);
+  return judgeEachNode(served, (node) => problem(node.server, node), evidence);
+}
+
+export function judgeEachNode<Node extends NodeFacts>(
+  nodes: readonly Node[],
+  problem: (node: Node) => string | undefined,
+  evidence: string,
+): CheckVerdict {
+  if (nodes.length === 0) return createUnknownVerdict('no node answers');
+  const bad = nodes.flatMap((node) => {
+    const says = problem(node);
     return says === undefined ? [] : [`${node.node}: ${says}`];
   });
   return failIfProblems(bad, evidence);

@@ -2,9 +2,10 @@
 import { readParameter } from '../cib-queries.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { parseRejoinMethods } from '../../../meta/parameter-types.ts';
-import type { CibFacts, NodeFacts, Primitive } from '../facts.ts';
-import { passCheck, createUnknownVerdict, failIfProblems, type Check, type CheckVerdict } from '../check.ts';
+import type { CibFacts, Primitive } from '../facts.ts';
+import { passCheck, createUnknownVerdict, failIfProblems, type Check } from '../check.ts';
 import { isPostgresAgent } from '../../../meta/agent-names.ts';
+import { judgeEachNode } from './each-server.ts';
 
 /** Returns a message for each pair of PostgreSQL resources that have the same value of the parameter `name`. */
 function findSharedValues(
@@ -18,21 +19,6 @@ function findSharedValues(
       .slice(at + 1)
       .filter((other) => readParameter(one, name) === readParameter(other, name))
       .map((other) => `${one.id} and ${other.id}: ${name}=${readParameter(one, name)}`),
-  );
-}
-
-function judgeEachNode(
-  nodes: readonly NodeFacts[],
-  problem: (node: NodeFacts) => string | undefined,
-  evidence: string,
-): CheckVerdict {
-  if (nodes.length === 0) return createUnknownVerdict('no node answers');
-  return failIfProblems(
-    nodes.flatMap((node) => {
-      const says = problem(node);
-      return says === undefined ? [] : [`${node.node}: ${says}`];
-    }),
-    evidence,
   );
 }
 
@@ -100,7 +86,7 @@ export const instanceChecks: readonly Check[] = [
       const files = nodes.flatMap(({ node, environmentFiles }) =>
         environmentFiles.map((file) => `${node}: only pg_ctlcluster reads ${file}, and Pacemaker does not`),
       );
-      return files.length === 0 ? passCheck('no environment file sets a variable') : failIfProblems(files);
+      return failIfProblems(files, 'no environment file sets a variable');
     },
     remedy:
       'write the same lines into /etc/default/pacemaker on every node; then cfha standby NODE, and restart Pacemaker there',

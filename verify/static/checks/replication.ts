@@ -4,7 +4,6 @@ import { isArchiveConfigured } from '../archive-settings.ts';
 import { standbyLimitNames } from '../../../lib/postgres/settings/standby-limits.ts';
 import type { NodeFacts, ServerFacts, ConnectionTest } from '../facts.ts';
 import {
-  passCheck,
   createUnknownVerdict,
   failIfProblems,
   createInapplicableVerdict,
@@ -148,18 +147,18 @@ export const replicationChecks: readonly Check[] = [
     says: 'the data disk and the WAL disk each have at least 10 % free space, and at least max_wal_size',
     source: 'fault 38 in docs/faults.md',
     judge: ({ nodes }) => {
-      const bad = nodes.flatMap(({ node, disks, server }) => {
+      const all = nodes.flatMap(({ node, disks, server }) => {
         const maxWalBytes = Number(server?.settings['max_wal_size'] ?? 0) * 1024 * 1024;
-        return disks
-          .filter(({ freeBytes, bytes }) => freeBytes < bytes / 10 || freeBytes < maxWalBytes)
-          .map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`);
+        return disks.map(({ what, freeBytes, bytes }) => ({
+          isShort: freeBytes < bytes / 10 || freeBytes < maxWalBytes,
+          says: `${node}: the ${what} disk has ${formatSize(freeBytes)} free`,
+        }));
       });
-      return failIfProblems(
-        bad,
-        ...nodes.flatMap(({ node, disks }) =>
-          disks.map(({ what, freeBytes }) => `${node}: the ${what} disk has ${formatSize(freeBytes)} free`),
-        ),
-      );
+      const bad = all.filter(({ isShort }) => isShort).map(({ says }) => says);
+      const unread = nodes.find(({ disks }) => disks.length < 2);
+      if (bad.length === 0 && unread !== undefined)
+        return createUnknownVerdict(`${unread.node}: df has not measured both disks`);
+      return failIfProblems(bad, ...all.map(({ says }) => says));
     },
     remedy: 'enlarge the disk, or find what fills it, such as WAL that a slot or a failing archive retains',
   },
@@ -172,9 +171,7 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ drift }) =>
       drift === undefined
         ? createUnknownVerdict('no region file was given, or the region could not be compared')
-        : drift.length === 0
-          ? passCheck('no drift')
-          : failIfProblems(drift),
+        : failIfProblems(drift, 'no drift'),
     remedy: 'run cfha bootstrap REGION --plan, then without --plan; or change the region file',
   },
   {

@@ -173,6 +173,11 @@ describe('the static checks', () => {
     expect(broken(facts({}, withDefault('2min', '<rule id="r"/>')))).toContain('OPERATION_TIMEOUTS');
   }); // prettier-ignore
 
+  it('have no verdict on a disk that was not measured', () => {
+    const checks = judgeStaticChecks(facts({ nodes: two({ disks: aNode('db1').disks.slice(0, 1) }) }));
+    expect(checks.find(({ code }) => code === 'DISKS')?.verdict).toBe('unknown');
+  });
+
   it('accept a long recovery with cfpgsql', () => {
     expect(broken(facts({ nodes: setting('max_wal_size', '4096') }))).toEqual([]);
   });
