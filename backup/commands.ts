@@ -1,6 +1,8 @@
 // Implements `cfha backup take`, `list`, `check`, `prove` and `run`. Each command returns its exit code, and throws if it cannot do its
 // work.
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { PlannedSteps } from '../lib/command/plan.ts';
+import type { Preview } from '../lib/command/unattended.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
@@ -9,13 +11,13 @@ import { isStreaming, findPrimaryNode } from '../lib/pacemaker/cib/region-view.t
 import { findNewestJobResult, type JobName } from '../meta/job-results.ts';
 import { buildBackupJson, formatBackup, formatEndTime } from './backup-text.ts';
 import { checkStore } from './check.ts';
-import { writeMarker } from './markers.ts';
-import { planTrialRestore, runTrialRestore } from './proof.ts';
+import { planMarker, writeMarker } from './markers.ts';
+import { describeTrialRestore, planTrialRestore, runTrialRestore } from './proof.ts';
 import { surveyReach } from './reach.ts';
-import { findDueWork } from './rules/schedule.ts';
+import { findDueWork, type DueWork } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
 import { getBackupSettings } from './store.ts';
-import { addBackup, type BackupRequest } from './take.ts';
+import { addBackup, prepareBackup, type BackupRequest } from './take.ts';
 
 /**
  * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
@@ -29,10 +31,16 @@ async function runAndPublishFailure<T>(job: Job, name: JobName, work: () => Prom
   }
 }
 
+export async function planBackup(job: Job, request: BackupRequest): Promise<PlannedSteps> {
+  await expectBackupSource(job);
+  const { tool, order } = await prepareBackup(job, request);
+  const warnings = order.doubt === undefined ? [] : [`The backup will count as failed, because ${order.doubt}.`];
+  return { plan: [...(await tool.planTake(order)), ...(await planMarker(job))], warnings };
+}
+
 /** Takes a base backup of this node's server. */
 export async function takeBackup(job: Job, request: BackupRequest): Promise<0> {
-  getBackupSettings(job);
-  await expectPrimaryOrStreamingStandby(job);
+  await expectBackupSource(job);
   await runAndPublishFailure(job, 'backup', () => addBackup(job, request));
   job.publish('backup', undefined);
   await writeMarker(job).catch((error: unknown) =>
@@ -45,7 +53,9 @@ export async function takeBackup(job: Job, request: BackupRequest): Promise<0> {
  * Throws unless this node runs the primary or a streaming standby. A backup of a disconnected standby, or of a primary that the cluster has
  * not promoted, has old data. Such a backup would still count as the newest one, so older backups with better data could expire.
  */
-async function expectPrimaryOrStreamingStandby({ settings, cluster }: Job): Promise<void> {
+async function expectBackupSource(job: Job): Promise<void> {
+  getBackupSettings(job);
+  const { settings, cluster } = job;
   const server = await queryServerStatus(settings.data);
   const isPromoted = cluster === undefined || findPrimaryNode(cluster.view) === cluster.node;
   if (server === undefined || !(server.inRecovery ? server.walReceiver : isPromoted))
@@ -98,30 +108,32 @@ export async function checkBackups(job: Job, mayRotate = false): Promise<0 | 3> 
   return findings.length === 0 ? 0 : 3;
 }
 
+const noTrialMessage =
+  'a trial restore needs a backup, and a test row (marker) that was archived after it. On the primary: cfha backup take';
+
+export async function planProof(job: Job): Promise<PlannedSteps> {
+  await expectBackupSource(job);
+  const plan = await describeTrialRestore(job);
+  if (plan.length === 0) throw new OperationalError(noTrialMessage);
+  return { plan };
+}
+
 /**
  * Runs a restore proof: a trial restore that must contain the newest marker row (markers.ts). The trial needs a backup, and a marker row
  * that was archived after that backup. If either is missing, the function throws; in a run of cfha-backup.timer (`isScheduled`), it returns
  * 0 instead.
  */
 export async function proveBackup(job: Job, isScheduled = false): Promise<0> {
-  getBackupSettings(job);
-  await expectPrimaryOrStreamingStandby(job);
+  await expectBackupSource(job);
   const plan = await runAndPublishFailure(job, 'proof', () => writeMarker(job).then(() => planTrialRestore(job)));
   if (plan === undefined && isScheduled) return 0;
-  if (plan === undefined)
-    throw new OperationalError(
-      'a trial restore needs a backup, and a test row (marker) that was archived after it. On the primary: cfha backup take',
-    );
+  if (plan === undefined) throw new OperationalError(noTrialMessage);
   await runAndPublishFailure(job, 'proof', () => runTrialRestore(job, plan));
   job.publish('proof', undefined);
   return 0;
 }
 
-/**
- * Runs the steps that are due on this node: writing a marker row (markers.ts), taking and checking a backup, and a trial restore
- * (proof.ts). If a step fails, the later steps still run.
- */
-export async function runDueWork(job: Job): Promise<0> {
+function readDueWork(job: Job): DueWork & { readonly mayRotate: boolean } {
   if (job.cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
   const { view, node } = job.cluster;
@@ -133,10 +145,30 @@ export async function runDueWork(job: Job): Promise<0> {
     getBackupSettings(job),
   );
   // A check that reads only a part could withdraw the report of a damage in another part.
-  const mayRotate = findResult('check')?.problem === undefined;
+  return { ...due, mayRotate: findResult('check')?.problem === undefined };
+}
+
+const scheduledRequest: BackupRequest = { isFull: false, isScheduled: true };
+
+export async function planDueWork(job: Job): Promise<Preview> {
+  const due = readDueWork(job);
+  const plan = [
+    ...(due.marker ? await planMarker(job) : []),
+    ...(due.backup ? [...(await planBackup(job, scheduledRequest)).plan, 'check the backups and their WAL'] : []),
+    ...(due.proof ? await describeTrialRestore(job) : []),
+  ];
+  return plan.length === 0 ? { nothing: 'no work is due on this node' } : { plan };
+}
+
+/**
+ * Runs the steps that are due on this node: writing a marker row (markers.ts), taking and checking a backup, and a trial restore
+ * (proof.ts). If a step fails, the later steps still run.
+ */
+export async function runDueWork(job: Job): Promise<0> {
+  const due = readDueWork(job);
   const steps = [
     [due.marker, () => writeMarker(job)],
-    [due.backup, () => takeBackup(job, { isFull: false, isScheduled: true }).then(() => checkBackups(job, mayRotate))],
+    [due.backup, () => takeBackup(job, scheduledRequest).then(() => checkBackups(job, due.mayRotate))],
     [due.proof, () => proveBackup(job, true)],
   ] as const;
   const errors: string[] = [];

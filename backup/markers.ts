@@ -41,6 +41,12 @@ export async function writeMarker(job: Job): Promise<void> {
   ]);
 }
 
+/** Returns the step of `writeMarker`, for `--plan`; none unless this node runs the primary. */
+export async function planMarker({ settings }: Job): Promise<readonly string[]> {
+  const isPrimary = (await queryServerStatus(settings.data))?.inRecovery === false;
+  return isPrimary ? ['insert a test row (marker) into cfha_jobs.markers, and archive its WAL'] : [];
+}
+
 /** Waits as long as the archiver works through the segments before this one. */
 async function waitUntilArchived({ settings: { data }, signal }: Job, name: string): Promise<void> {
   const [folder, own] = [`${data}/pg_wal/archive_status`, `${name}.ready`];

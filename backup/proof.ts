@@ -5,8 +5,9 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { getOwnPid } from '../lib/host/processes/processes.ts';
 import type { Job } from '../lib/jobs/job.ts';
 import { lowerPriority } from '../lib/jobs/programs.ts';
+import { formatSize } from '../lib/units/size.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
-import { findNewestMarker } from './markers.ts';
+import { findNewestMarker, planMarker } from './markers.ts';
 import { examineDatabases, readAllRows } from './recovery/databases.ts';
 import { findDamagedPages } from './recovery/page-checksums.ts';
 import { locateRestoredData } from './recovery/plan.ts';
@@ -39,6 +40,23 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
   return backup && { store, backup, marker };
 }
 
+const locateWork = (job: Job): string => buildScratchPath(job, 'cfha-proof');
+
+/** Returns the steps of a trial restore, for `--plan`; none without a backup that precedes the marker. The primary writes a new marker. */
+export async function describeTrialRestore(job: Job): Promise<readonly string[]> {
+  const marker = await planMarker(job);
+  const store = marker.length > 0 ? await openBackupStore(job) : undefined;
+  const backup = store
+    ? selectBackup(store.backups, store.lineage, { kind: 'latest' })
+    : (await planTrialRestore(job))?.backup;
+  if (backup === undefined) return [];
+  return [
+    ...marker,
+    `restore the backup ${backup.id} (${formatSize(backup.bytes)}) into ${locateWork(job)}`,
+    'read all its tables in a temporary server, and remove that directory',
+  ];
+}
+
 /**
  * Restores the backup into a temporary server. Throws if the restore fails, or if the restored data lack the marker row or have an
  * unreadable table or page.
@@ -46,7 +64,7 @@ export async function planTrialRestore(job: Job): Promise<TrialRestorePlan | und
 export async function runTrialRestore(job: Job, { store, backup, marker }: TrialRestorePlan): Promise<void> {
   await lowerPriority(job, getOwnPid());
   const beganMs = monotonicMs();
-  const { seconds, read, problems } = await withWorkDirectory(buildScratchPath(job, 'cfha-proof'), (work) =>
+  const { seconds, read, problems } = await withWorkDirectory(locateWork(job), (work) =>
     recover(
       job,
       { store, backup, work, marker, purpose: 'trial', settings: {}, target: { kind: 'lsn', at: marker.archived } },

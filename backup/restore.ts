@@ -1,5 +1,6 @@
 // Implements `cfha backup restore`: restores into a new directory, or into a temporary server that is removed when the command ends.
 import { once } from 'node:events';
+import type { Preview } from '../lib/command/unattended.ts';
 import { isMissing, renameFile } from '../lib/host/files/disk.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { quoted } from '../lib/host/processes/shell.ts';
@@ -21,18 +22,31 @@ import { formatTarget } from './rules/target.ts';
 import { buildScratchPath } from './store.ts';
 import { withWorkDirectory } from './work-directory.ts';
 
-/** Prints what a restore would copy. */
-export async function printRestorePlan(job: Job, request: RestoreRequest): Promise<0> {
+/** Finds what a restore would copy. */
+export async function planRestore(job: Job, request: RestoreRequest, into: string | undefined): Promise<Preview> {
+  if (into !== undefined) expectNewDestination(job, into);
   const { store, backup } = await chooseBackup(job, request);
   const { timeline } = store.lineage;
   const tablespaces = await store.tool.listTablespaces(backup);
-  const lines = [
+  const plan = [
     `The restore would copy the backup ${backup.id} (${formatSize(backup.bytes)}, ended ${formatEndTime(backup)}).`,
     ...tablespaces.map(({ location }) => `The backup has the tablespace at ${location}.`),
     `Then it would replay the WAL of timeline ${timeline} up to ${formatTarget(request.target)}.`,
+    ...(into === undefined ? [] : [`The data would be in ${into}.`]),
   ];
-  job.print(lines.join('\n'), { backup: backup.id, timeline, bytes: backup.bytes, tablespaces });
-  return 0;
+  const content = { event: 'plan', plan, backup: backup.id, timeline, bytes: backup.bytes, tablespaces };
+  return { print: () => job.print(plan.join('\n'), content) };
+}
+
+const locateIncomplete = (into: string): string => `${into}.cfha-incomplete`;
+
+function expectNewDestination(job: Job, into: string): void {
+  const taken = [into, locateIncomplete(into)].find((path) => !isMissing(path));
+  if (taken !== undefined)
+    throw new OperationalError(
+      `${taken} exists, or the user postgres cannot reach it. Name a new directory, such as ${job.home}/restored`,
+    );
+  expectSeparateDestination(job, into);
 }
 
 type Destination = { readonly into: string; readonly purpose: 'keep' | 'stage' | 'stage-free' };
@@ -46,13 +60,8 @@ export async function restoreIntoDirectory(
   request: RestoreRequest,
   { into, purpose }: Destination,
 ): Promise<0> {
-  const incomplete = `${into}.cfha-incomplete`;
-  const taken = [into, incomplete].find((path) => !isMissing(path));
-  if (taken !== undefined)
-    throw new OperationalError(
-      `${taken} exists, or the user postgres cannot reach it. Name a new directory, such as ${job.home}/restored`,
-    );
-  expectSeparateDestination(job, into);
+  const incomplete = locateIncomplete(into);
+  expectNewDestination(job, into);
   const restored = await withWorkDirectory(`${into}.cfha-unfinished`, async (work) => {
     const plan = { ...(await planRecovery(job, request)), work, purpose };
     return recover(job, plan, {

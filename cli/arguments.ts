@@ -47,7 +47,7 @@ function toOption(parameter: Parameter): Option {
   const { name, alias = [], type, defaultDescription } = parameter;
   return {
     name,
-    keys: [name, Parser.camelCase(name), alias].flat(),
+    keys: [name, alias].flat().flatMap((key) => [key, Parser.camelCase(key)]),
     isSwitch: !takesValue(parameter),
     isNumber: type === 'number',
     isList: isList(parameter),

@@ -1,40 +1,21 @@
-// Runs cfha serve, the HTTP endpoint for load balancers, or installs it as a systemd unit.
+// Runs cfha serve, the HTTP endpoint for load balancers.
 import type { Server } from 'node:http';
-import { hostname } from 'node:os';
-import { basename } from 'node:path';
 import { Server as TlsServer } from 'node:tls';
-import { asServiceUser } from '../lib/host/files/as-owner.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
-import {
-  deliveryFailureFile,
-  monitoringFile,
-  readStatusRecord,
-  statusRecordFile,
-} from '../lib/pacemaker/status-record.ts';
-import { deleteFile, isExecutableFile, isMissing } from '../lib/host/files/disk.ts';
-import { OperationalError } from '../lib/host/processes/exec.ts';
+import { readStatusRecord } from '../lib/pacemaker/status-record.ts';
+import { isMissing } from '../lib/host/files/disk.ts';
 import { becomeUser, findUser, getOwnIdentity } from '../lib/host/identity.ts';
-import { findOwnExecutable } from '../lib/host/processes/own-executable.ts';
 import { waitForStopSignal } from '../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
 import { parseAllowedNetworks } from './connection-budget.ts';
 import { healthHbaLine, healthRole, testWriteFunction } from '../lib/postgres/server/health-role.ts';
 import { query } from '../lib/postgres/client/session.ts';
 import { createHealthServer } from './server.ts';
-import { buildServeUnit, buildStatusUnit, statusUnitFile, statusUnitName, serveUnitFile } from './systemd-unit.ts';
-import { readOwnSiteRecord, siteStatusUnitFile, buildSiteStatusUnit } from './site-recorder.ts';
-import { siteRecordFile } from '../lib/pair/site-record.ts';
+import { statusUnitFile, statusUnitName } from './systemd-unit.ts';
+import { readOwnSiteRecord } from './site-recorder.ts';
 import { createServerChecker } from './watch.ts';
 import type { Output } from '../lib/host/terminal.ts';
-import { installUnits } from '../lib/host/system-files/installation.ts';
-import {
-  findInvalidTlsOption,
-  listTlsOptions,
-  readTlsIdentity,
-  watchTlsFiles,
-  type TlsFiles,
-  type TlsIdentity,
-} from './tls-files.ts';
+import { findInvalidTlsOption, readTlsIdentity, watchTlsFiles, type TlsFiles, type TlsIdentity } from './tls-files.ts';
 
 export type ServeOptions = TlsFiles & {
   /** The address to listen on. If it is empty, the endpoint listens on all addresses of the host. */
@@ -51,16 +32,10 @@ export type ServeOptions = TlsFiles & {
   readonly allow: string;
 };
 
-/** `isSite`: true if this host is one side of a pair of sites (`cfha sites`), which gets the unit cfha-site-status.service. */
-type InstallOptions = ServeOptions & { readonly isSite: boolean };
-
 /**
  * The time limits for checking PostgreSQL, in ms. With these limits every request is answered within a second, even if PostgreSQL hangs.
  */
 const serverCheckTimings = { limitMs: 700, freshMs: 150, testWriteValidMs: 5000 };
-
-/** The path of Pacemaker's cibadmin. A host counts as a cluster node if cibadmin is installed. */
-const cibadminFile = '/usr/sbin/cibadmin';
 
 const isPort = (value: number): boolean => Number.isInteger(value) && value > 0 && value < 65536;
 
@@ -91,7 +66,7 @@ export async function serveCommand(options: ServeOptions, isGateOpen: () => bool
   return serveUntilStopped({ ...options, user: name }, { isGateOpen, tls }, output);
 }
 
-function printTlsProblem(problem: string, user: string, { err }: Output): 2 {
+export function printTlsProblem(problem: string, user: string, { err }: Output): 2 {
   err(`cfha serve: ${problem}. Specify PEM files that the user ${user} can read\n`);
   return 2;
 }
@@ -156,7 +131,7 @@ function buildConnectionTarget(
 /**
  * Returns the user that runs the endpoint: `--user`, or else cfha_health. If cfha_health cannot connect, prints why and returns postgres.
  */
-async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise<string> {
+export async function chooseHealthUser(options: ServeOptions, { err }: Output): Promise<string> {
   if (options.user !== '') return options.user;
   const user = await findUser(healthRole, createSpawnExec());
   const because = user === undefined ? `there is no user ${healthRole}` : await findHealthRoleProblem(user, options);
@@ -183,95 +158,4 @@ function listenOnPort(server: Server, { address, port }: ServeOptions): Promise<
     server.once('error', (error) => resolve(error.message));
     server.listen({ ...(address === '' ? {} : { host: address }), port }, () => resolve(undefined));
   });
-}
-
-/**
- * Installs and starts the systemd unit. Exit code 0: the unit runs; 1: systemd has refused it. Exit code 2: the user is not root, or cfha
- * runs from its source files instead of the built executable.
- */
-export async function serveInstallCommand(options: InstallOptions, output: Output): Promise<number> {
-  const executable = findOwnExecutable();
-  if (executable === undefined || getOwnIdentity().uid !== 0) {
-    output.err('cfha serve: --install needs root and the installed executable: sudo cfha serve --install\n');
-    return 2;
-  }
-  if (options.user === '') await createHealthUser();
-  const user = await chooseHealthUser(options, output);
-  const problem = await findTlsProblem(options, user);
-  if (problem !== undefined) return printTlsProblem(problem, user, output);
-  return installEndpoint(executable, { ...options, user }, output).catch((error: unknown) => {
-    if (!(error instanceof OperationalError)) throw error;
-    output.err(`cfha serve: ${error.message}\n`);
-    return 1;
-  });
-}
-
-/** Returns why the unit could not use the TLS files when it runs as the user `name`; undefined if the files are usable. */
-async function findTlsProblem(files: TlsFiles, name: string): Promise<string | undefined> {
-  const hidden = listTlsOptions(files).find(([, path]) => /^\/(home|root)\//.test(path));
-  if (hidden !== undefined) return `${hidden.join(' ')} is in a home directory, which the systemd unit cannot access`;
-  const user = await findUser(name, createSpawnExec());
-  const read = user === undefined ? {} : asServiceUser(user, () => readTlsIdentity(files));
-  return 'problem' in read ? read.problem : undefined;
-}
-
-async function installEndpoint(executable: string, options: InstallOptions, output: Output): Promise<number> {
-  const { user, address, port, socket, serverPort, database, allow } = options;
-  const argv = [
-    executable,
-    'serve',
-    '--port',
-    `${port}`,
-    '--user',
-    user,
-    ...(address === '' ? [] : ['--address', address]),
-    '--socket',
-    socket,
-    '--server-port',
-    `${serverPort}`,
-    '--database',
-    database,
-    ...(allow === '' ? [] : ['--allow', allow]),
-    ...listTlsOptions(options).flat(),
-  ];
-  const files = [
-    { path: serveUnitFile, text: buildServeUnit({ user, argv }) },
-    ...(isExecutableFile(cibadminFile) ? [{ path: statusUnitFile, text: buildStatusUnit(executable) }] : []),
-    ...(options.isSite ? [{ path: siteStatusUnitFile, text: buildSiteStatusUnit(executable) }] : []),
-  ];
-  const units = files.map(({ path }) => basename(path));
-  await installUnits({ files, enable: units, restart: units }, createSpawnExec());
-  output.out(
-    `Started ${units.join(' and ')}. To test the endpoint: curl ${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${port}/primary\n`,
-  );
-  return 0;
-}
-
-/**
- * Creates the system user cfha_health without home, shell and password. If the user cannot be created, `chooseHealthUser` reports the
- * missing user and falls back to postgres.
- */
-async function createHealthUser(): Promise<void> {
-  if ((await findUser(healthRole, createSpawnExec())) !== undefined) return;
-  const options = ['--system', '--user-group', '--no-create-home', '--home-dir', '/', '--shell', '/usr/sbin/nologin'];
-  await createSpawnExec()({ argv: ['useradd', ...options, healthRole], timeoutMs: 30_000 });
-}
-
-export async function serveUninstallCommand(output: Output): Promise<number> {
-  const unitFiles = [serveUnitFile, ...[statusUnitFile, siteStatusUnitFile].filter((file) => !isMissing(file))];
-  const units = unitFiles.map((file) => basename(file));
-  const isStopped = await runSystemctl(['disable', '--now', ...units], output);
-  unitFiles.forEach(deleteFile);
-  if (!isStopped) return 1;
-  [monitoringFile, statusRecordFile, siteRecordFile, deliveryFailureFile].forEach(deleteFile);
-  if (!(await runSystemctl(['daemon-reload'], output))) return 1;
-  output.out(`${units.join(' and ')} removed\n`);
-  return 0;
-}
-
-/** Returns false, and prints why, if systemctl fails. */
-async function runSystemctl(words: readonly string[], { err }: Output): Promise<boolean> {
-  const { code, stderr, failure } = await createSpawnExec()({ argv: ['systemctl', ...words], timeoutMs: 60_000 });
-  if (code !== 0) err(`cfha serve: systemctl ${words.join(' ')}: ${failure ?? stderr.trim()}\n`);
-  return code === 0;
 }

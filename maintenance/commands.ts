@@ -1,5 +1,6 @@
 // cfha maintenance: vacuums bloated tables and rebuilds bloated indexes. One VACUUM or REINDEX is a task. The command prints the planned
 // tasks, runs them once, or runs as a service that repeats the tasks while this node is the primary.
+import type { Preview } from '../lib/command/unattended.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
@@ -7,7 +8,7 @@ import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus, withSession } from '../lib/jobs/server.ts';
 import { maintenanceSchema } from '../lib/jobs/settings.ts';
 import { formatSize } from '../lib/units/size.ts';
-import { dropLeftoverIndexes } from './index-records.ts';
+import { dropLeftoverIndexes, listUnfinishedRebuilds } from './index-records.ts';
 import { createLoadMeter, isBlockingClient } from './look/region-load.ts';
 import { listAgedObjects, measureRelations } from './look/relations.ts';
 import { buildMessageKey, createUnreadAdvice, listAdvice, type Advice } from './rules/advice.ts';
@@ -44,18 +45,17 @@ const formatTask = (task: Task): string =>
 const formatAdvice = ({ code, says, todo }: Advice): string =>
   `[${code}] ${cleanLine(says)}\n  To do: ${cleanLine(todo)}`;
 
-/** Prints the tasks and the advice. Returns exit code 3 if there is advice for an administrator, otherwise 0. */
-export async function printPlan(job: Job): Promise<0 | 3> {
+/** The plan has exit code 3 if there is advice for an administrator. */
+export async function planMaintenance(job: Job): Promise<Preview> {
   await requirePrimary(job);
   const { tasks, advice, isComplete } = await readPlan(job);
-  job.print(
-    [
-      ...(tasks.length === 0 && isComplete ? ['No table and no index is bloated.'] : tasks.map(formatTask)),
-      ...advice.map(formatAdvice),
-    ].join('\n'),
-    { tasks, advice },
+  const drops = (await listUnfinishedRebuilds(job.settings.data)).map(({ database, name }) =>
+    cleanLine(`drop the invalid indexes of the unfinished rebuild of ${name} in ${database}`),
   );
-  return advice.length === 0 ? 0 : 3;
+  const plan = [...drops, ...tasks.map(formatTask)];
+  const verdict = tasks.length === 0 && isComplete ? ['No table and no index is bloated.'] : [];
+  const text = [...verdict, ...plan, ...advice.map(formatAdvice)].join('\n');
+  return { print: () => job.print(text, { event: 'plan', plan, tasks, advice }), code: advice.length === 0 ? 0 : 3 };
 }
 
 /** Runs the tasks once. Returns exit code 3 if a task has failed or could not start, otherwise 0. */

@@ -33,6 +33,10 @@ const recordsSchema = z.array(
 );
 const readIndexRecords = async (data: string) => recordsSchema.parse(await readJobTable(data, 'indexes'));
 
+export async function listUnfinishedRebuilds(data: string): Promise<z.infer<typeof recordsSchema>> {
+  return (await readIndexRecords(data)).filter(({ rebuilding }) => rebuilding !== null);
+}
+
 /** Returns a function that finds the bytes per row of an index after its last rebuild. */
 export async function readRebuiltIndexSizes(data: string): Promise<(index: Relation) => number | undefined> {
   const sizes = new Map(
@@ -97,8 +101,7 @@ export async function dropLeftoverIndexes(
     [taskApplicationName],
   );
   const [dropped, failures] = [[] as string[], new Map<string, string>()];
-  const records = (await readIndexRecords(data)).filter((one) => one.rebuilding !== null);
-  for (const { database, name, rebuilding, spared } of records)
+  for (const { database, name, rebuilding, spared } of await listUnfinishedRebuilds(data))
     try {
       // The record of a closed database stays, because the database may be opened again.
       const [found] = await queryServer(data, 'select datallowconn from pg_database where datname = $1', [database]);

@@ -1,5 +1,6 @@
 // Runs the commands cfha wal prune, cfha wal status and cfha wal init.
 import { statfsSync } from 'node:fs';
+import { performUnattended, type UnattendedChange } from '../lib/command/unattended.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { becomeUser, findUser } from '../lib/host/identity.ts';
 import { createSpawnExec } from '../lib/host/processes/spawn.ts';
@@ -9,7 +10,7 @@ import { readFirstBytes, nodeFileSystem } from './disk.ts';
 import { readBackupCatalog } from './archive-contents/backups.ts';
 import { readArchivedHistory } from './archive-contents/lineage.ts';
 import { isSegmentFile, listArchive, type ArchiveListing } from './archive-contents/listing.ts';
-import { readArchiveMark } from './archive-contents/mark.ts';
+import { markFileName, readArchiveMark } from './archive-contents/mark.ts';
 import type { ServerWalState } from './required-wal.ts';
 import { ExpectedError, formatError } from './outcome.ts';
 import { formatNothingPrunedJson, formatPruningJson, formatPruningText } from './prune/pruning-text.ts';
@@ -17,6 +18,7 @@ import { readWalSettings, settingsFile, type WalSettings } from './settings.ts';
 import { buildWalStatus, formatWalStatus } from './status.ts';
 import {
   initArchive,
+  inspectArchive,
   writeStandbyNote,
   planPruning,
   recordLabelledSince,
@@ -27,15 +29,13 @@ import { regionFileAdvice } from '../lib/region-variable.ts';
 
 type DirectoryOptions = { readonly directory: string | undefined; readonly data: string | undefined };
 type ReportOptions = DirectoryOptions & { readonly json: boolean };
+type PruneOptions = ReportOptions & { readonly keepDays: number | undefined; readonly dryRun: boolean };
 
 /**
  * Runs `cfha wal prune`. Exit code 0: the archive is pruned, or this node is not the primary. Exit code 1: an error, after which files may
  * remain.
  */
-export function walPruneCommand(
-  options: ReportOptions & { keepDays: number | undefined; dryRun: boolean },
-  output: Output,
-): Promise<number> {
+export function walPruneCommand(options: PruneOptions, output: Output): Promise<number> {
   return reportErrors('prune', output, async () => {
     const settings = await readSettingsAndSwitchUser(options);
     const answer = await queryServerWalState(settings);
@@ -43,45 +43,44 @@ export function walPruneCommand(
       throw new ExpectedError(
         `the PostgreSQL server on this node does not answer (${answer.silent}); nothing was removed`,
       );
-    if ('absent' in answer) return reportNothingToDo(options, output, `${answer.absent}: nothing to do`);
-    if (!answer.server.inRecovery)
-      return pruneArchive({ ...settings, keepDays: options.keepDays ?? settings.keepDays }, answer.server, {
-        options,
-        output,
-      });
-    if (!options.dryRun) writeStandbyNote(settings.directory, answer.server);
-    return reportNothingToDo(options, output, 'this node is a standby; only the primary prunes the archive');
+    const { keepDays = settings.keepDays, dryRun, json } = options;
+    const { text, apply } =
+      'absent' in answer
+        ? { text: formatNothingPruned(`${answer.absent}: nothing to do`, json) }
+        : preparePruning({ ...settings, keepDays }, answer.server, options);
+    const print = (): void => output.out(text);
+    const run = (): 0 => {
+      apply?.();
+      print();
+      return 0;
+    };
+    return performUnattended({ plan: () => ({ print }), run }, { plan: dryRun, json }, output);
   });
 }
 
 type SettingsWithDirectory = WalSettings & { readonly directory: string };
-type PruneOptionsAndOutput = {
-  readonly options: { readonly dryRun: boolean; readonly json: boolean };
-  readonly output: Output;
-};
 
-/** Removes the WAL that is no longer needed, unless this is a dry run, and prints the report. Only the primary calls this function. */
-function pruneArchive(
-  settings: SettingsWithDirectory,
-  server: ServerWalState,
-  { options, output }: PruneOptionsAndOutput,
-): number {
+/** Returns the report, and the work: the primary removes the WAL that is no longer needed, and a standby notes what it needs. */
+function preparePruning(settings: SettingsWithDirectory, server: ServerWalState, { dryRun, json }: PruneOptions) {
   const { directory } = settings;
-  const pruning = planPruning(directory, server, settings);
+  if (server.inRecovery)
+    return {
+      text: formatNothingPruned('this node is a standby; only the primary prunes the archive', json),
+      apply: () => writeStandbyNote(directory, server),
+    };
+  const pruning = planPruning(directory, server, { ...settings, dryRun });
   if ('refused' in pruning) throw new ExpectedError(`${pruning.refused}; nothing was removed`);
-  const { dryRun, json } = options;
-  if (!dryRun) {
-    removeArchivedFiles(directory, pruning.remove, pruning.parts);
-    recordLabelledSince(directory, server);
-  }
-  output.out((json ? formatPruningJson : formatPruningText)(pruning, { directory, dryRun }));
-  return 0;
+  return {
+    text: (json ? formatPruningJson : formatPruningText)(pruning, { directory, dryRun }),
+    apply: () => {
+      removeArchivedFiles(directory, pruning.remove, pruning.parts);
+      recordLabelledSince(directory, server);
+    },
+  };
 }
 
-function reportNothingToDo({ json }: { json: boolean }, { out }: Output, says: string): number {
-  out(json ? formatNothingPrunedJson(says) : `${says}\n`);
-  return 0;
-}
+const formatNothingPruned = (says: string, json: boolean): string =>
+  json ? formatNothingPrunedJson(says) : `${says}\n`;
 
 /** Runs `cfha wal status`. Exit code 0: the archive is healthy; 1: it cannot be read; 3: an administrator has to repair something. */
 export function walStatusCommand(options: ReportOptions, output: Output): Promise<number> {
@@ -128,14 +127,27 @@ export function findSegmentBytes(directory: string, { files }: ArchiveListing): 
 }
 
 /** Runs `cfha wal init`. Exit code 0: the directory is now the archive of this database cluster; 1: after an error. */
-export function walInitCommand(options: DirectoryOptions, output: Output): Promise<number> {
+export function walInitCommand(options: ReportOptions & { readonly plan: boolean }, output: Output): Promise<number> {
   return reportErrors('init', output, async () => {
     const { directory, data } = await readSettingsAndSwitchUser(options);
     if (data === undefined)
       throw new ExpectedError(`no data directory is configured: set data = … in ${settingsFile}, or use --data`);
-    const { mark, made } = initArchive(directory, data);
-    output.out(`${directory} is ${made ? 'now ' : ''}the archive of system ${mark.systemId} (${mark.id})\n`);
-    return 0;
+    const change: UnattendedChange = {
+      plan: () => {
+        const { systemId, found } = inspectArchive(directory, data);
+        const role = `the archive of system ${systemId}`;
+        return found
+          ? { nothing: `${directory} is ${role}` }
+          : { plan: [`write ${directory}/${markFileName}, which marks ${role}`] };
+      },
+      run: (report) => {
+        const { mark, made } = initArchive(directory, data);
+        const says = `${directory} is ${made ? 'now ' : ''}the archive of system ${mark.systemId} (${mark.id})`;
+        report('end', { code: 0, directory, made, ...mark }, says);
+        return 0;
+      },
+    };
+    return performUnattended(change, options, output);
   });
 }
 

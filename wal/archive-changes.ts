@@ -46,8 +46,15 @@ export function requireSameSystemId(directory: string, systemId: string): void {
     );
 }
 
-/** Returns the files that this primary may remove from the archive. */
-export function planPruning(directory: string, server: ServerWalState, limits: RetentionLimits): PruningDecision {
+/**
+ * Returns the files that this primary may remove from the archive. Reading the file server's clock writes a file. So `dryRun` uses this
+ * host's clock, and may name more files than a real run removes.
+ */
+export function planPruning(
+  directory: string,
+  server: ServerWalState,
+  limits: RetentionLimits & { readonly dryRun?: boolean },
+): PruningDecision {
   requireSameSystemId(directory, server.systemId);
   const found = {
     listing: listArchive(directory),
@@ -57,7 +64,7 @@ export function planPruning(directory: string, server: ServerWalState, limits: R
     server,
     notes: readStandbyNotes(directory),
     node: nodeName,
-    nowMs: readEarlierClockMs(directory),
+    nowMs: limits.dryRun === true ? timeOfDayMs() : readEarlierClockMs(directory),
   };
   return selectFilesToPrune(found, limits);
 }
@@ -108,18 +115,22 @@ function removeIfPresent(path: string): void {
  * checked against that cluster's system identifier.
  */
 export function initArchive(directory: string, data: string): { mark: ArchiveMark; made: boolean } {
-  const systemId = readSystemIdentifier(nodeFileSystem, data);
+  const { systemId, found } = inspectArchive(directory, data);
+  if (found !== undefined) return { mark: found, made: false };
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const found = findExistingMark(directory);
-  if (found !== undefined) {
-    requireSameSystemId(directory, systemId);
-    return { mark: found, made: false };
-  }
   const mark = { systemId, id: randomBytes(8).toString('hex') };
   if (listArchive(directory).files.length === 0) writeLabelledSince(directory, lowestWalPosition);
   writeArchiveMark(nodeFileSystem, directory, mark);
   syncDirectory(nodeFileSystem, directory);
   return { mark, made: true };
+}
+
+/** Returns the system identifier of `data`, and the directory's mark. Throws if that is the mark of another database cluster. */
+export function inspectArchive(directory: string, data: string): { systemId: string; found: ArchiveMark | undefined } {
+  const systemId = readSystemIdentifier(nodeFileSystem, data);
+  const found = statSync(directory, { throwIfNoEntry: false }) && findExistingMark(directory);
+  if (found !== undefined) requireSameSystemId(directory, systemId);
+  return { systemId, found };
 }
 
 /** Returns the content of the directory's cfha-archive.json; undefined if the directory has no such file. */

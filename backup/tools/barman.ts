@@ -8,7 +8,7 @@ import { measureTablespaces, query, readCatalog, type Barman, type Catalog, type
 import { checkStore } from './barman/check.ts';
 import { directoriesSchema } from './barman/formats.ts';
 import { restoreBackup } from './barman/restore.ts';
-import { takeBackup } from './barman/take.ts';
+import { planBackup, takeBackup } from './barman/take.ts';
 import { openWalAccess } from './external/archive.ts';
 import { openToolProgram } from './external/program.ts';
 import { checkToolWal } from './external/wal-check.ts';
@@ -32,6 +32,7 @@ export function openBarman(job: Job, server: string): BackupTool {
     ...wal,
     list: async () => (await refreshCatalog()).backups,
     take: async (order) => takeBackup(job, await getBarman(), order),
+    planTake: async (order) => planBackup(await getBarman(), order),
     checkBackups: async (only) => checkStore(job, await getBarman(), { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
       checkToolWal(job, wal, { backup, lineage, backups: (await getCatalog()).backups }),

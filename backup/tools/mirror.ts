@@ -17,7 +17,7 @@ import { withTemporaryDirectory } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
 import { hasOwnSegment } from './own-wal.ts';
 import { openPgBasebackup } from './pg-basebackup.ts';
-import type { BackupTool } from './tool.ts';
+import type { BackupOrder, BackupTool } from './tool.ts';
 
 type MirroredArchive = { readonly directory: string; readonly mirror: string; readonly keepDays: number };
 
@@ -32,12 +32,16 @@ export function openMirroredArchive(job: Job, archive: MirroredArchive): BackupT
   const last = readable.at(-1) ?? directory;
   const findArchive = ({ id }: Backup): string =>
     readBackupCatalog(directory).backups.some((one) => one.id === id) ? directory : last;
-  const { checkBackups } = open(directory);
+  const withOwnParent = ({ parent, ...order }: BackupOrder): BackupOrder => ({
+    ...order,
+    parent: parent && findArchive(parent) === directory ? parent : undefined,
+  });
+  const { checkBackups, take, planTake } = open(directory);
   return {
     checkBackups,
     list: () => Promise.resolve(mergeBackups(readable.flatMap((one) => readBackupCatalog(one).backups))),
-    take: ({ parent, ...order }) =>
-      open(directory).take({ ...order, parent: parent && findArchive(parent) === directory ? parent : undefined }),
+    take: (order) => take(withOwnParent(order)),
+    planTake: (order) => planTake(withOwnParent(order)),
     checkWal: (backup, lineage) =>
       withTemporaryDirectory((folder) => {
         linkWalFiles(readable, folder);

@@ -15,6 +15,7 @@ import { parseJson } from '../../lib/json.ts';
 import { readBoolean, readCount, readText, requireRow } from '../../lib/postgres/client/row.ts';
 import type { Row } from '../../lib/postgres/client/session.ts';
 import { baseBackupOptions, formatTablespaceMapping } from '../../lib/postgres/data/base-backup.ts';
+import { formatSize } from '../../lib/units/size.ts';
 import { requireSameSystemId } from '../../wal/archive-changes.ts';
 import {
   formatBackupDescription,
@@ -77,10 +78,22 @@ function readTablespace(row: Row): ServerRecord['tablespaces'][number] {
   return { oid, location: resolve(location), bytes: readCount(row, 'bytes') };
 }
 
+const canBuildOn = ({ id }: Backup, { summarizes }: Source, archive: string): boolean =>
+  summarizes && findRecordProblem(archive, id) === undefined;
+
+export async function describeNewBackup(job: Job, archive: string, { parent, loss }: BackupOrder): Promise<string> {
+  const source = await querySource(job, archive, loss);
+  const kind =
+    parent !== undefined && canBuildOn(parent, source, archive)
+      ? `an incremental backup, based on ${parent.id},`
+      : 'a full backup';
+  return `take ${kind} of ${job.settings.data} (${formatSize(source.bytes)}) into ${buildBackupsPath(archive)}`;
+}
+
 /** Takes an incremental backup on top of `full` if that is possible, and otherwise a full backup. */
 export async function storeNewBackup(job: Job, archive: string, { parent: full, loss }: BackupOrder): Promise<void> {
   const source = await querySource(job, archive, loss);
-  if (full !== undefined && source.summarizes && findRecordProblem(archive, full.id) === undefined)
+  if (full !== undefined && canBuildOn(full, source, archive))
     try {
       await runProgram(job, verifyArgv(job, buildBackupDataPath(archive, full.id)));
       return await runPgBasebackup(job, archive, { ...source, parent: full.id });

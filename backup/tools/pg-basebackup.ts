@@ -13,11 +13,11 @@ import { buildBackupsPath, readBackupCatalog, type Backup } from '../../wal/arch
 import { readArchiveMark } from '../../wal/archive-contents/mark.ts';
 import { nodeFileSystem } from '../../wal/disk.ts';
 import { restoreFile } from '../../wal/restore.ts';
-import { planCautiousExpiry } from '../rules/retention.ts';
+import { planCautiousExpiry, type ExpiryPlan } from '../rules/retention.ts';
 import { orderBackups, type Lineage } from '../rules/target.ts';
 import { withWorkDirectory } from '../work-directory.ts';
 import { checkArchivedWal } from './archive-wal.ts';
-import { buildUnfinishedPath, storeNewBackup } from './new-backup.ts';
+import { buildUnfinishedPath, describeNewBackup, storeNewBackup } from './new-backup.ts';
 import { checkArchivedCopies, hasOwnSegment } from './own-wal.ts';
 import {
   buildBackupDataPath,
@@ -41,6 +41,14 @@ export function openPgBasebackup(job: Job, { directory, keepDays }: NonNullable<
           job.progress(`the expired backups could not be removed: ${describeError(error)}`);
         });
       await storeNewBackup(job, directory, order);
+    },
+    planTake: async (order) => {
+      const { expired } = findExpired(directory, order.lineage, { nowMs: timeOfDayMs(), keepDays });
+      const removals = [
+        ...listStaleWorkDirectories(directory).map((name) => `remove the failed backup ${name}`),
+        ...expired.map((id) => `remove the expired backup ${id}, if the remaining ones are intact`),
+      ];
+      return [...(order.doubt === undefined ? removals : []), await describeNewBackup(job, directory, order)];
     },
     checkBackups: (only) => checkBackups(job, directory, only),
     checkWal: (backup, lineage) => checkArchivedWal(job, { directory, backup, lineage }),
@@ -69,14 +77,15 @@ async function removeOldBackups(
   lineage: Lineage,
 ): Promise<void> {
   for (const name of listStaleWorkDirectories(directory)) await removeBackup(job, directory, name);
-  const { backups, unreadable } = readBackupCatalog(directory);
-  const catalog = { backups: orderBackups(backups, lineage), unreadable: unreadable.map((folder) => basename(folder)) };
-  const { expired, mustBeIntact } = planCautiousExpiry(catalog, lineage, {
-    nowMs: readEarlierClockMs(directory),
-    keepDays,
-  });
+  const { expired, mustBeIntact } = findExpired(directory, lineage, { nowMs: readEarlierClockMs(directory), keepDays });
   if (expired.length > 0 && (await areBackupsIntact(job, directory, mustBeIntact)))
     for (const id of expired) await removeBackup(job, directory, id);
+}
+
+function findExpired(directory: string, lineage: Lineage, limits: { nowMs: number; keepDays: number }): ExpiryPlan {
+  const { backups, unreadable } = readBackupCatalog(directory);
+  const catalog = { backups: orderBackups(backups, lineage), unreadable: unreadable.map((folder) => basename(folder)) };
+  return planCautiousExpiry(catalog, lineage, limits);
 }
 
 /** Returns the names of work directories that other nodes have left behind in a failed backup: no file in them has changed for two days. */

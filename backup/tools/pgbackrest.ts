@@ -35,6 +35,11 @@ export function openPgbackrest(job: Job, stanza: string): BackupTool {
     list: async () =>
       (await refreshCatalog()).backups.filter(({ id }, n, all) => all.findIndex((one) => one.id === id) === n),
     take: async (order) => takeBackup(program, await getCatalog(), order),
+    planTake: async (order) => {
+      const { key, type } = chooseBackupKind(await getCatalog(), order);
+      const expiry = order.doubt === undefined ? [`let pgBackRest apply its retention to repo${key}`] : [];
+      return [`take a ${type} backup of the stanza ${stanza} into repo${key} of pgBackRest`, ...expiry];
+    },
     checkBackups: async (only) => checkRepositories(job, program, { catalog: await getCatalog(), only }),
     checkWal: async (backup, lineage) =>
       checkToolWal(job, wal, { backup, lineage, backups: await markOutlivingWal(program, await getCatalog()) }),
@@ -54,15 +59,19 @@ async function markOutlivingWal(program: Pgbackrest, catalog: Catalog): Promise<
  * Takes a backup into the first repository that can be used. Older backups expire only if the new one has no damaged page, because they may
  * have the last good copy of that page.
  */
-async function takeBackup(program: Pgbackrest, before: Catalog, { parent, doubt }: BackupOrder): Promise<void> {
+async function takeBackup(program: Pgbackrest, before: Catalog, order: BackupOrder): Promise<void> {
+  const { key, type } = chooseBackupKind(before, order);
+  await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${type}`, '--no-expire-auto');
+  await expectIntactPages(program, key);
+  if (order.doubt === undefined) await expireBackups(program, key);
+}
+
+function chooseBackupKind(before: Catalog, { parent }: BackupOrder): { key: number; type: 'diff' | 'full' } {
   const key = before.repositories[0]?.key ?? 1;
   const stored = before.backups.filter(({ repository }) => repository === key);
   // pgBackRest bases a differential backup on the last full backup of the same repository, whichever `parent` is.
   const isDifferential = parent !== undefined && stored.findLast((one) => one.parent === undefined)?.id === parent.id;
-  const type = isDifferential ? 'diff' : 'full';
-  await program.run('backup', `--repo=${key}`, '--start-fast', `--type=${type}`, '--no-expire-auto');
-  await expectIntactPages(program, key);
-  if (doubt === undefined) await expireBackups(program, key);
+  return { key, type: isDifferential ? 'diff' : 'full' };
 }
 
 async function expectIntactPages(program: Pgbackrest, key: number): Promise<void> {

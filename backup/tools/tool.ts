@@ -27,6 +27,8 @@ export type BackupTool = {
   readonly list: () => Promise<readonly Backup[]>;
   /** Takes a backup, and removes expired ones. */
   readonly take: (order: BackupOrder) => Promise<unknown>;
+  /** Returns the steps of `take`, for `--plan`. Writes nothing. */
+  readonly planTake: (order: BackupOrder) => Promise<readonly string[]>;
   /** Verifies the files of all backups, and returns the damage that it finds. `only`: the tool need not read other backups than these. */
   readonly checkBackups: (only?: readonly Backup[]) => Promise<readonly Damage[]>;
   /** Reads the WAL that was archived after a backup, and returns missing and damaged segments. */

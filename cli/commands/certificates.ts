@@ -1,5 +1,6 @@
 // cfha certificates
 import { declareCommand } from '../declaration.ts';
+import { unattendedOptions } from '../options/job.ts';
 import { regionFilePositional } from '../options/shared.ts';
 import { declareSwitch } from '../options/values.ts';
 
@@ -13,6 +14,7 @@ export const certificatesDeclaration = declareCommand({
   options: {
     renew: declareSwitch('Issue a new certificate for each node; cfha bootstrap installs the certificates'),
     'new-ca': declareSwitch('Replace a lost CA, and issue all certificates; all clients must then trust the new CA'),
+    ...unattendedOptions,
   },
   examples: [
     ['cfha certificates region.yaml', 'print when each node’s certificate expires'],
@@ -22,8 +24,8 @@ export const certificatesDeclaration = declareCommand({
     ],
   ],
   exitCodes: { 0: 'done', 1: 'openssl failed', 2: 'invalid region file, or nothing to renew' },
-  run: async ({ file, renew, newCa }, { output }) => {
+  run: async (options, { output }) => {
     const { certificatesCommand } = await import('../../clients/certificates/command.ts');
-    return certificatesCommand({ file, renew, newCa }, output);
+    return certificatesCommand(options, output);
   },
 });

@@ -1,6 +1,7 @@
 // cfha maintenance
 import { declareCommand } from '../declaration.ts';
-import { jobExitCodes, jobOptions, runJobCommand } from '../options/job.ts';
+import { jobChangeOptions, jobExitCodes, runJobCommand } from '../options/job.ts';
+import { declareSwitch } from '../options/values.ts';
 
 export const maintenanceDeclaration = declareCommand({
   word: 'maintenance',
@@ -10,24 +11,19 @@ export const maintenanceDeclaration = declareCommand({
   target: 'one node',
   effect: 'changes data',
   options: {
-    plan: { type: 'boolean', describe: 'Print the tasks with their sizes and reasons, and change nothing' },
-    watch: {
-      type: 'boolean',
-      conflicts: 'plan',
-      describe: 'Repeat the work while this node is the primary (used by cfha-maintenance.service)',
-    },
-    ...jobOptions,
+    watch: declareSwitch('Repeat the work while this node is the primary (used by cfha-maintenance.service)'),
+    ...jobChangeOptions,
   },
+  check: ({ watch, plan }) => !(watch && plan) || '--watch and --plan exclude each other',
   examples: [['cfha maintenance --plan', 'on the node of the primary, as root']],
   exitCodes: { ...jobExitCodes, 3: 'work remains; with --plan: there is a manual task' },
-  needsRegion: ({ watch }) => watch !== true,
-  run: async ({ plan = false, watch = false, ...options }, context) => {
-    const { printPlan, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
-    const call = {
-      ...options,
-      name: watch ? 'maintenance --watch' : 'maintenance',
-      lock: plan ? undefined : 'maintenance',
-    };
-    return runJobCommand(context, call, plan ? printPlan : watch ? maintainContinuously : maintainOnce);
+  needsRegion: ({ watch }) => !watch,
+  run: async ({ watch, ...options }, context) => {
+    const { planMaintenance, maintainOnce, maintainContinuously } = await import('../../maintenance/commands.ts');
+    const call = { ...options, name: watch ? 'maintenance --watch' : 'maintenance', lock: 'maintenance' };
+    const maintain = watch ? maintainContinuously : maintainOnce;
+    return runJobCommand(context, call, (job) =>
+      job.perform({ plan: () => planMaintenance(job), run: () => maintain(job) }),
+    );
   },
 });

@@ -1,5 +1,6 @@
 // cfha serve
 import { declareCommand } from '../declaration.ts';
+import { unattendedOptions } from '../options/job.ts';
 import { commaListOption, declareSwitch, declareText } from '../options/values.ts';
 
 const endpointOptions = {
@@ -58,7 +59,12 @@ export const serveDeclaration = declareCommand({
     sql: declareSwitch('Print the SQL that creates the role cfha_health and the function that this role calls'),
     install: declareSwitch('Create and start a systemd unit with these options'),
     uninstall: declareSwitch('Stop and remove the systemd unit'),
+    ...unattendedOptions,
   },
+  check: ({ install, uninstall, plan, json }) =>
+    install && uninstall
+      ? '--install and --uninstall exclude each other'
+      : install || uninstall || !(plan || json) || '--plan and --json need --install or --uninstall',
   examples: [
     ['cfha serve --install', 'on every server, as root'],
     ['cfha serve --install --tls-cert /etc/cfha-serve.pem', 'the same over HTTPS'],
@@ -72,16 +78,17 @@ export const serveDeclaration = declareCommand({
       return 0;
     }
     const health = await import('../../health/command.ts');
-    const problem =
-      install && uninstall ? '--install and --uninstall exclude each other' : health.findInvalidOption(options);
+    const problem = health.findInvalidOption(options);
     if (problem !== undefined) {
       output.err(`cfha: ${problem}. See cfha serve --help\n`);
       return 2;
     }
-    if (uninstall) return health.serveUninstallCommand(output);
-    if (install) {
+    if (install || uninstall) {
+      const { performChange } = await import('../../lib/command/change.ts');
+      const { proposeInstallation, proposeRemoval } = await import('../../health/installation.ts');
       const { isSiteHost } = await import('../../sites/status/recorder.ts');
-      return health.serveInstallCommand({ ...options, isSite: isSiteHost() }, output);
+      const plan = install ? () => proposeInstallation({ ...options, isSite: isSiteHost() }, output) : proposeRemoval;
+      return performChange({ plan, consent: 'implied' }, options, output);
     }
     const { isOwnGateOpen } = await import('../../sites/gate/own-gate.ts');
     return health.serveCommand(options, isOwnGateOpen, output);

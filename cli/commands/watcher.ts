@@ -1,6 +1,7 @@
 // cfha watcher
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import { declareCommand } from '../declaration.ts';
+import { unattendedOptions } from '../options/job.ts';
 import { declareDuration, declareSwitch, declareText } from '../options/values.ts';
 
 export const watcherDeclaration = declareCommand({
@@ -34,11 +35,14 @@ export const watcherDeclaration = declareCommand({
       describe: 'Only measure, and never act (used by cfha-measure.service)',
     },
     'storage-guard': { type: 'boolean', default: false, hidden: true },
+    ...unattendedOptions,
   },
-  check: ({ 'storage-limit': limit = 0 }) =>
-    limit === 0 ||
-    (Number.isInteger(limit) && limit >= minStorageLimitSeconds) ||
-    `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
+  check: ({ 'storage-limit': limit = 0, install, plan, json }) =>
+    (plan || json) && install !== true
+      ? '--plan and --json need --install'
+      : limit === 0 ||
+        (Number.isInteger(limit) && limit >= minStorageLimitSeconds) ||
+        `--storage-limit must be 0, or a whole number of at least ${minStorageLimitSeconds}`,
   examples: [['cfha watcher', 'as root on each node; cfha bootstrap installs the unit']],
   exitCodes: {
     0: 'installed, or ended by a signal',
@@ -48,7 +52,7 @@ export const watcherDeclaration = declareCommand({
   run: async ({ resource, reportOnly, powerOn, storageGuard, install, measureOnly, ...options }, { output }) => {
     const { storageLimit = reportOnly ? 0 : defaultStorageLimitSeconds } = options;
     const { installMeasurements, runMeasurements } = await import('../../operate/measurements/service.ts');
-    if (install === true) return installMeasurements(resource, output);
+    if (install === true) return installMeasurements(resource, options, output);
     if (measureOnly === true) return runMeasurements(resource, output);
     const { runWatcher } = await import('../../operate/watcher/command.ts');
     return runWatcher({ resource, reportOnly, powerOn, storageLimit, storageGuard }, output);

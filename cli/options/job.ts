@@ -1,12 +1,22 @@
-// The options and exit codes that `cfha backup`, `cfha maintenance` and `cfha scan` share.
+// The options and exit codes that `cfha backup`, `cfha maintenance`, `cfha scan` and other unattended commands share.
 import type { Job, JobInvocation } from '../../lib/jobs/job.ts';
 import type { CommandContext } from '../context.ts';
+import { planOptions } from './shared.ts';
 import { declareSwitch, declareText } from './values.ts';
 
 export const jobOptions = {
   settings: declareText('Settings file; default: /etc/cfha/jobs.json, which cfha bootstrap writes'),
   json: declareSwitch('Print each result as one line of JSON'),
 } as const;
+
+/** The options of a change that timers and scripts make. */
+export const unattendedOptions = {
+  plan: planOptions.plan,
+  yes: planOptions.yes,
+  json: jobOptions.json,
+} as const;
+
+export const jobChangeOptions = { ...jobOptions, ...unattendedOptions } as const;
 
 export const jobExitCodes = { 0: 'done', 1: 'failed or refused', 2: 'invalid option', 130: 'interrupted' } as const;
 

@@ -1,6 +1,9 @@
 // cfha certificates FILE: prints when the certificates of a region expire, and issues new ones.
 import { dirname, resolve } from 'node:path';
+import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
+import type { Report } from '../../lib/command/plan.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -13,71 +16,76 @@ import {
 } from '../../bootstrap/certificates/authority.ts';
 import { parseExpiryDate, type Certificates } from '../../bootstrap/certificates/certificate.ts';
 
-type CertificatesOptions = { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
+type CertificatesOptions = ChangeOptions & { readonly file: string; readonly renew: boolean; readonly newCa: boolean };
 
 /** Returns the exit code. 0: printed or issued; 1: openssl failed; 2: the region file is invalid, or cfha issues no certificates for it. */
-export async function certificatesCommand(
-  { file, renew, newCa }: CertificatesOptions,
-  output: Output,
-): Promise<0 | 1 | 2> {
-  const read = readRegionFileWithoutPasswords(file, output);
+export async function certificatesCommand(options: CertificatesOptions, output: Output): Promise<number> {
+  const read = readRegionFileWithoutPasswords(options.file, output);
   if (read === undefined) return 2;
-  const { spec, certificates } = read;
-  if (!usesTls(spec)) return printRefusal(output, `${file} has no certificates: set tls: { issue: internal }`);
-  if (renew || newCa) return renewAllCertificates({ file, newCa }, spec, output);
-  output.out(
-    formatExpiryDates(spec, spec.tls === undefined ? certificates : readIssuedCertificates(spec, getFileFolder(file))),
+  return performChange(
+    { plan: () => propose(options, read.spec, read.certificates), consent: 'implied' },
+    options,
+    output,
   );
-  return 0;
 }
 
 const getFileFolder = (file: string): string => dirname(resolve(file));
 
-async function renewAllCertificates(
-  { file, newCa }: Omit<CertificatesOptions, 'renew'>,
-  spec: RegionSpec,
-  output: Output,
-): Promise<0 | 1 | 2> {
+function propose(options: CertificatesOptions, spec: RegionSpec, named: Certificates): Proposal {
+  const { file, renew, newCa } = options;
+  if (!usesTls(spec)) return { refused: `${file} has no certificates: set tls: { issue: internal }` };
+  if (renew || newCa) return proposeRenewal(options, spec);
+  const certificates = spec.tls === undefined ? named : readIssuedCertificates(spec, getFileFolder(file));
+  return { nothing: 'no renewal is requested', print: (report) => reportExpiryDates(spec, certificates, report) };
+}
+
+function proposeRenewal({ file, newCa }: CertificatesOptions, spec: RegionSpec): Proposal {
+  const install = `run cfha bootstrap ${quoted(file)}`;
   if (spec.tls === undefined)
-    return printRefusal(
-      output,
-      `cfha did not issue these certificates: replace the files of nodes[].tls, then run cfha bootstrap ${quoted(file)}`,
-    );
+    return { refused: `cfha did not issue these certificates: replace the files of nodes[].tls, then ${install}` };
   const folder = authorityFolderPath(spec, getFileFolder(file));
   const hasAuthority = Object.keys(readIssuedCertificates(spec, getFileFolder(file))).length > 0;
   if (hasAuthority && newCa)
-    return printRefusal(output, `${folder} has a CA already. To replace it, move the folder away first`);
+    return { refused: `${folder} has a CA already. To replace it, move the folder away first` };
   if (!hasAuthority && !newCa)
-    return printRefusal(
-      output,
-      `${folder} has no CA. Copy the folder from the host where cfha bootstrap created it. If it is lost, use --new-ca: all clients must then trust the new CA`,
-    );
-  const issued = await issueCertificates(spec, getFileFolder(file), true);
-  if ('failed' in issued) {
-    output.err(`cfha: openssl could not issue the certificates: ${issued.failed}\n`);
-    return 1;
-  }
-  output.out(formatExpiryDates(spec, issued.certificates));
-  output.out(
-    `\nTo install the certificates, run cfha bootstrap ${quoted(file)}. Clients verify the certificates with ${folder}/ca.crt.\n`,
-  );
-  return 0;
+    return {
+      refused: `${folder} has no CA. Copy the folder from the host where cfha bootstrap created it. If it is lost, use --new-ca: all clients must then trust the new CA`,
+    };
+  return {
+    plan: [
+      ...(newCa ? [`create a CA in ${folder}, which all clients must then trust`] : []),
+      ...spec.nodes.map(({ name }) => `issue a new key and certificate as ${folder}/${name}.pem`),
+    ],
+    run: async (report) => {
+      const issued = await issueCertificates(spec, getFileFolder(file), true);
+      if ('failed' in issued) throw new OperationalError(`openssl could not issue the certificates: ${issued.failed}`);
+      reportExpiryDates(spec, issued.certificates, report);
+      const ca = `${folder}/ca.crt`;
+      report(
+        'end',
+        { code: 0, ca },
+        `\nTo install the certificates, ${install}. Clients verify the certificates with ${ca}.`,
+      );
+      return 0;
+    },
+  };
 }
 
-function printRefusal({ err }: Output, why: string): 2 {
-  err(`cfha: ${why}\n`);
-  return 2;
-}
-
-/** Returns the expiry date of each node's certificate, one line per node. */
-function formatExpiryDates({ nodes }: RegionSpec, certificates: Certificates): string {
-  const lines = nodes.map(({ name }) => {
+function reportExpiryDates({ nodes }: RegionSpec, certificates: Certificates, report: Report): void {
+  for (const { name } of nodes) {
     const found = getOwn(certificates, name);
     const expiry = found && parseExpiryDate(found);
-    if (expiry === undefined) return `${name.padEnd(12)} no certificate yet: cfha bootstrap issues it`;
-    const days = Math.floor((expiry.getTime() - timeOfDayMs()) / 86_400_000);
-    const date = expiry.toISOString().slice(0, 10);
-    return `${name.padEnd(12)} ${days < 0 ? `expired on ${date}` : `expires on ${date}, in ${String(days)} days`}`;
-  });
-  return `${lines.join('\n')}\n`;
+    report(
+      'certificate',
+      { node: name, expires: expiry?.toISOString() ?? null },
+      `${name.padEnd(12)} ${formatExpiry(expiry)}`,
+    );
+  }
+}
+
+function formatExpiry(expiry: Date | undefined): string {
+  if (expiry === undefined) return 'no certificate yet: cfha bootstrap issues it';
+  const days = Math.floor((expiry.getTime() - timeOfDayMs()) / 86_400_000);
+  const date = expiry.toISOString().slice(0, 10);
+  return days < 0 ? `expired on ${date}` : `expires on ${date}, in ${String(days)} days`;
 }

@@ -1,6 +1,7 @@
 // Starts a periodic job, such as a backup. Root takes the job's lock and reads the CIB; then the process changes permanently to the service
 // user, `postgres`. So a job reads backups, pages and WAL with no more rights than PostgreSQL has (docs/decisions/0027).
 import { buildJobAttributeName, formatJobResult, readJobResult, type JobName } from '../../meta/job-results.ts';
+import { performUnattended, type UnattendedChange } from '../command/unattended.ts';
 import { timeOfDayMs } from '../host/clock.ts';
 import { takeFileLock } from '../host/files/file-lock.ts';
 import { cleanLine } from '../host/foreign-text.ts';
@@ -31,6 +32,8 @@ export type Job = {
   readonly progress: (line: string) => void;
   /** Prints a result: the text, or with --json the object in one line. */
   readonly print: (text: string, object: object) => void;
+  /** Runs a change, or with --plan prints its plan. Returns the exit code. */
+  readonly perform: (change: UnattendedChange) => Promise<number>;
   /** Stores the job's result in a node attribute, for `cfha status`. `problem`: why the job failed; undefined after a success. */
   readonly publish: (job: JobName, problem: string | undefined) => void;
   /** Starts a second server; undefined unless the command has asked for that with `JobInvocation.confines`. */
@@ -41,6 +44,8 @@ export type Job = {
 export type JobInvocation = {
   readonly settings: string | undefined;
   readonly json: boolean;
+  /** With --plan, a job takes no lock, and can neither publish a result nor start a server. */
+  readonly plan?: boolean;
   readonly name: string;
   readonly lock?: string | undefined;
   /** True if the command may start a second server. */
@@ -82,10 +87,10 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
   const settings = readSettings(call);
   const user = await findUser('postgres', createSpawnExec());
   if (user === undefined) throw new OperationalError('this host has no user postgres. Run the command on a node');
-  await takeJobLock(call);
+  const { plan = false, json } = call;
+  if (!plan) await takeJobLock(call);
   const cluster = await readCluster(settings);
-  const publisher = cluster && startLineInputProgram(['sh', '-c', publishScript, 'publish', cluster.node.name]);
-  const launcher = call.confines === true ? startConfinedLauncher(user.name) : undefined;
+  const { publisher, launcher } = startRootPrograms(call, cluster, user.name);
   becomeUser(user);
   const job: Job = {
     settings,
@@ -94,7 +99,8 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
     home: user.home,
     startConfined: launcher?.start,
     progress: (line) => err(`${line}\n`),
-    print: (text, object) => out(`${call.json ? JSON.stringify(object) : text}\n`),
+    print: (text, object) => out(`${json ? JSON.stringify(object) : text}\n`),
+    perform: (change) => performUnattended(change, { plan, json }, { out, err }),
     publish: (name, problem) => publisher?.write(formatAttributeLine(name, problem, cluster?.node)),
   };
   const end = async (): Promise<void> => {
@@ -103,6 +109,15 @@ async function prepareJob(call: JobInvocation, { out, err }: Output, signal: Abo
     if (failure !== undefined) err(`cfha ${call.name}: the result could not be stored for cfha status: ${failure}\n`);
   };
   return { job, end };
+}
+
+/** Starts the programs that keep root's rights for the job. */
+function startRootPrograms({ plan, confines }: JobInvocation, cluster: Job['cluster'], user: string) {
+  if (plan === true) return {};
+  return {
+    publisher: cluster && startLineInputProgram(['sh', '-c', publishScript, 'publish', cluster.node.name]),
+    launcher: confines === true ? startConfinedLauncher(user) : undefined,
+  };
 }
 
 function readSettings({ settings, readDefaultSettings }: JobInvocation): JobSettings {

@@ -1,5 +1,6 @@
 // cfha watcher --measure-only and --install: the measurements on a node without the watcher, as in a cluster that was built by hand.
 import { readlinkSync } from 'node:fs';
+import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { exists, readText } from '../../lib/host/files/disk.ts';
 import { isRootControlledFile } from '../../lib/host/files/as-owner.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
@@ -100,21 +101,30 @@ function renewWatcherUnit(): string {
 }
 
 /** Restarts the watcher if the node has one. Otherwise installs and starts a service that only measures. Exit code 1: failed. */
-export async function installMeasurements(resource: string | undefined, { out, err }: Output): Promise<0 | 1> {
+export function installMeasurements(
+  resource: string | undefined,
+  options: ChangeOptions,
+  output: Output,
+): Promise<number> {
+  return performChange({ plan: () => proposeInstallation(resource), consent: 'implied' }, options, output);
+}
+
+async function proposeInstallation(resource: string | undefined): Promise<Proposal> {
+  if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
   const exec = createSpawnExec();
   const name = exists(watcherUnitFile) ? watcherName : measurerName;
-  try {
-    if (getOwnIdentity().uid !== 0) throw new OperationalError('only root can install a service');
-    const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : renewWatcherUnit();
-    await installUnits(
-      { files: [{ path: unitFilePath(`${name}.service`), text }], enable: [name], restart: [name] },
-      exec,
-    );
-  } catch (error) {
-    if (!(error instanceof OperationalError)) throw error;
-    err(`cfha watcher: ${error.message}\n`);
-    return 1;
-  }
-  out(`Started ${name}.service. cfha status shows its measurements in a few seconds.\n`);
-  return 0;
+  const text = name === measurerName ? await buildMeasurerUnit(resource, exec) : renewWatcherUnit();
+  const unit = `${name}.service`;
+  return {
+    plan: [`write ${unitFilePath(unit)}`, `enable and restart ${unit}`],
+    run: async (report) => {
+      await installUnits({ files: [{ path: unitFilePath(unit), text }], enable: [name], restart: [name] }, exec);
+      report(
+        'end',
+        { code: 0, units: [unit] },
+        `Started ${unit}. cfha status shows its measurements in a few seconds.`,
+      );
+      return 0;
+    },
+  };
 }

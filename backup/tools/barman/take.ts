@@ -14,11 +14,8 @@ import { backupListSchema } from './formats.ts';
  * `barman backup --wait` does not serve. From PostgreSQL 17 on, Barman takes the segment after the backup for the last one, and an idle server
  * never completes that segment. The marker completes it.
  */
-export async function takeBackup(job: Job, barman: Barman, { doubt }: BackupOrder): Promise<void> {
-  if (doubt !== undefined)
-    throw new OperationalError(
-      `${doubt}, and after a new backup Barman may remove the complete ones. Run cfha scan. To save the remaining data anyway: barman backup ${barman.server}`,
-    );
+export async function takeBackup(job: Job, barman: Barman, order: BackupOrder): Promise<void> {
+  expectNoDoubt(barman, order);
   // Barman refuses a first backup until it has moved a WAL file out of `incoming`.
   await moveWal(barman);
   const result = await catchToolError(barman.run('backup', '--immediate-checkpoint', barman.server));
@@ -30,6 +27,18 @@ export async function takeBackup(job: Job, barman: Barman, { doubt }: BackupOrde
   if ((await listWaiting(barman)).length === 0) return;
   await writeMarker(job);
   await waitForWal(job, barman);
+}
+
+export function planBackup(barman: Barman, order: BackupOrder): readonly string[] {
+  expectNoDoubt(barman, order);
+  return [`run barman backup ${barman.server}; Barman applies its own retention`];
+}
+
+function expectNoDoubt(barman: Barman, { doubt }: BackupOrder): void {
+  if (doubt !== undefined)
+    throw new OperationalError(
+      `${doubt}, and after a new backup Barman may remove the complete ones. Run cfha scan. To save the remaining data anyway: barman backup ${barman.server}`,
+    );
 }
 
 async function moveWal(barman: Barman): Promise<void> {

@@ -1,6 +1,6 @@
 // cfha backup
 import { declareCommand, type Family } from '../../declaration.ts';
-import { jobExitCodes, jobOptions } from '../../options/job.ts';
+import { jobChangeOptions, jobExitCodes, jobOptions } from '../../options/job.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
 import { restoreDeclaration, restoreRegionDeclaration } from './restore.ts';
@@ -13,13 +13,17 @@ const takeDeclaration = declareCommand({
   group: 'data',
   target: 'one node',
   effect: 'changes data',
-  options: { full: declareSwitch('Take a full backup, even if an incremental backup is possible'), ...jobOptions },
+  options: {
+    full: declareSwitch('Take a full backup, even if an incremental backup is possible'),
+    ...jobChangeOptions,
+  },
   examples: [['cfha backup take --full', 'before an upgrade of the application']],
   exitCodes: jobExitCodes,
   run: async ({ full, ...options }, context) => {
-    const { takeBackup } = await importBackupCommands();
+    const { planBackup, takeBackup } = await importBackupCommands();
+    const request = { isFull: full, isScheduled: false };
     return runBackupCommand(context, { ...options, name: 'backup take', lock: 'backup' }, (job) =>
-      takeBackup(job, { isFull: full, isScheduled: false }),
+      job.perform({ plan: () => planBackup(job, request), run: () => takeBackup(job, request) }),
     );
   },
 });
@@ -62,12 +66,14 @@ const proveDeclaration = declareCommand({
   target: 'one node',
   prefers: 'standby',
   effect: 'changes data',
-  options: jobOptions,
+  options: jobChangeOptions,
   examples: [['cfha backup prove', 'on any node, as root']],
   exitCodes: jobExitCodes,
   run: async (options, context) => {
-    const { proveBackup } = await importBackupCommands();
-    return runBackupCommand(context, { ...options, name: 'backup prove', lock: 'backup', confines: true }, proveBackup);
+    const { planProof, proveBackup } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup prove', lock: 'backup', confines: true }, (job) =>
+      job.perform({ plan: () => planProof(job), run: () => proveBackup(job) }),
+    );
   },
 });
 
@@ -77,12 +83,14 @@ const runDeclaration = declareCommand({
   group: 'service',
   target: 'node',
   effect: 'changes data',
-  options: jobOptions,
+  options: jobChangeOptions,
   examples: [['cfha backup run', 'on any node, as root']],
   exitCodes: jobExitCodes,
   run: async (options, context) => {
-    const { runDueWork } = await importBackupCommands();
-    return runBackupCommand(context, { ...options, name: 'backup run', lock: 'backup', confines: true }, runDueWork);
+    const { planDueWork, runDueWork } = await importBackupCommands();
+    return runBackupCommand(context, { ...options, name: 'backup run', lock: 'backup', confines: true }, (job) =>
+      job.perform({ plan: () => planDueWork(job), run: () => runDueWork(job) }),
+    );
   },
 });
 

@@ -6,7 +6,7 @@ import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
 import { declareCommand } from '../../declaration.ts';
 import { procedureExitCodes, procedureOptions, regionFilePositional } from '../../options/shared.ts';
-import { jobExitCodes, jobOptions } from '../../options/job.ts';
+import { jobChangeOptions, jobExitCodes } from '../../options/job.ts';
 import { declareText, refuseValue } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
 
@@ -55,14 +55,13 @@ export const restoreDeclaration = declareCommand({
       describe:
         'Like --stage-tablespaces, but only for the locations that postgres can use, and that have no other data',
     },
-    plan: { type: 'boolean', describe: 'Only show the backup, its size and its tablespaces' },
     ...backupAndTimelineOptions,
     ...addedSettingsOption,
-    ...jobOptions,
+    ...jobChangeOptions,
   },
   check: ({ into, temporary, plan }) =>
     into !== undefined ||
-    plan === true ||
+    plan ||
     temporary === true ||
     'the destination is missing: add --into DIRECTORY or --temporary',
   examples: [
@@ -72,19 +71,17 @@ export const restoreDeclaration = declareCommand({
   ],
   exitCodes: jobExitCodes,
   resolveTimes: ({ to }) => ({ to: formatTarget(to) }),
-  run: async (
-    { to: target, into, from, timeline, set: settings = {}, stageTablespaces, plan, ...options },
-    context,
-  ) => {
-    const { printRestorePlan, restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
+  run: async ({ to: target, into, from, timeline, set: settings = {}, stageTablespaces, ...options }, context) => {
+    const { planRestore, restoreIntoDirectory, restoreTemporarily } = await import('../../../backup/restore.ts');
     const request = { target, from, timeline, settings };
     const staging = options.stageFreeTablespaces === true ? 'stage-free' : 'keep';
-    const call = { ...options, name: 'backup restore' };
-    if (plan === true) return runBackupCommand(context, call, (job) => printRestorePlan(job, request));
-    return runBackupCommand(context, { ...call, lock: 'restore', confines: true }, (job) =>
-      into === undefined
-        ? restoreTemporarily(job, request)
-        : restoreIntoDirectory(job, request, { into, purpose: stageTablespaces === true ? 'stage' : staging }),
+    const purpose = stageTablespaces === true ? 'stage' : staging;
+    return runBackupCommand(context, { ...options, name: 'backup restore', lock: 'restore', confines: true }, (job) =>
+      job.perform({
+        plan: () => planRestore(job, request, into),
+        run: () =>
+          into === undefined ? restoreTemporarily(job, request) : restoreIntoDirectory(job, request, { into, purpose }),
+      }),
     );
   },
 });

@@ -1,5 +1,6 @@
 // cfha wal init
 import { declareCommand } from '../../declaration.ts';
+import { unattendedOptions } from '../../options/job.ts';
 import { dataOption, directoryOption } from './options.ts';
 
 export const initDeclaration = declareCommand({
@@ -9,7 +10,7 @@ export const initDeclaration = declareCommand({
   group: 'build',
   target: 'one node',
   effect: 'changes data',
-  options: { directory: directoryOption, data: dataOption },
+  options: { directory: directoryOption, data: dataOption, ...unattendedOptions },
   examples: [['cfha wal init --directory /srv/wal --data /var/lib/postgresql/15/main', 'once, on one node']],
   exitCodes: {
     0: 'the directory is the archive of that database cluster',

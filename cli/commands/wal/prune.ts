@@ -1,6 +1,6 @@
 // cfha wal prune
 import { declareCommand } from '../../declaration.ts';
-import { jsonOption } from '../../options/shared.ts';
+import { unattendedOptions } from '../../options/job.ts';
 import { declareDuration, declareSwitch } from '../../options/values.ts';
 import { dataOption, directoryOption } from './options.ts';
 
@@ -15,19 +15,17 @@ export const pruneDeclaration = declareCommand({
       ...declareDuration('keep-days', 'days'),
       describe: 'Minimum age in days of a file to remove; default: from /etc/cfha/wal.conf, otherwise 3',
     },
-    'dry-run': declareSwitch('Print the files and remove none'),
     directory: directoryOption,
     data: dataOption,
-    json: jsonOption,
+    ...unattendedOptions,
+    plan: { ...declareSwitch('Print the files and remove none'), alias: 'dry-run' },
   },
-  examples: [['cfha wal prune --dry-run', 'see the files to remove, and why the other files stay']],
+  check: ({ keepDays = 1 }) =>
+    (Number.isInteger(keepDays) && keepDays > 0) || '--keep-days must be a whole number of days, at least 1',
+  examples: [['cfha wal prune --plan', 'see the files to remove, and why the other files stay']],
   exitCodes: { 0: 'done, or this node is not the primary', 1: 'failed or refused', 2: 'invalid option' },
-  run: async ({ keepDays, dryRun, directory, data, json }, { terminal }) => {
-    if (keepDays !== undefined && !(Number.isInteger(keepDays) && keepDays > 0)) {
-      terminal().err('cfha: --keep-days must be a whole number of days, at least 1. See cfha wal prune --help\n');
-      return 2;
-    }
+  run: async (options, { terminal }) => {
     const { walPruneCommand } = await import('../../../wal/administration.ts');
-    return walPruneCommand({ keepDays, dryRun, directory, data, json }, terminal());
+    return walPruneCommand({ ...options, dryRun: options.plan }, terminal());
   },
 });

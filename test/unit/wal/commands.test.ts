@@ -185,7 +185,7 @@ asPostgres.describe('the commands of an administrator', () => {
     const control = Buffer.alloc(8192);
     control.writeBigUInt64LE(BigInt(systemId));
     writeFileSync(join(at.data, 'global/pg_control'), control);
-    const init = (directory: string) => run((output) => walInitCommand({ directory, data: at.data }, output));
+    const init = (directory: string) => run((output) => walInitCommand({ directory, data: at.data, plan: false, json: false }, output));
     const fresh = join(at.root, 'new');
     expect((await init(fresh)).out).toMatch(new RegExp(`^${fresh} is now the archive of system ${systemId} \\([0-9a-f]{16}\\)\\n$`));
     expect(await init(at.directory)).toEqual({ code: 0, out: `${at.directory} is the archive of system ${systemId} (abc)\n`, err: '' });
@@ -194,7 +194,7 @@ asPostgres.describe('the commands of an administrator', () => {
   it('name what is not configured', async () => {
     const without = await run((output) => walStatusCommand(options({ directory: undefined }), output));
     expect(without).toEqual({ code: 1, out: '', err: expect.stringMatching(/^cfha wal status: no archive directory is configured: add postgres\.archive/) });
-    const noData = await run((output) => walInitCommand({ directory: at.directory, data: undefined }, output));
+    const noData = await run((output) => walInitCommand({ directory: at.directory, data: undefined, plan: false, json: false }, output));
     expect(noData).toMatchObject({ code: 1, err: expect.stringContaining('no data directory is configured') });
   });
 }); // prettier-ignore

@@ -13,6 +13,7 @@ const job = {
   progress: console.error,
   print: console.error,
   publish: console.error,
+  perform: () => Promise.reject(new Error('a check changes nothing')),
 };
 const user = await findUser('postgres', createSpawnExec());
 if (user === undefined) throw new Error('the user postgres is missing');

@@ -13,6 +13,7 @@ export type Output = Readonly<{
 }>;
 
 const job = { at: /^job\.print\(/, after: 'text' } as const;
+const reported = { at: /^report\(/, after: 'event' } as const;
 const bootstrap = ['bootstrap/apply/printer.ts', 'bootstrap/print.ts'];
 const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
 
@@ -48,6 +49,10 @@ const printed: readonly Output[] = [
     paths: ['wal/prune/pruning-text.ts', 'wal/pruning-text.ts', 'cli/commands/wal.ts'],
     at: /^JSON\.stringify\(\{/,
   },
+  { name: 'wal init', paths: ['wal/administration.ts'], ...reported },
+  { name: 'certificates', paths: ['clients/certificates/command.ts'], ...reported },
+  { name: 'serve --install', paths: ['health/installation.ts'], ...reported },
+  { name: 'watcher --install', paths: ['operate/measurements/service.ts'], ...reported },
   { name: 'backup', paths: ['backup/commands.ts', 'backup/take.ts'], ...job },
   { name: 'backup restore', paths: ['backup/restore.ts'], ...job },
   { name: 'backup proof', paths: ['backup/proof.ts'], ...job },

@@ -174,7 +174,10 @@ describe('cfha certificates', () => {
       writeFileSync(file, JSON.stringify(content));
       const said: string[] = [];
       const output = { out: (text: string) => void said.push(text), err: (text: string) => void said.push(text) };
-      return [await certificatesCommand({ file, renew, newCa }, output), said.join('')];
+      return [
+        await certificatesCommand({ file, renew, newCa, plan: false, yes: false, json: false }, output),
+        said.join(''),
+      ];
     };
     const internal = { ...aFile, tls: { issue: 'internal' } };
     expect(await run(aFile)).toEqual([2, expect.stringContaining('has no certificates: set tls: { issue: internal }')]);
@@ -182,7 +185,8 @@ describe('cfha certificates', () => {
       0,
       expect.stringMatching(/^db1 +no certificate yet[^]*\ndb2 +no certificate/),
     ]);
-    const dates = /^db1 +expires on 20..-..-.., in 82[34] days\ndb2 +expires on 20..-..-.., in 82[34] days\n/;
+    const dates =
+      /^(\d\. .*\n)*db1 +expires on 20..-..-.., in 82[34] days\ndb2 +expires on 20..-..-.., in 82[34] days\n/;
     expect(await run(internal, true)).toEqual([2, expect.stringContaining('has no CA. Copy the folder')]);
     expect(await run(internal, false, true)).toEqual([0, expect.stringMatching(dates)]);
     expect(await run(internal, false, true)).toEqual([2, expect.stringContaining('has a CA already')]);
