@@ -19,12 +19,15 @@ export async function findUnplayed(commands: readonly string[], work: () => Prom
   return commands.filter((command) => !lines.some((line) => runsCommand(line, command)));
 }
 
-/** Returns true if a command line runs a command such as `update --back`, and not only its plan. */
+/** Returns true if a command line runs a command such as `update --back`, and not only its plan, unless that is asked for. */
 export function runsCommand(line: string, command: string): boolean {
   const [name = '', ...options] = command.split(/ (?=--)/);
   const calls = [...line.matchAll(new RegExp(`(?<![\\w-])cfha ${name}(?![\\w-])([^;&|\\n]*)`, 'g'))];
   return calls
     .map(([, rest = '']) => rest.split(/[ =]/))
-    .filter((words) => !['--plan', '--dry-run', '--help'].some((option) => words.includes(option)))
+    .filter(
+      (words) =>
+        !['--plan', '--dry-run', '--help'].some((option) => words.includes(option) && !options.includes(option)),
+    )
     .some((words) => options.every((option) => words.includes(option)));
 }

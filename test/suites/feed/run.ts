@@ -1,5 +1,7 @@
 // cfha feed with real servers: regions, their standbys and a global database.
+import { planCase } from './plans.ts';
 import { makeWorld, stopWorld } from '../../harness/feed/servers.ts';
+import { stracePackage } from '../../harness/postgres/only-plan.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { cases } from './cases.ts';
@@ -9,6 +11,6 @@ import { largeCase } from './large.ts';
 import { oddTableCase } from './odd-tables.ts';
 
 await runSuite({
-  cases: [...cases, ...changeCases, ...failoverCases, oddTableCase, largeCase],
-  play: onServers({ prefix: '/var/tmp/cff-', jobs: 2, open: makeWorld, close: stopWorld }),
+  cases: [...cases, ...changeCases, planCase, ...failoverCases, oddTableCase, largeCase],
+  play: onServers({ prefix: '/var/tmp/cff-', packages: stracePackage, jobs: 2, open: makeWorld, close: stopWorld }),
 });

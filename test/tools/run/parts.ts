@@ -181,6 +181,7 @@ export const parts: readonly Part[] = [
     testbed: 'own',
     fullOnly: true,
   }),
+  suite('contract-plans', 'with --plan, a command names its work and writes nothing'),
   suite('contract-stored', 'the files, records and backups of each release open with today’s code'),
   suite('outside-regions', 'Debian 13: hardened servers, awkward names, refused files, a changed fence device', {
     testbed: 'own',

@@ -59,6 +59,8 @@ test.each([
   ['cfha update region.yaml --back', 'update --back', true],
   ['cfha update region.yaml; echo --back', 'update --back', false],
   ['cfha update region.yaml --plan', 'update', false],
+  ['cfha update region.yaml --plan', 'update --plan', true],
+  ['cfha update region.yaml', 'update --plan', false],
   ['cfha backup restore-region region.yaml', 'backup restore', false],
   ['ls /etc/not-cfha update', 'update', false],
 ])('"%s" runs %s: %s', (line, command, runs) => {

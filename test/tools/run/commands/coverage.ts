@@ -22,9 +22,12 @@ const variants = [
   'backup restore-region --accept',
 ];
 
+const listCovered = (cases: readonly Entry[]): readonly string[] =>
+  cases.filter(({ level }) => level === 'default').flatMap(({ covers = [] }) => covers);
+
 /** `commands`: those with the effect `changes data`. `cases`: those of the suites of the default run. */
 export function findCoverageProblems(commands: readonly string[], cases: readonly Entry[]): readonly string[] {
-  const covered = cases.filter(({ level }) => level === 'default').flatMap(({ covers = [] }) => covers);
+  const covered = listCovered(cases).filter((one) => !one.endsWith(' --plan'));
   const isCovered = (command: string): boolean =>
     covered.some((one) => one === command || one.startsWith(`${command} --`));
   return [
