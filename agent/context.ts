@@ -13,7 +13,7 @@ import {
 import { asPathOwner, asServiceUser } from '../lib/host/files/as-owner.ts';
 import type { PrefetchedCib } from './look/prefetch.ts';
 import { programPath, type Exec } from '../lib/host/processes/exec.ts';
-import { listGroups, type User } from '../lib/host/identity.ts';
+import { execAs, listGroups, type User } from '../lib/host/identity.ts';
 import { localNameArgv } from '../lib/pacemaker/attributes.ts';
 import { advertisedActions } from '../meta/actions.ts';
 import {
@@ -25,6 +25,7 @@ import {
   type Environment,
 } from './invocation.ts';
 import type { Action } from './decide.ts';
+import { parseServerMajor, serverVersionArgv } from '../lib/postgres/data/base-backup.ts';
 import { classifyMissingData, buildDataPaths } from '../lib/postgres/data/data-directory.ts';
 import { hasRejoinJob } from './records/rejoin-job.ts';
 import { findOtherTmpdirOwner } from './records/tmpdir-owner.ts';
@@ -80,6 +81,19 @@ export async function readActionCall(
 function readServerMajorVersion(pgdata: string): number | undefined {
   const text = readFirstLine(`${pgdata}/PG_VERSION`, 16) ?? '';
   return /^\d{2}$/.test(text) ? Number(text) : undefined;
+}
+
+/**
+ * Takes the major version from the programs if there are no data. A start then clones the node and writes primary_conninfo, whose options
+ * depend on that version. Programs that do not answer make the clone fail, with their error.
+ */
+export async function completeServerMajor(
+  call: AgentCall,
+  { action, user, exec }: { action: string; user: User | undefined; exec: Exec },
+): Promise<AgentCall> {
+  if (action !== 'start' || call.serverMajor !== undefined || user === undefined || !isReplicated(call)) return call;
+  const version = await execAs(user, exec)({ argv: serverVersionArgv(call.parameters.pgctl), timeoutMs: 10_000 });
+  return { ...call, serverMajor: parseServerMajor(version) };
 }
 
 /**

@@ -28,7 +28,7 @@ export type AgentCall = {
   /** This node's name in lower case, as the pgsql agent writes it. */
   readonly node: string;
   readonly parameters: ParameterValues;
-  /** The major version of the data directory, from PG_VERSION; undefined if there are no data, or their version is unknown. */
+  /** The major version of the data directory, from PG_VERSION. A start without data has that of the programs. */
   readonly serverMajor?: number | undefined;
   /** The directory of the agent's own state files, for all resources. The directory belongs to root. */
   readonly stateFolder: string;

@@ -22,6 +22,7 @@ import { withoutAgentOnlyVariables } from './act/server-environment.ts';
 import {
   readActionCall,
   calculateDeadline,
+  completeServerMajor,
   findValidationFailure,
   buildPacemakerEnvironment,
   type ActionContext,
@@ -115,8 +116,8 @@ async function performAction(
   const exec = createSpawnExec(() => buildPacemakerEnvironment(environment));
   const startupMs = calculateOwnAgeMs();
   const { call: received, problems } = await readActionCall(action, environment, exec);
-  const call = deductStartup(received, startupMs);
-  const user = await findUser(call.parameters.pgdba, exec);
+  const user = await findUser(received.parameters.pgdba, exec);
+  const call = deductStartup(await completeServerMajor(received, { action, user, exec }), startupMs);
   const prefetched = findPrefetchedCib(environment);
   const baseContext = {
     call,

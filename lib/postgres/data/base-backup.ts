@@ -71,8 +71,14 @@ export function serverVersionArgv(pgctl: string): Argv {
  * Returns true if the output of `serverVersionArgv` shows PostgreSQL 13 or later, whose base backups have a manifest.
  * https://www.postgresql.org/docs/13/app-pgverifybackup.html
  */
-export function supportsManifests({ stdout }: Result): boolean {
-  return Number(/\(PostgreSQL\) (\d+)/.exec(stdout)?.[1]) >= 13;
+export function supportsManifests(version: Result): boolean {
+  return (parseServerMajor(version) ?? 0) >= 13;
+}
+
+/** Returns the major version in the output of `serverVersionArgv`. */
+export function parseServerMajor({ stdout }: Result): number | undefined {
+  const [, major] = /\(PostgreSQL\) (\d+)/.exec(stdout) ?? [];
+  return major === undefined ? undefined : Number(major);
 }
 
 /**
