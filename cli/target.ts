@@ -21,10 +21,22 @@ const regionFilePattern = /^(?!-).*(\/|\.ya?ml$)/is;
 export function markRegionFile(node: CommandNode, args: readonly string[]): readonly string[] {
   const called = findSubcommand(node, args[0]);
   if (called !== undefined) return [...args.slice(0, 1), ...markRegionFile(called, args.slice(1))];
+  if (node.command?.target === 'feed') return markFileAfterList(node, args);
   if (node.command?.target !== 'one node') return args;
   return groupWords(args, [...node.positionals, ...node.options]).flatMap(({ option, words }) =>
     words.map((word) => (option === undefined && regionFilePattern.test(word) ? `--file=${word}` : word)),
   );
+}
+
+/** A list option takes all words up to the next option, so it would take the file of `--region 10 feed.yaml`. */
+function markFileAfterList({ options }: CommandNode, args: readonly string[]): readonly string[] {
+  let followsList = false;
+  return groupWords(args, options).flatMap(({ option, words }) => {
+    if (option === undefined)
+      return words.map((word) => (followsList && /^[^-].*\.ya?ml$/is.test(word) ? `--file=${word}` : word));
+    followsList = options.some((one) => one.name === option && isList(one));
+    return words;
+  });
 }
 
 /** Returns the values with `file` as the region file, if the call needs one and names none. */

@@ -19,8 +19,13 @@ import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command
 export function feedPauseCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
   return changeFeed(options, terminal, async (file, io) => {
     const feeds = (await readStreamFacts(file)).map(computeFeedStatus);
-    const printFacts = () => feeds.forEach((feed) => io.err(`region ${feed.region}: ${formatRetention(feed)}\n`));
-    return proposeSteps(planEnableOrDisableAll(file, await readFeedFacts(file, []), false), { file, io, printFacts });
+    const facts = await readFeedFacts(file, []);
+    const printFacts = (): void => {
+      for (const feed of feeds) io.err(`region ${feed.region}: ${formatRetention(feed)}\n`);
+      if (facts.global.manageIq !== undefined)
+        io.err('Resume the feed before an upgrade of ManageIQ: db:migrate needs a running subscription.\n');
+    };
+    return proposeSteps(planEnableOrDisableAll(file, facts, false), { file, io, printFacts });
   });
 }
 

@@ -1,10 +1,11 @@
 // Decides whether a feed can be compared or repaired, and whether it needs a new slot first.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import { quoted } from '../../lib/host/processes/shell.ts';
 import type { FeedFacts } from '../look/feed-facts.ts';
 import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
-import { findSubscription, findUnsubscribedTable } from '../rules/facts.ts';
+import { findSetupDifferences } from '../rules/desired/differences.ts';
+import { findPublication, isSubscribed } from '../rules/desired/setup.ts';
+import { findSubscription } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { describeWrongSource } from '../rules/region-identity.ts';
 
@@ -23,7 +24,7 @@ export function findComparisonRefusal(
 
 /** Throws `OperationalError` if the region's rows must not be compared. */
 export function planComparison(region: InspectedRegion, facts: FeedFacts, repairsAllTables: boolean) {
-  requirePublishedTables(region, facts);
+  requirePublishedTables(region);
   const renewsSlot = needsNewSlot(region, facts, repairsAllTables);
   requireServerIsFeedSource(region, renewsSlot);
   return { renewsSlot };
@@ -48,17 +49,23 @@ function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boole
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
  * publication yet and empty tables, so a repair would delete its rows in the global database.
  */
-function requirePublishedTables({ number, name, publication, facts }: InspectedRegion, { global }: FeedFacts): void {
-  if (facts.publication === undefined)
+function requirePublishedTables({ number, publication, setup, tables }: InspectedRegion): void {
+  if (findPublication(setup) === undefined)
     throw new OperationalError(
       `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
     );
-  const subscribed = findSubscription(global, name)?.tables;
-  const table = subscribed && findUnsubscribedTable(facts.publication.tables, subscribed);
+  const table = setup.subscription && tables.find(({ name }) => !isSubscribed(setup, name))?.name;
   if (table !== undefined)
     throw new OperationalError(
-      `region ${number}: ${table} is not subscribed. Run cfha feed add-table ${quoted(table)} first`,
+      `region ${number}: ${table} is not subscribed. Run cfha feed init --region ${number} first`,
     );
+}
+
+/** A repair follows the publication. Throws `OperationalError` if it would therefore copy or delete rows against the feed file. */
+export function requireWantedRows({ number, setup }: InspectedRegion, names: readonly string[]): void {
+  const difference = findSetupDifferences(setup, names).find(({ kind }) => kind === 'excluded' || kind === 'filter');
+  if (difference !== undefined)
+    throw new OperationalError(`region ${number}: ${difference.text}. Run cfha feed init --region ${number} first`);
 }
 
 /** Returns why the global database may lack rows of the region; undefined if no reason is known. */

@@ -4,6 +4,7 @@ import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
+import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { createReporter, type Report } from '../../lib/command/plan.ts';
@@ -61,7 +62,7 @@ export async function changeFeed(
 }
 
 /** `printFacts` prints what the steps rest on. `nothing`: the text for a plan without steps. */
-type PlanContext = Readonly<{ file: FeedFile; io: CommandIo; printFacts?: () => void; nothing?: string }>;
+export type PlanContext = Readonly<{ file: FeedFile; io: CommandIo; printFacts?: () => void; nothing?: string }>;
 
 export function proposeSteps(
   steps: readonly Step[],
@@ -122,4 +123,18 @@ export function printUnreadableRegions(readErrors: FeedFacts['readErrors'], { er
   const problems = Object.values(readErrors);
   for (const problem of problems) err(`cfha: ${problem}\n`);
   return problems.length > 0;
+}
+
+/** Reports how the feeds differ from the feed file, in the tables `names` or else in all. Returns true if a difference is fatal. */
+export function reportSetupDifferences(
+  regions: FeedFacts['candidates'],
+  names: readonly string[],
+  report: Report,
+): boolean {
+  const all = regions.flatMap(({ number, setup }) =>
+    findSetupDifferences(setup, names).map((one) => ({ region: number, ...one })),
+  );
+  for (const one of all)
+    report('setup', one, `region ${one.region}: ${one.text}. To do: cfha feed init --region ${one.region}`);
+  return all.some(({ isFatal }) => isFatal);
 }

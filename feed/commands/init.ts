@@ -1,48 +1,73 @@
-// cfha feed init: checks all databases, prints the plan, creates what is missing, and waits for the initial copy.
-import type { Terminal } from '../../lib/host/terminal.ts';
+// cfha feed init: checks all databases, prints the plan, brings the feeds to the state of the feed file, and waits for the initial copy.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { buildLoginSecrets, readTableAdditions, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
-import { findSubscription } from '../rules/facts.ts';
-import { findAddedTableProblems, findGlobalProblems, findRegionProblems } from '../rules/findings.ts';
-import { formatFinding, type InspectedRegion, type Finding } from '../rules/findings/finding.ts';
+import { buildLoginSecrets, readTableChange, readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
+import { findGlobalProblems, findRegionProblems } from '../rules/findings.ts';
+import {
+  createFindingConverter,
+  formatFinding,
+  type InspectedRegion,
+  type Finding,
+} from '../rules/findings/finding.ts';
+import { findSharedPublicationError } from '../rules/findings/setup.ts';
 import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
+import { formatFeedStatus } from '../rules/stream-text.ts';
+import { computeFeedStatus } from '../rules/stream.ts';
 import { followCopies } from './copies.ts';
-import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
+import { changeFeed, openFeedFile, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
 
 export type InitOptions = FeedChangeOptions & {
   /** The regions whose rows cfha is allowed to delete in the global database. */
   readonly replaceRegions: readonly number[];
-  /** True if existing publications are changed to contain the tables that the feed file selects. */
+  /** True if a publication may be changed although another subscriber may read it. */
   readonly updateTables: boolean;
 };
 
 /** Returns the exit code. 0: the feed streams, or --plan found no error; 1: failed; 2: refused, nothing was changed; 130: interrupted. */
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
   const code = await changeFeed(options, terminal, async (file, io) => {
-    const facts = await readFeedFacts(file, options.replaceRegions);
-    const additions = options.updateTables ? await readTablesToAdd(file, facts) : [];
-    const findings = listFindings(facts, additions);
+    const read = await readFeedFacts(file, options.replaceRegions);
+    const candidates: InspectedRegion[] = [];
+    for (const one of read.candidates) candidates.push(await readTableChange(file, read.global, one));
+    const facts = { ...read, candidates };
+    const findings = listFindings(facts, options);
     const printFacts = () => findings.forEach((finding) => io.report('finding', finding, formatFinding(finding)));
     if (findings.some(({ level }) => level === 'error')) {
       printFacts();
       return { refused: 'the feed cannot be created' };
     }
-    const steps = [...planAllFeeds(file, facts), ...planTableUpdates(facts, additions)];
-    return proposeSteps(steps, { file, io, printFacts, nothing: 'Everything exists already.' });
+    return proposeSteps(planAllFeeds(file, facts), { file, io, printFacts, nothing: 'Everything exists already.' });
   });
-  return code === 0 && !options.plan ? followCopies(options, terminal) : code;
+  if (code !== 0 || options.plan) return code;
+  return (await followCopies(options, terminal)) || runReportingErrors(terminal, () => confirmFeeds(options, terminal));
 }
 
-/** Returns the tables that --update-tables adds: one entry per region with an enabled subscription, whose `tables` are the missing ones. */
-async function readTablesToAdd(file: FeedFile, facts: FeedFacts): Promise<readonly InspectedRegion[]> {
-  const existing = facts.candidates.filter((one) => findSubscription(facts.global, one.name)?.isEnabled === true);
-  return Promise.all(existing.map((one) => readTableAdditions(file, facts, one)));
+/** PostgreSQL restarts the worker of a changed subscription after a pause. For this many seconds, a stopped feed is no failure. */
+const restartSeconds = 30;
+
+/** Returns 0 if the status finds all feeds running as the file selects. Prints the reason and the remedy for each that does not stream. */
+async function confirmFeeds(options: InitOptions, terminal: Terminal): Promise<number> {
+  const file = openFeedFile(options, terminal);
+  if (file === undefined) return 1;
+  for (let seconds = 0; !terminal.stopping(); seconds++) {
+    const feeds = (await readStreamFacts(file)).map(computeFeedStatus).filter(({ state }) => state !== 'streaming');
+    const areRunning = feeds.every(({ state }) => state === 'incomplete');
+    if (areRunning || seconds === restartSeconds) {
+      terminal.err(feeds.map(formatFeedStatus).join(''));
+      return areRunning ? 0 : 1;
+    }
+    if (seconds === 0) terminal.err('waiting for the feeds to run\n');
+    await sleep(1000);
+  }
+  return 130;
 }
 
 function listFindings(
   { global, candidates, readErrors }: FeedFacts,
-  additions: readonly InspectedRegion[],
+  { updateTables }: InitOptions,
 ): readonly Finding[] {
   const unread = Object.entries(readErrors).map(([region, problem]): Finding => ({
     level: 'error',
@@ -55,11 +80,12 @@ function listFindings(
     ...findGlobalProblems(global, candidates.length),
     ...unread,
     ...candidates.flatMap((one) => {
-      // With --update-tables this run corrects the publication, so a difference from the feed file is not reported.
-      const isUpdated = additions.some(({ number }) => number === one.number);
-      return findRegionProblems(isUpdated ? { ...one, changes: { added: [], removed: [] } } : one, global);
+      const shared = updateTables ? [] : findSharedPublicationError(one, global);
+      return [
+        ...shared.map(createFindingConverter('error', `region ${one.number}`)),
+        ...findRegionProblems(one, global),
+      ];
     }),
-    ...additions.flatMap((one) => findAddedTableProblems(one, global)),
   ];
 }
 
@@ -71,14 +97,7 @@ function planAllFeeds(file: FeedFile, { global, candidates }: FeedFacts): readon
       : [
           ...planFeedSetup(candidate, global, buildLoginSecrets(file, region, global)),
           ...planTimelineComment(candidate, global),
+          ...planTableChanges(candidate, global),
         ];
-  });
-}
-
-/** Returns the steps of --update-tables, which add tables to existing publications and remove excluded ones. */
-function planTableUpdates(facts: FeedFacts, additions: readonly InspectedRegion[]): readonly Step[] {
-  return additions.flatMap((one) => {
-    const subscription = findSubscription(facts.global, one.name);
-    return subscription === undefined ? [] : planTableChanges(one, one.changes.removed, subscription);
   });
 }

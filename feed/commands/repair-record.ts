@@ -35,7 +35,7 @@ export async function endRepair(feed: ComparedFeed, region: InspectedRegion, bef
   const record = findSubscription(global, name)?.record;
   if (record?.cause !== before.record?.cause)
     throw new OperationalError(
-      `region ${feed.number}: cfha feed skip or apply-ddl ran during the repair. Run the same command again`,
+      `region ${feed.number}: cfha feed skip, apply-ddl or init ran during the repair. Run the same command again`,
     );
   const next = before.coversAllTables ? createCompleteRecord(region, global) : before.record;
   if (next !== undefined) await feed.global.query(formatFeedCommentSql(name, next));

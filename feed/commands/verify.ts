@@ -25,10 +25,16 @@ import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
 import { formatNames, type InspectedRegion } from '../rules/findings/finding.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
-import { openFeedFile, performSteps, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
+import {
+  openFeedFile,
+  performSteps,
+  reportSetupDifferences,
+  type CommandIo,
+  type FeedChangeOptions,
+} from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
 import { createReporter } from '../../lib/command/plan.ts';
-import { checkForMissingRows, findComparisonRefusal, planComparison } from './comparison-plan.ts';
+import { checkForMissingRows, findComparisonRefusal, planComparison, requireWantedRows } from './comparison-plan.ts';
 
 export type VerifyOptions = FeedChangeOptions & {
   /** True if differing rows are copied again. False with `plan`, which lists the rows that a repair would change. */
@@ -83,8 +89,9 @@ export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: C
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
     const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimitCheck(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
+    const differsFromFile = reportSetupDifferences(facts.candidates, options.tables, io.report);
     io.report('done', totals, formatTotals(totals, options.repair));
-    return io.stopping() ? 130 : selectExitCode(totals, options.repair || options.plan);
+    return io.stopping() ? 130 : selectExitCode(totals, options, differsFromFile);
   });
 }
 
@@ -99,9 +106,15 @@ function createDeletionLimitCheck({ repair, maxDeletions }: VerifyOptions): Comp
   };
 }
 
-function selectExitCode({ differences, busyBlocks, foreignIds }: Totals, repair: boolean): 0 | 1 | 3 {
+function selectExitCode(
+  { differences, busyBlocks, foreignIds }: Totals,
+  { repair, plan }: VerifyOptions,
+  differsFromFile: boolean,
+): 0 | 1 | 3 {
   if (busyBlocks + foreignIds > 0) return 1;
-  return differences > 0 && !repair ? 3 : 0;
+  if (plan) return 0;
+  if (repair) return differsFromFile ? 1 : 0;
+  return differences > 0 || differsFromFile ? 3 : 0;
 }
 
 function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, repair: boolean): string {
@@ -122,6 +135,7 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || io.stopping()) return;
   const { renewsSlot } = planComparison(candidate, facts, repairsAllTables(comparison.options));
+  if (comparison.options.repair && !renewsSlot) requireWantedRows(candidate, comparison.options.tables);
   const bounds = { timeoutMs: queryTimeoutMs, maxBytes: limits.feedRows.max };
   await withSession({ ...buildRegionLogin(file, region), ...bounds }, (source) =>
     withSession({ ...buildGlobalLogin(file), ...bounds }, async (global) => {
@@ -234,13 +248,13 @@ async function compareTables(feed: ComparedFeed, candidate: InspectedRegion, com
 }
 
 function reportOmittedTables(candidate: InspectedRegion, published: readonly PublishedTable[], io: CommandIo): void {
-  const left = (candidate.facts.publication?.tables ?? []).filter(
-    (name) => !published.some(({ table }) => table.name === name),
-  );
+  const left = candidate.tables
+    .map(({ name }) => name)
+    .filter((name) => !published.some(({ table }) => table.name === name));
   if (left.length > 0)
     io.report(
       'omitted',
       { region: candidate.number, tables: left },
-      `region ${candidate.number}: not compared, because they are partitions or lack a numeric column id or a global table: ${formatNames(left)}`,
+      `region ${candidate.number}: not compared, because they lack a numeric column id or a global table: ${formatNames(left)}`,
     );
 }

@@ -11,7 +11,7 @@ import {
   valueList,
   valueMap,
 } from '../../lib/config-file/values.ts';
-import { idsPerRegion } from '../rules/region-ids.ts';
+import { idsPerRegion, maxRegion } from '../rules/region-ids.ts';
 import { excludePresetNames } from './exclude-presets.ts';
 
 const objectName = text('a name of at most 63 characters, without quotes', /^[^"'\\\p{Cc}]{1,63}$/u);
@@ -49,7 +49,7 @@ const tableSelectionKeys = {
 };
 
 const region = mapping({
-  number: key(integer(0, 9000), `number of the region: its IDs start at this number × ${idsPerRegion}`),
+  number: key(integer(0, maxRegion), `number of the region: its IDs start at this number × ${idsPerRegion}`),
   ...serverKeys,
   ...tableSelectionKeys,
   nodes: key(

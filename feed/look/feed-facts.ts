@@ -4,15 +4,18 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { formatConninfo } from '../../lib/postgres/client/conninfo.ts';
 import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
-import { getRowFilters, getSubscriptionName, listExcludedTables, type FeedFile } from '../file/feed-file.ts';
+import { getRowFilters, getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import type { GlobalFacts, InitialCopyFacts, RegionFacts } from '../rules/facts.ts';
+import { failoverDetectionOptions } from '../rules/desired/connection.ts';
+import { findPublication, isSubscribed, namePresentPublication } from '../rules/desired/setup.ts';
+import { findSubscription, type GlobalFacts, type InitialCopyFacts, type Table } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
-import { failoverDetectionOptions, type LoginSecrets } from '../rules/steps/init-steps.ts';
-import { findTableChanges, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
+import type { LoginSecrets } from '../rules/steps/init-steps.ts';
+import { hasNumericId } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
 import { formatIdCondition } from '../rules/region-ids.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
+import { readFeedSetup, type SetupSources } from './desired/setup.ts';
 import { findOccupiedTables, readGlobalFacts, readSubscriptionConninfo, tryLogin } from './global-facts.ts';
 import { readRegionFacts } from './region-facts.ts';
 import { addRequireAuth } from '../../lib/postgres/client/libpq/libpq-guard.ts';
@@ -43,7 +46,7 @@ export function buildLoginSecrets(file: FeedFile, region: RegionSpec, global: Gl
 export function buildSubscriptionConninfo(
   { spec, passwords }: FeedFile,
   region: RegionSpec,
-  { version }: GlobalFacts,
+  { version }: Pick<GlobalFacts, 'version'>,
 ): string {
   const { user, passfile } = spec.login;
   const password = findServerPassword(passwords, region, user) ?? '';
@@ -61,6 +64,16 @@ export function buildSubscriptionConninfo(
   });
 }
 
+/** Returns the connection strings of the feed file and of the region's subscription. Both may contain a password. */
+export async function readConninfos(
+  session: Session,
+  { file, region }: Pick<SetupSources, 'file' | 'region'>,
+  global: Pick<GlobalFacts, 'version'>,
+): Promise<SetupSources['conninfo']> {
+  const wanted = buildSubscriptionConninfo(file, region, global);
+  return { wanted, present: (await readSubscriptionConninfo(session, getSubscriptionName(region))) ?? wanted };
+}
+
 /**
  * Reads the facts of the global database and of all regions. `replaced`: the regions whose rows cfha is allowed to delete in the global
  * database.
@@ -70,13 +83,15 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
     const global = await readGlobalFacts(session);
     const lockKey = randomInt(2 ** 47);
     await session.query('select pg_advisory_lock($1::bigint)', [lockKey]);
-    const regions = await Promise.all(
-      file.spec.regions.map(async (region) => ({ region, read: await readRegion(file, region, lockKey) })),
+    const sources: SetupSources[] = [];
+    for (const region of file.spec.regions) {
+      const conninfo = await readConninfos(session, { file, region }, global);
+      sources.push({ file, region, conninfo, subscription: findSubscription(global, getSubscriptionName(region)) });
+    }
+    const regions = await Promise.all(sources.map(async (one) => ({ ...one, read: await readRegion(one, lockKey) })));
+    const candidates = regions.flatMap(({ read, ...one }) =>
+      'facts' in read ? [describeRegion(one, read, replaced)] : [],
     );
-    const candidates: InspectedRegion[] = [];
-    for (const { region, read } of regions)
-      if ('facts' in read)
-        candidates.push(await inspectFeedRegion({ file, region, session, global, replaced }, read.facts));
     const readErrors = regions.flatMap(({ region, read }) =>
       'failure' in read ? [[region.number, read.failure]] : [],
     );
@@ -84,28 +99,22 @@ export async function readFeedFacts(file: FeedFile, replaced: readonly number[])
   });
 }
 
+type RegionReading = Pick<InspectedRegion, 'facts' | 'setup'>;
+
 /**
  * Reads the facts of one region. `lockKey`: the key of an advisory lock that cfha holds in the global database. If that lock is also held
  * in the region, the region and the global database are the same database. The system identifier cannot show this, because a physical copy
  * of a server has the same identifier.
  */
-async function readRegion(
-  file: FeedFile,
-  region: RegionSpec,
-  lockKey: number,
-): Promise<{ facts: RegionFacts } | { failure: string }> {
-  const options = {
-    publication: file.spec.publication,
-    login: file.spec.login.user,
-    excluded: listExcludedTables(file.spec, region),
-    filters: getRowFilters(file.spec, region),
-  };
+async function readRegion(sources: SetupSources, lockKey: number): Promise<RegionReading | { failure: string }> {
+  const { file, region } = sources;
   try {
     return await withSession(buildRegionLogin(file, region), async (session) => {
       const [row] = await session.query('select pg_try_advisory_xact_lock_shared($1::bigint) as free', [lockKey]);
-      return row?.['free'] === true
-        ? { facts: await readRegionFacts(session, options) }
-        : { failure: `region ${region.number} and global in the feed file are the same database` };
+      if (row?.['free'] !== true)
+        return { failure: `region ${region.number} and global in the feed file are the same database` };
+      const setup = await readFeedSetup(session, sources);
+      return { setup, facts: await readRegionFacts(session, setup, file.spec.login.user) };
     });
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -113,29 +122,21 @@ async function readRegion(
   }
 }
 
-type RegionInspectionInputs = {
-  readonly file: FeedFile;
-  readonly region: RegionSpec;
-  /** A session at the global database. */
-  readonly session: Session;
-  readonly global: GlobalFacts;
-  readonly replaced: readonly number[];
-};
-
-async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionFacts): Promise<InspectedRegion> {
-  const { file, region, global, replaced } = sources;
+function describeRegion(
+  { file, region, conninfo }: SetupSources,
+  { facts, setup }: RegionReading,
+  replaced: readonly number[],
+): InspectedRegion {
   const { spec, passwords } = file;
-  const name = getSubscriptionName(region);
-  const tables = selectReplicatedTables(facts, listExcludedTables(spec, region));
-  const wanted = buildSubscriptionConninfo(file, region, global);
-  const present = (await readSubscriptionConninfo(sources.session, name)) ?? wanted;
-  const isNew = !global.subscriptions.some((one) => one.name === name);
+  const { wanted, present } = conninfo;
+  const replicated = (findPublication(setup) ?? setup.wanted).tables;
   return {
     number: region.number,
-    name,
+    name: getSubscriptionName(region),
     facts,
-    tables,
-    publication: spec.publication,
+    setup,
+    tables: facts.tables.filter(({ name }) => replicated.has(name)),
+    publication: namePresentPublication(setup),
     user: region.user,
     login: spec.login.user,
     hasPassword:
@@ -144,56 +145,48 @@ async function inspectFeedRegion(sources: RegionInspectionInputs, facts: RegionF
     excludedByName: [...spec.exclude_tables, ...region.exclude_tables],
     links: { wanted: parseConnectionTarget(wanted), present: parseConnectionTarget(present) },
     mayReplace: replaced.includes(region.number),
-    changes: findTableChanges(facts, listExcludedTables(spec, region)),
-    merge: isNew
-      ? await readInitialCopyFacts(sources, facts, tables)
-      : { occupied: [], unclear: [], loginFailure: undefined },
+    merge: { occupied: [], unclear: [], loginFailure: undefined },
   };
 }
 
-/**
- * Returns the global tables whose existing rows could conflict with an initial copy of the region. `occupied`: tables with IDs of this
- * region. `unclear`: tables with rows but no numeric column `id`.
- */
-async function readOccupiedTables(
-  session: Session,
-  global: GlobalFacts,
-  { number, tables }: Pick<InspectedRegion, 'number' | 'tables'>,
-) {
-  const present = new Set(global.tables.map(({ name }) => name));
-  const common = tables.filter(({ name }) => present.has(name));
-  const names = (withId: boolean) => common.filter((table) => hasNumericId(table) === withId).map(({ name }) => name);
-  return {
-    occupied: await findOccupiedTables(session, names(true), formatIdCondition(number)),
-    unclear: await findOccupiedTables(session, names(false)),
-  };
-}
-
-/**
- * Returns a copy of `region` that describes only the tables that its publication lacks. The field `merge` lists which of these tables
- * already have rows in the global database that could conflict with their initial copy. The region must already have a feed.
- */
-export async function readTableAdditions(
+/** Returns `region` with the wanted tables in place of the published ones, and with the obstacles to their initial copy in `merge`. */
+export function readTableChange(
   file: FeedFile,
-  { global }: FeedFacts,
+  global: GlobalFacts,
   region: InspectedRegion,
 ): Promise<InspectedRegion> {
-  const addition = { ...region, tables: region.changes.added };
-  return withSession(buildGlobalLogin(file), async (session) => ({
-    ...addition,
-    merge: { loginFailure: undefined, ...(await readOccupiedTables(session, global, addition)) },
-  }));
+  const { facts, setup, number } = region;
+  const tables = facts.tables.filter(({ name }) => setup.wanted.tables.has(name));
+  const copied = global.tables.filter(({ name }) => setup.wanted.tables.has(name) && !isSubscribed(setup, name));
+  return withSession(buildGlobalLogin(file), async (session) => {
+    const loginFailure = global.isSuperuser ? await tryWantedLogin(session, region, { file, global }) : undefined;
+    const merge = { ...(await readOccupiedTables(session, copied, number)), loginFailure };
+    return { ...region, tables, publication: setup.wanted.name, merge };
+  });
 }
 
-async function readInitialCopyFacts(
-  { file, region, session, global }: RegionInspectionInputs,
-  { login }: RegionFacts,
-  tables: InspectedRegion['tables'],
-): Promise<InitialCopyFacts> {
-  const conninfo = buildSubscriptionConninfo(file, region, global);
-  const mayTry = global.isSuperuser && login?.canLogin === true && login.canReplicate;
+async function readOccupiedTables(
+  session: Session,
+  tables: readonly Table[],
+  region: number,
+): Promise<Omit<InitialCopyFacts, 'loginFailure'>> {
+  const withoutId = tables.filter((table) => !hasNumericId(table));
   return {
-    ...(await readOccupiedTables(session, global, { number: region.number, tables })),
-    loginFailure: mayTry ? await tryLogin(session, { conninfo, publication: file.spec.publication }) : undefined,
+    occupied: await findOccupiedTables(session, tables.filter(hasNumericId), formatIdCondition(region)),
+    unclear: await findOccupiedTables(session, withoutId),
   };
+}
+
+/** Tests the connection that the subscription is about to get. Returns the error; undefined if the login succeeds or needs no test. */
+async function tryWantedLogin(
+  session: Session,
+  { number, facts: { login }, setup }: InspectedRegion,
+  { file, global }: Readonly<{ file: FeedFile; global: GlobalFacts }>,
+): Promise<string | undefined> {
+  const region = file.spec.regions.find((one) => one.number === number);
+  const options = formatConninfo(setup.missingOptions);
+  const mayTry = setup.subscription === undefined ? login?.canLogin === true && login.canReplicate : options !== '';
+  if (region === undefined || !mayTry) return undefined;
+  const { present } = await readConninfos(session, { file, region }, global);
+  return tryLogin(session, { conninfo: `${present} ${options}`, publication: setup.wanted.name });
 }

@@ -5,12 +5,11 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import type { GlobalFacts } from '../rules/facts.ts';
+import { formatTableWithoutChildren } from '../rules/comparison.ts';
+import type { GlobalFacts, Table } from '../rules/facts.ts';
+import { manageIqOwnerSchema, manageIqOwnerSql } from './desired/catalog.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
-
-/** Selects whether keepalive options must be appended to the connection string. False for a URI, to which options cannot be appended. */
-const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
 
 /**
  * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17 on, so the query
@@ -18,7 +17,7 @@ const lacksKeepalivesSql = `subconninfo !~ '^postgres(ql)?://|keepalives'`;
  */
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
   'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
-  'lacksKeepalives', ${lacksKeepalivesSql}, 'record', ${feedRecordSql},
+  'record', ${feedRecordSql},
   'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
@@ -42,7 +41,7 @@ const standbyModeSql = `case when exists (select from pg_stat_replication where 
 
 const globalFactsSql = `select json_build_object(
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'timeline', ${timelineSql},
- 'isSuperuser', (select rolsuper from pg_roles where rolname = current_user),
+ 'isSuperuser', (select rolsuper from pg_roles where rolname = current_user), 'manageIq', ${manageIqOwnerSql},
  'maxWorkers', current_setting('max_logical_replication_workers')::int,
  'maxOrigins', coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int,
  'standbys', ${standbyModeSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${uniqueIndexesWithoutIdSql})::text as facts`;
@@ -54,7 +53,6 @@ const subscriptionFactsSchema = z.object({
   publications: z.array(z.string()),
   failover: optional(z.boolean()),
   synchronousCommit: z.string(),
-  lacksKeepalives: z.boolean(),
   record: feedRecordSchema,
   tables: recordOf(z.enum(['i', 'd', 'f', 's', 'r'])),
 });
@@ -64,6 +62,7 @@ const globalFactsSchema = z.object({
   timeline: z.int(),
   inRecovery: z.boolean(),
   isSuperuser: z.boolean(),
+  manageIq: manageIqOwnerSchema,
   maxWorkers: z.number(),
   maxOrigins: z.number(),
   standbys: z.enum(['none', 'asynchronous', 'synchronous']),
@@ -79,12 +78,13 @@ export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {
 /** Returns the tables that have at least one row that meets the SQL `condition`. */
 export async function findOccupiedTables(
   session: Session,
-  tables: readonly string[],
+  tables: readonly Table[],
   condition = 'true',
 ): Promise<readonly string[]> {
   if (tables.length === 0) return [];
   const rows = tables.map(
-    (name) => `(select ${quoteLiteral(name)} as name from public.${quoteIdentifier(name)} where ${condition} limit 1)`,
+    (table) =>
+      `(select ${quoteLiteral(table.name)} as name from ${formatTableWithoutChildren(table)} where ${condition} limit 1)`,
   );
   return (await session.query(rows.join(' union all '))).map(({ name }) => String(name));
 }

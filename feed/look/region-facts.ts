@@ -4,14 +4,15 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { recordOf } from '../../lib/record-schema.ts';
+import { formatTableWithoutChildren } from '../rules/comparison.ts';
+import { findPublication, type FeedSetup, type Selection } from '../rules/desired/setup.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
-import { creationComment } from '../rules/steps/init-steps.ts';
-import { formatPublicationSql, hasNumericId, selectReplicatedTables } from '../rules/publication.ts';
+import { creationComment, formatPublicationSql, hasNumericId } from '../rules/publication.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
 
-// $1: the publication, $2: the role with which the global server logs in, $3: the SQL comment on objects that cfha has created.
-// `createLogin` (cfha can create the role $2) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can
+// $1: the role with which the global server logs in, $2: the SQL comment on objects that cfha has created.
+// `createLogin` (cfha can create the role $1) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can
 // create a role with REPLICATION. And only a superuser can turn off the statement logging that would log the role's password verifier.
 const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'walLevel', current_setting('wal_level'),
@@ -20,10 +21,8 @@ const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'freeSenders', current_setting('max_wal_senders')::int - (select count(*) from pg_stat_get_wal_senders()),
  'may', (select json_build_object('publish', has_database_privilege(current_database(), 'CREATE'), 'createLogin', rolsuper) from pg_roles where rolname = current_user),
  'login', (select json_build_object('canLogin', rolcanlogin, 'canReplicate', rolreplication or rolsuper,
-  'isCreatedByCfha', coalesce(shobj_description(oid, 'pg_authid') = $3, false)) from pg_roles where rolname = $2),
+  'isCreatedByCfha', coalesce(shobj_description(oid, 'pg_authid') = $2, false)) from pg_roles where rolname = $1),
  'tables', ${tablesSql},
- 'publication', (select json_build_object('isCreatedByCfha', coalesce(obj_description(p.oid, 'pg_publication') = $3, false), 'truncates', pubtruncate, 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables t
-  where t.pubname = p.pubname and t.schemaname = 'public')) from pg_publication p where pubname = $1),
  'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCopiedToStandbys', ${isSlotOnStandbysSql})), '[]')
   from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
@@ -39,45 +38,39 @@ const regionFactsSchema = z.object({
   may: z.object({ publish: z.boolean(), createLogin: z.boolean() }),
   login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isCreatedByCfha: z.boolean() })),
   tables: z.array(tableFactsSchema),
-  publication: optional(
-    z.object({ tables: z.array(z.string()), isCreatedByCfha: z.boolean(), truncates: z.boolean() }),
-  ),
   slots: z.array(
     z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCopiedToStandbys: z.boolean() }),
   ),
 });
 
-export type RegionQueryOptions = {
-  readonly publication: string;
-  readonly login: string;
-  readonly excluded: ReadonlySet<string>;
-  readonly filters: Readonly<Record<string, string>>;
-};
-
-export async function readRegionFacts(session: Session, options: RegionQueryOptions): Promise<RegionFacts> {
-  const { publication, login, excluded, filters } = options;
-  const facts = parseFactsRow(
-    await session.query(regionFactsSql, [publication, login, creationComment]),
-    regionFactsSchema,
-  );
-  const selected = selectReplicatedTables(facts, excluded);
-  const withId = selected.filter(hasNumericId).map(({ name }) => name);
-  const mayTry = facts.publication === undefined && facts.may.publish && selected.every(({ isOwned }) => isOwned);
+/** `login`: the feed file's role for the global server. */
+export async function readRegionFacts(session: Session, setup: FeedSetup, login: string): Promise<RegionFacts> {
+  const facts = parseFactsRow(await session.query(regionFactsSql, [login, creationComment]), regionFactsSchema);
+  const published = new Map(findPublication(setup)?.tables);
+  const wanted = setup.wanted.tables;
+  const covered = facts.tables.filter(({ name, isOwned }) => published.has(name) || (wanted.has(name) && isOwned));
+  const hasNewFilter = ({ name, isOwned }: Table): boolean =>
+    isOwned && ![undefined, published.get(name)?.filter].includes(wanted.get(name)?.filter);
   return {
     ...facts,
-    ids: await readIdRanges(session, withId),
-    rejection: mayTry ? await tryRowFilters(session, selected, filters) : undefined,
+    ids: await readIdRanges(session, covered.filter(hasNumericId)),
+    rejection: facts.may.publish ? await tryRowFilters(session, covered.filter(hasNewFilter), wanted) : undefined,
   };
 }
 
-const idRangesSchema = recordOf(z.tuple([z.number().nullable(), z.number().nullable()]));
+const idSchema = z
+  .string()
+  .regex(/^-?\d+$/)
+  .transform(BigInt)
+  .nullable();
+const idRangesSchema = recordOf(z.tuple([idSchema, idSchema]));
 
 /** Reads the lowest and the highest ID of each table. The index of the primary key makes this query fast. */
-async function readIdRanges(session: Session, tables: readonly string[]): Promise<Readonly<Record<string, IdRange>>> {
+async function readIdRanges(session: Session, tables: readonly Table[]): Promise<Readonly<Record<string, IdRange>>> {
   if (tables.length === 0) return {};
   const rows = tables.map(
-    (name) =>
-      `select ${quoteLiteral(name)} as name, min(id) as least, max(id) as greatest from public.${quoteIdentifier(name)}`,
+    (table) =>
+      `select ${quoteLiteral(table.name)} as name, min(id)::text as least, max(id)::text as greatest from ${formatTableWithoutChildren(table)}`,
   );
   const sql = `select json_object_agg(name, json_build_array(least, greatest))::text as facts from (${rows.join(' union all ')}) ids`;
   const ranges = parseFactsRow(await session.query(sql), idRangesSchema);
@@ -96,19 +89,14 @@ async function readIdRanges(session: Session, tables: readonly string[]): Promis
  */
 async function tryRowFilters(
   session: Session,
-  tables: readonly Table[],
-  filters: Readonly<Record<string, string>>,
+  filtered: readonly Table[],
+  wanted: Selection['tables'],
 ): Promise<string | undefined> {
-  const filtered = tables.filter(({ name }) => Object.hasOwn(filters, name));
   if (filtered.length === 0) return undefined;
-  const trial = 'cfha_feed_trial';
+  const tables = new Map(filtered.map(({ name }) => [name, wanted.get(name) ?? {}]));
   try {
     await session.query(
-      `begin; set local lock_timeout = '3s'; ${formatPublicationSql(
-        trial,
-        filtered.map(({ name }) => name),
-        filters,
-      )}`,
+      `begin; set local lock_timeout = '3s'; ${formatPublicationSql({ name: 'cfha_feed_trial', tables })}`,
     );
     for (const { name, columns } of filtered) {
       const column = quoteIdentifier(Object.keys(columns)[0] ?? '');

@@ -5,9 +5,12 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
+import { findSetupDifferences } from '../rules/desired/differences.ts';
+import type { Subscription } from '../rules/facts.ts';
 import type { PublisherFacts, StandbyFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
 import { withSession } from './connections.ts';
-import { buildGlobalLogin, buildRegionLogin } from './feed-facts.ts';
+import { readFeedSetup, type SetupSources } from './desired/setup.ts';
+import { buildGlobalLogin, buildRegionLogin, readConninfos } from './feed-facts.ts';
 import { optional, parseFactsRow } from './table-facts.ts';
 import {
   isSlotOnStandbysSql,
@@ -21,7 +24,7 @@ import { findStopCause } from './stop-cause.ts';
 
 // $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, and has the columns confl_* since PostgreSQL 18.
 const subscriberFactsSql = (version: number): string => `select json_build_object(
- 'isEnabled', subenabled, 'slot', subslotname, 'record', ${feedRecordSql}, 'timeline', ${timelineSql},
+ 'isEnabled', subenabled, 'slot', subslotname, 'publications', subpublications, 'record', ${feedRecordSql}, 'timeline', ${timelineSql},
  'hasWorker', exists (select from pg_stat_get_subscription(s.oid) w where w.relid is null and w.pid is not null),
  'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid),
  'statistics', ${version < 150000 ? 'null' : '(select to_jsonb(e) from pg_stat_get_subscription_stats(s.oid) e)'})::text as facts
@@ -31,6 +34,7 @@ const subscriberFactsSchema = z.object({
   isEnabled: z.boolean(),
   slot: optional(z.string()),
   hasWorker: z.boolean(),
+  publications: z.array(z.string()),
   record: feedRecordSchema,
   timeline: z.int(),
   tables: recordOf(z.enum(['i', 'd', 'f', 's', 'r'])),
@@ -38,7 +42,11 @@ const subscriberFactsSchema = z.object({
 });
 
 /** Reads the state of a subscription. Returns undefined if the subscription does not exist. */
-async function readSubscriber(session: Session, name: string, version: number): Promise<SubscriberFacts | undefined> {
+async function readSubscriber(
+  session: Session,
+  name: string,
+  version: number,
+): Promise<(SubscriberFacts & Pick<Subscription, 'publications'>) | undefined> {
   const rows = await session.query(subscriberFactsSql(version), [name]);
   if (rows.length === 0) return undefined;
   const { statistics, ...facts } = parseFactsRow(rows, subscriberFactsSchema);
@@ -56,7 +64,7 @@ async function readSubscriber(session: Session, name: string, version: number): 
   };
 }
 
-// $1: the slot, $2: the publication. The lag of a connected subscriber is the replay_lag of its WAL sender. A WAL sender without a logical
+// $1: the slot. The lag of a connected subscriber is the replay_lag of its WAL sender. A WAL sender without a logical
 // slot is assumed to serve a standby of the region.
 const publisherFactsSql = (version: number): string => `select json_build_object(${systemAndTimelineSql},
  'version', current_setting('server_version_num')::int, 'mayMonitor', pg_has_role('pg_read_all_stats', 'USAGE'),
@@ -70,7 +78,6 @@ const publisherFactsSql = (version: number): string => `select json_build_object
     extract(epoch from now() - (to_jsonb(s)->>'inactive_since')::timestamptz)))
   from pg_get_replication_slots() s where slot_name = $1),
  'hasCopySlot', exists (select from pg_get_replication_slots() where slot_name ~ '^pg_[0-9]+_sync_'),
- 'tables', (select coalesce(json_agg(tablename), '[]') from pg_publication_tables where pubname = $2),
  'standbys', (select coalesce(json_agg(json_build_object('name', a.application_name, 'address', host(a.client_addr))), '[]')
   from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a where w.state = 'streaming' and a.client_addr is not null
   and a.application_name not in ('pg_receivewal', 'pg_basebackup')
@@ -82,7 +89,6 @@ const publisherFactsSchema = z.object({
   version: z.number(),
   mayMonitor: z.boolean(),
   hasCopySlot: z.boolean(),
-  tables: z.array(z.string()),
   walLimitBytes: optional(z.number()),
   walBytesPerSecond: optional(z.number()),
   slot: optional(
@@ -115,15 +121,15 @@ const standbyFactsSchema = z.object({
 });
 
 /** Reads the state of the region's primary and standbys. Returns `readError` if the primary cannot be read. */
-async function readPublisher(file: FeedFile, region: RegionSpec, slot: string): Promise<StreamFacts['publisher']> {
+async function readPublisher(sources: SetupSources, slot: string): Promise<StreamFacts['publisher']> {
+  const { file, region } = sources;
   try {
     const login = { ...buildRegionLogin(file, region), timeoutMs: 5000 };
     const facts = await withSession(login, async (session) => {
       const [row] = await session.query("select current_setting('server_version_num')::int as version");
-      return parseFactsRow(
-        await session.query(publisherFactsSql(Number(row?.['version'])), [slot, file.spec.publication]),
-        publisherFactsSchema,
-      );
+      const rows = await session.query(publisherFactsSql(Number(row?.['version'])), [slot]);
+      const differences = findSetupDifferences(await readFeedSetup(session, sources));
+      return { ...parseFactsRow(rows, publisherFactsSchema), differences };
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));
@@ -170,19 +176,26 @@ export function readStreamFacts(file: FeedFile): Promise<readonly StreamFacts[]>
 
 async function readStreamsInSession(file: FeedFile, session: Session): Promise<readonly StreamFacts[]> {
   const [row] = await session.query("select current_setting('server_version_num')::int as version");
+  const version = Number(row?.['version']);
   const streams: StreamFacts[] = [];
-  for (const region of file.spec.regions) {
-    const subscription = getSubscriptionName(region);
-    const subscriber = await readSubscriber(session, subscription, Number(row?.['version']));
-    const publisher = await readPublisher(file, region, subscriber?.slot ?? subscription);
-    const feed = { subscription, publication: file.spec.publication, region: buildRegionLogin(file, region) };
-    const failure = isStopped(subscriber, publisher) ? await findStopCause(session, feed) : undefined;
-    streams.push({
-      region: region.number,
-      subscription,
-      subscriber: subscriber && { ...subscriber, failure },
-      publisher,
-    });
-  }
+  for (const region of file.spec.regions) streams.push(await readStream(session, { file, region }, version));
   return streams;
+}
+
+async function readStream(
+  session: Session,
+  { file, region }: Omit<RegionSlot, 'slot'>,
+  version: number,
+): Promise<StreamFacts> {
+  const subscription = getSubscriptionName(region);
+  const subscriber = await readSubscriber(session, subscription, version);
+  const conninfo = await readConninfos(session, { file, region }, { version });
+  const publisher = await readPublisher(
+    { file, region, conninfo, subscription: subscriber },
+    subscriber?.slot ?? subscription,
+  );
+  const publication = subscriber?.publications[0] ?? file.spec.publication;
+  const feed = { subscription, publication, region: buildRegionLogin(file, region) };
+  const failure = isStopped(subscriber, publisher) ? await findStopCause(session, feed) : undefined;
+  return { region: region.number, subscription, subscriber: subscriber && { ...subscriber, failure }, publisher };
 }

@@ -8,10 +8,10 @@ import { recordOf } from '../../lib/record-schema.ts';
 /** Returns a zod schema that converts SQL null to undefined. */
 export const optional = <T extends z.ZodType>(type: T) => type.nullable().transform((value) => value ?? undefined);
 
-/**
- * Selects a JSON array of tables. Partitions are omitted, because their partitioned table is listed. Unlogged tables are omitted, because
- * PostgreSQL never replicates them.
- */
+/** The condition that the relation `c` is a table that a feed can cover. PostgreSQL never replicates an unlogged table. */
+export const isFeedTableSql = `c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and c.relpersistence = 'p'`;
+
+/** Selects a JSON array of tables, with both the partitioned tables and their partitions. */
 export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'name', c.relname, 'isParent', c.relkind = 'r' and c.relhassubclass, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
  'hasIdentity', case c.relreplident when 'f' then true when 'n' then false when 'i' then true
@@ -21,7 +21,7 @@ export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'required', (select coalesce(json_agg(a.attname), '[]') from pg_attribute a
   where a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped and a.attnotnull and not a.atthasdef and a.attidentity = '')
  ) order by c.relname), '[]')
- from pg_class c where c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and not c.relispartition and c.relpersistence = 'p')`;
+ from pg_class c where ${isFeedTableSql})`;
 
 export const tableFactsSchema = z.object({
   name: z.string(),

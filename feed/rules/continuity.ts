@@ -75,7 +75,8 @@ export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause |
   if (!record.isCompared)
     return {
       state: 'incomplete',
-      reason: 'a full repair is pending after a skipped transaction, a new slot, apply-ddl or an unfinished repair',
+      reason:
+        'a full repair is pending after a skipped transaction, a new slot, a changed publication, apply-ddl or an unfinished repair',
     };
   if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };

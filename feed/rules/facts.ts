@@ -1,5 +1,6 @@
 // Types for the state that cfha reads from the regions and the global database before it plans a change.
 import type { FeedRecord, SystemAndTimeline } from './continuity.ts';
+import type { ManageIqOwner } from './desired/setup.ts';
 
 export type Table = {
   readonly name: string;
@@ -26,9 +27,9 @@ export type Slot = {
 };
 
 /** The lowest and the highest ID of a table; undefined for an empty table. */
-export type IdRange = readonly [least: number, greatest: number] | undefined;
+export type IdRange = readonly [least: bigint, greatest: bigint] | undefined;
 
-/** `isCreatedByCfha`: `cfha feed` has created the role or the publication, and is therefore allowed to drop it. */
+/** `isCreatedByCfha`: `cfha feed` has created the role, and is therefore allowed to drop it. */
 export type RegionFacts = SystemAndTimeline & {
   /** `server_version_num`, such as 150012. */
   readonly version: number;
@@ -44,8 +45,6 @@ export type RegionFacts = SystemAndTimeline & {
   readonly login:
     { readonly canLogin: boolean; readonly canReplicate: boolean; readonly isCreatedByCfha: boolean } | undefined;
   readonly tables: readonly Table[];
-  readonly publication:
-    { readonly tables: readonly string[]; readonly isCreatedByCfha: boolean; readonly truncates?: boolean } | undefined;
   readonly slots: readonly Slot[];
   /** The ID ranges of the tables that have a column `id`. */
   readonly ids: Readonly<Record<string, IdRange>>;
@@ -65,8 +64,6 @@ export type Subscription = {
   readonly failover: boolean | undefined;
   /** With `off` or `local`, the global server confirms a change to the region before the global standbys have that change. */
   readonly synchronousCommit: string;
-  /** True if the connection string has no keepalives. The global server then notices a power loss of the region only after a minute. */
-  readonly lacksKeepalives: boolean;
   /** The `FeedRecord` in the subscription's SQL comment; undefined until `cfha feed init` has written it. */
   readonly record: FeedRecord | undefined;
   readonly tables: Readonly<Record<string, TableState>>;
@@ -85,6 +82,8 @@ export type GlobalFacts = {
   readonly standbys: 'none' | 'asynchronous' | 'synchronous';
   readonly tables: readonly Table[];
   readonly subscriptions: readonly Subscription[];
+  /** Undefined if the database is not ManageIQ's. */
+  readonly manageIq: ManageIqOwner | undefined;
   /** Unique indexes without the column `id`, by table. Rows of two regions conflict if they have the same key in such an index. */
   readonly uniqueWithoutId: Readonly<Record<string, readonly string[]>>;
 };
@@ -97,17 +96,6 @@ export function findSubscription({ subscriptions }: GlobalFacts, name: string): 
 /** Returns true if a subscription with this `synchronous_commit` confirms a change before the global standbys have it. */
 export const confirmsBeforeStandbys = (synchronousCommit: string): boolean =>
   ['off', 'local'].includes(synchronousCommit);
-
-/**
- * Returns the first published table that is not subscribed; undefined if all are subscribed. PostgreSQL discards the changes of such a
- * table.
- */
-export function findUnsubscribedTable(
-  published: readonly string[],
-  subscribed: Subscription['tables'],
-): string | undefined {
-  return published.find((name) => !Object.hasOwn(subscribed, name));
-}
 
 /** The global server's connection to a region. `address`: host, port and database as text. `isVerified`: the certificate is checked. */
 export type RegionConnection = { readonly address: string; readonly isVerified: boolean };

@@ -49,12 +49,12 @@ export const feedFindings = {
   ],
   TLS: [
     'the global server does not verify the certificate of the region',
-    'Set `ca` for the region in the feed file. Add `sslmode=verify-full` and `sslrootcert` to an existing subscription.',
+    'Set `ca` for the region in the feed file, and run `cfha feed init`.',
   ],
   NO_TABLES: ['the publication has no tables', 'Correct `exclude_tables`.'],
   TABLES: [
     'the tables of the feed file differ from those of the publication or the region',
-    'Correct the names in the feed file, or run `cfha feed init --update-tables`.',
+    'Correct the names in the feed file, or let `cfha feed init` change the publication.',
   ],
   TRUNCATE: [
     'the publication sends TRUNCATE, which removes the rows of all regions from a global table',
@@ -90,7 +90,15 @@ export const feedFindings = {
   ],
   SLOT_TAKEN: [
     'the region already has a slot of this name, which another database may be using',
-    'Choose another name with the key `subscription`, or drop the slot if nothing uses it.',
+    'Choose a name such as `region_10_b` with the key `subscription`, or drop the slot if nothing uses it.',
+  ],
+  SUBSCRIPTION_NAME: [
+    'ManageIQ reads another region’s number from the name of the subscription',
+    'Use a name that starts with `region_NUMBER_`.',
+  ],
+  MIGRATIONS: [
+    'ManageIQ’s `db:migrate` cannot keep the regions and the global database in step',
+    'Make ManageIQ’s role a superuser in all databases, and replicate all rows of `schema_migrations_ran`.',
   ],
   PAUSED: ['the subscription is disabled, and the region retains its WAL', 'Run `cfha feed resume --region NUMBER`.'],
 } as const;

@@ -2,7 +2,10 @@
 import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
+import { findPublication } from './desired/setup.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
+import { findMigrationObstacles, findOwnerProblem } from './findings/manageiq.ts';
+import { findSetupErrors, findSetupWarnings } from './findings/setup.ts';
 import { publishWithoutTruncateOption } from './publication.ts';
 import {
   type Finding,
@@ -33,6 +36,7 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
   ];
   const needed = regions + 1;
   const warnings = [
+    ...findOwnerProblem(facts.manageIq),
     ...unless(
       facts.maxWorkers >= needed && facts.maxOrigins >= needed,
       'WORKERS',
@@ -52,17 +56,26 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
 export function findRegionProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
   const existing = findSubscription(global, region.name);
   const tables = collectTableProblems(region, global);
+  // The obstacles are harmless while ManageIQ's replication code is off in the global database.
+  const obstacles = findMigrationObstacles(region, global);
+  const [blocking, latent] = global.manageIq?.isSuperuser === true ? [obstacles, []] : [[], obstacles];
   const errors = [
     ...findServerProblems(region.facts),
     ...(existing === undefined
       ? findObstaclesToCreation(region)
       : [...findSlotProblems(region, existing), ...findPausedProblem(region, existing)]),
+    ...findSetupErrors(region),
+    ...findInitialCopyProblems(region),
+    ...blocking,
     ...tables.errors,
   ];
   return [
     ...errors.map(createFindingConverter('error', `region ${region.number}`)),
     ...[
       ...findRegionWarnings(region, global),
+      ...findSetupWarnings(region),
+      ...findOwnerProblem(region.setup.manageIq),
+      ...latent,
       ...findConnectionRisks(region),
       ...findUnknownTables(region),
       ...tables.warnings,
@@ -72,10 +85,10 @@ export function findRegionProblems(region: InspectedRegion, global: GlobalFacts)
 
 /** Returns the problems of tables that are added to an existing feed. */
 export function findAddedTableProblems(region: InspectedRegion, global: GlobalFacts): readonly Finding[] {
-  if (region.tables.length === 0) return [];
-  const { errors, warnings } = collectTableProblems(region, global);
+  const { errors, warnings } =
+    region.tables.length === 0 ? { errors: [], warnings: [] } : collectTableProblems(region, global);
   return [
-    ...[...findPublicationProblems(region), ...findInitialCopyProblems(region), ...errors].map(
+    ...[...findSetupErrors(region), ...findInitialCopyProblems(region), ...errors].map(
       createFindingConverter('error', `region ${region.number}`),
     ),
     ...warnings.map(createFindingConverter('warning', `region ${region.number}`)),
@@ -102,7 +115,7 @@ function findServerProblems(facts: RegionFacts): readonly FeedProblem[] {
 
 /** Returns the problems that prevent creating the subscription and its slot. */
 function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[] {
-  const { facts, merge, name, login } = region;
+  const { facts, name, number } = region;
   return [
     ...unless(
       facts.freeSlots > 1 && facts.freeSenders > 1,
@@ -114,23 +127,21 @@ function findObstaclesToCreation(region: InspectedRegion): readonly FeedProblem[
       !facts.slots.some((slot) => slot.name === name),
       'SLOT_TAKEN',
       `the slot ${name} exists, but the global database has no subscription for it: another database may be using the slot`,
-      `choose another name with the region’s key subscription in the feed file, or drop the slot in the region: select pg_drop_replication_slot('${name}')`,
+      `choose a name such as region_${number}_b with the region’s key subscription in the feed file, or drop the slot in the region: select pg_drop_replication_slot('${name}')`,
     ),
     ...findLoginProblems(region),
-    ...findPublicationProblems(region),
-    ...unless(
-      merge.loginFailure === undefined,
-      'LOGIN',
-      `the global server cannot log in as ${login}: ${merge.loginFailure}`,
-      'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password',
-    ),
-    ...findInitialCopyProblems(region),
   ];
 }
 
 /** Returns the problems that prevent the initial copy of the tables. */
-function findInitialCopyProblems({ merge, mayReplace, number }: InspectedRegion): readonly FeedProblem[] {
+function findInitialCopyProblems({ merge, mayReplace, number, setup }: InspectedRegion): readonly FeedProblem[] {
   return [
+    ...unless(
+      merge.loginFailure === undefined,
+      'LOGIN',
+      `the global server cannot log in as ${setup.reader}: ${merge.loginFailure}`,
+      'allow the role in pg_hba.conf of the region’s servers, for the addresses of the global servers; check the password, and the file of the key ca on the global servers',
+    ),
     ...unless(
       merge.occupied.length === 0 || mayReplace,
       'OCCUPIED',
@@ -143,22 +154,6 @@ function findInitialCopyProblems({ merge, mayReplace, number }: InspectedRegion)
       `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`,
       'exclude these tables, or delete their rows in the global database',
     ),
-  ];
-}
-
-/** Returns problems if cfha's role lacks the privileges to create the publication, or to grant the global server access to the tables. */
-function findPublicationProblems({ facts, tables, login, user }: InspectedRegion): readonly FeedProblem[] {
-  const foreign = tables.filter(({ isOwned }) => !isOwned).map(({ name }) => name);
-  if (facts.publication !== undefined && login === user) return [];
-  const remedy = 'in the feed file, set the region’s user to the owner of the database and its tables';
-  return [
-    ...unless(
-      facts.publication !== undefined || facts.may.publish,
-      'RIGHTS',
-      `the role ${user} is not allowed to create a publication`,
-      remedy,
-    ),
-    ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, remedy),
   ];
 }
 
@@ -222,7 +217,7 @@ function findPausedProblem({ name, number }: InspectedRegion, { isEnabled }: Sub
 }
 
 function findRegionWarnings(
-  { facts, publication, number, changes: { added, removed } }: InspectedRegion,
+  { facts, publication, number, setup }: InspectedRegion,
   global: GlobalFacts,
 ): readonly FeedProblem[] {
   return [
@@ -239,16 +234,10 @@ function findRegionWarnings(
       `after each failover: cfha feed repair --region ${number}`,
     ),
     ...unless(
-      facts.publication?.truncates !== true,
+      findPublication(setup, publication)?.truncates !== true,
       'TRUNCATE',
       `the publication ${publication} sends TRUNCATE, which removes the rows of all regions from a global table`,
       `in the region: alter publication ${quoteIdentifier(publication)} set (${publishWithoutTruncateOption})`,
-    ),
-    ...unless(
-      added.length + removed.length === 0,
-      'TABLES',
-      `the publication ${publication} differs from the feed file: it lacks ${added.length} tables, and has ${removed.length} that the file excludes`,
-      'correct exclude_tables, or change the publication: cfha feed init --update-tables',
     ),
   ];
 }
@@ -266,7 +255,7 @@ function findUnknownTables({ facts, excludedByName, filters }: InspectedRegion):
   );
 }
 
-function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
+function findConnectionRisks({ name, setup, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
   return [
     ...unless(
       wanted.address === present.address,
@@ -275,10 +264,10 @@ function findConnectionRisks({ name, links: { wanted, present } }: InspectedRegi
       `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`,
     ),
     ...unless(
-      present.isVerified,
+      present.isVerified || (wanted.isVerified && 'sslmode' in setup.missingOptions),
       'TLS',
       'the global server does not verify the certificate of the region, and may receive the rows in clear text',
-      'set ca for the region in the feed file before the feed is created; for an existing subscription, add sslmode=verify-full and sslrootcert to its connection',
+      'set ca for the region in the feed file; if the subscription connects by a URI, add sslmode=verify-full and sslrootcert to that',
     ),
   ];
 }

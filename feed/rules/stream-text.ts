@@ -11,6 +11,7 @@ export function formatFeedStatus(feed: FeedStatus): string {
     `  backlog:   ${formatBacklog(feed)}`,
     `  WAL:       ${formatRetention(feed)}`,
     `  failover:  ${failover.isReady ? 'ready' : 'not ready'}: ${failover.reason}`,
+    ...feed.differences.filter(({ text }) => text !== reason).map(({ text }) => `  needs init: ${text}`),
     ...unfinished.map(([name, table]) => `  ${name}: ${tableStateTexts[table]}`),
     ...(errors === undefined || errors === 0 ? [] : [`  errors:    ${errors} since the statistics were reset`]),
     ...(conflicts.length === 0

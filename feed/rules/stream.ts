@@ -1,7 +1,7 @@
 // Evaluates the feed of a region: the state, the backlog, and whether the feed would survive a failover of the region.
-import { quoted } from '../../lib/host/processes/shell.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { findUnsubscribedTable, type TableState } from './facts.ts';
+import type { SetupDifference } from './desired/differences.ts';
+import type { TableState } from './facts.ts';
 import {
   findMissingRowsCause,
   isPromotedSince,
@@ -31,13 +31,12 @@ export type SubscriberFacts = {
 /** `schema`: a global table's definition does not match the region's. `conflict`: applying a change fails. `stopped`: any other cause. */
 export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
 
-/** The state of the region's primary: its slot, its published tables and its standbys. */
+/** The state of the region's primary: its slot, how it differs from the feed file, and its standbys. */
 export type PublisherFacts = SystemAndTimeline & {
   readonly version: number;
   /** False if cfha's role lacks the privilege to see the standbys and the lag. The role then needs `pg_monitor`. */
   readonly mayMonitor: boolean;
-  /** The published tables. */
-  readonly tables: readonly string[];
+  readonly differences: readonly SetupDifference[];
   readonly slot: PublisherSlot | undefined;
   /** True if the region has a slot for the initial copy of a table. */
   readonly hasCopySlot: boolean;
@@ -108,6 +107,7 @@ export type FeedStatus = {
   /** Seconds until the slot would be lost if the global database stopped receiving, at the region's average WAL write rate. */
   readonly secondsToLimit: number | undefined;
   readonly failover: FailoverReadiness;
+  readonly differences: readonly SetupDifference[];
   readonly errors: number | undefined;
   readonly conflicts: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, TableState>>;
@@ -149,6 +149,7 @@ type PublisherStatus = Pick<
   | 'walLimitBytes'
   | 'secondsToLimit'
   | 'failover'
+  | 'differences'
 >;
 
 const unknownPublisherStatus: PublisherStatus = {
@@ -158,6 +159,7 @@ const unknownPublisherStatus: PublisherStatus = {
   walLimitBytes: undefined,
   backlogTransactions: undefined,
   secondsToLimit: undefined,
+  differences: [],
   failover: { isReady: false, reason: 'the region does not answer' },
 };
 
@@ -169,6 +171,7 @@ function judgePublisher(publisher: PublisherFacts): PublisherStatus {
     walLimitBytes,
     secondsToLimit: estimateSecondsToLimit(publisher),
     failover: judgeFailoverReadiness(publisher),
+    differences: publisher.differences,
   };
 }
 
@@ -200,7 +203,10 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
     todo: `compare all rows: cfha feed repair --region ${region}`,
   };
   if (repair?.state === 'lost') return repair;
-  return judgeStoppedFeed(region, subscriber, publisher) ?? repair ?? judgeTableStates(subscriber, publisher);
+  return (
+    judgeStoppedFeed(region, subscriber, publisher) ??
+    judgeRunningFeed(region, publisher, repair ?? judgeTableStates(subscriber))
+  );
 }
 
 /** Returns why the global database may lack rows of the region; undefined if no reason is known. */
@@ -240,14 +246,12 @@ function judgeStoppedFeed(region: number, subscriber: SubscriberFacts, { slot }:
   return { ...cause, todo: remedies[cause.state] };
 }
 
-function judgeTableStates({ tables }: SubscriberFacts, publisher: PublisherFacts): Verdict {
-  const ignored = findUnsubscribedTable(publisher.tables, tables);
-  if (ignored !== undefined)
-    return {
-      state: 'schema',
-      reason: `${ignored} is published but not subscribed`,
-      todo: `cfha feed add-table ${quoted(ignored)}`,
-    };
+function judgeRunningFeed(region: number, { differences }: PublisherFacts, otherwise: Verdict): Verdict {
+  const reason = differences.find(({ isFatal }) => isFatal)?.text;
+  return reason === undefined ? otherwise : { state: 'schema', reason, todo: `cfha feed init --region ${region}` };
+}
+
+function judgeTableStates({ tables }: SubscriberFacts): Verdict {
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
   if (copying === 0) return { state: 'streaming' };
   return { state: 'copying', reason: `${copying} of ${Object.keys(tables).length} tables are being copied` };

@@ -6,7 +6,8 @@ import { feedChange, regionNumbersOption } from './options.ts';
 export const initDeclaration = declareCommand({
   ...feedChange,
   word: 'init',
-  summary: 'Create the publications and subscriptions that are missing, and show the progress of the initial copy',
+  summary:
+    'Create the feeds of the file, or correct how they differ from it, and show the progress of the initial copy',
   group: 'build',
   options: {
     ...feedChange.options,
@@ -15,7 +16,7 @@ export const initDeclaration = declareCommand({
       ...regionNumbersOption,
       describe: 'Number of a region whose rows in the global database are deleted and copied again',
     },
-    'update-tables': declareSwitch('Add and remove tables of existing publications, so that they match the file'),
+    'update-tables': declareSwitch('Change a publication even if another subscriber may read it'),
   },
   examples: [
     ['cfha feed init --plan', 'print all problems and the steps'],

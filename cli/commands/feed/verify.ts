@@ -76,7 +76,7 @@ export const verifyDeclaration = declareCommand({
     0: 'the rows are the same',
     1: 'failed, or some rows changed too often to be compared',
     2: 'the file is invalid',
-    3: 'rows differ',
+    3: 'rows differ, or the feed differs from its file',
     130: 'interrupted',
   },
   run: ({ region: regions, table: tables, ...options }, { terminal }) =>
@@ -140,7 +140,7 @@ export const checkSchemaDeclaration = declareCommand({
     0: 'no difference stops the feed',
     1: 'a server cannot be read',
     2: 'the file is invalid',
-    3: 'a difference stops the feed',
+    3: 'a difference stops the feed, or the feed differs from its file',
   },
   run: async ({ file, region, json }, { output }) => {
     const { feedCheckSchemaCommand } = await import('../../../feed/commands/check-schema.ts');

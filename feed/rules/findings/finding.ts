@@ -1,7 +1,7 @@
 // A finding of the feed's checks, and the facts of a region that they judge.
+import type { FeedSetup } from '../desired/setup.ts';
 import type { RegionConnection, InitialCopyFacts, RegionFacts, Table } from '../facts.ts';
 import type { FindingCode } from '../finding-codes.ts';
-import type { TableChanges } from '../publication.ts';
 
 /** An error prevents creating the feed; a warning does not. */
 export type Finding = {
@@ -18,6 +18,7 @@ export type InspectedRegion = {
   readonly number: number;
   /** The name of the subscription and of the slot. */
   readonly name: string;
+  /** The publication that the subscription reads. */
   readonly publication: string;
   /** The role with which cfha logs in at the region. */
   readonly user: string;
@@ -31,7 +32,7 @@ export type InspectedRegion = {
   /** True if an administrator has agreed to delete the region’s rows in the global database. */
   readonly mayReplace: boolean;
   readonly facts: RegionFacts;
-  /** The possible obstacles to the initial copy: existing rows in the global database, or a failing login. */
+  /** The possible obstacles to the initial copy: existing rows in the global database, or a failing login. Only `readTableChange` reads them. */
   readonly merge: InitialCopyFacts;
   /**
    * `wanted`: the connection that the feed file describes. `present`: the connection that the subscription uses; equal to `wanted` if there
@@ -40,8 +41,7 @@ export type InspectedRegion = {
   readonly links: { readonly wanted: RegionConnection; readonly present: RegionConnection };
   /** The tables that are replicated to the global database. */
   readonly tables: readonly Table[];
-  /** How an existing publication differs from the feed file. */
-  readonly changes: TableChanges;
+  readonly setup: FeedSetup;
 };
 
 export type FeedProblem = readonly [code: FindingCode, problem: string, remedy: string];

@@ -26,7 +26,9 @@ export function collectTableProblems(region: InspectedRegion, global: GlobalFact
 function findTableProblems({ facts, tables, number, filters, publication }: InspectedRegion): readonly FeedProblem[] {
   const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
   const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
-  const strays = Object.entries(facts.ids).filter(([, range]) => !isRangeInRegion(range, number));
+  const strays = Object.entries(facts.ids).filter(
+    ([name, range]) => tables.some((one) => one.name === name) && !isRangeInRegion(range, number),
+  );
   return [
     ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
     ...unless(

@@ -1,9 +1,12 @@
 // Decides the statements that pause, resume and remove the feed of a region.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { findPublication } from '../desired/setup.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from '../facts.ts';
 import type { InspectedRegion } from '../findings/finding.ts';
+import { formatTableName } from '../publication.ts';
 import type { Step } from './init-steps.ts';
 import { formatFeedCommentSql } from '../continuity.ts';
+import { formatDefaultPrivileges } from './publication-steps.ts';
 
 /** Returns the steps that disable or enable a subscription; no steps if the subscription already has the wanted state. */
 export function planEnableOrDisable(region: number, subscription: Subscription, enabled: boolean): readonly Step[] {
@@ -113,18 +116,16 @@ function planSubscriptionDrop(region: number, subscription: Subscription, { slot
 }
 
 function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined): readonly Step[] {
-  const { facts, publication, number } = region;
+  const { facts, setup, number } = region;
   // The publication and the role stay if the region has another logical slot: a second global database may be using them.
   if (facts.slots.some(({ name }) => name !== ownSlot)) return [];
   const steps = [
-    ...(facts.publication?.isCreatedByCfha === true
-      ? [
-          {
-            summary: `drop the publication ${publication}`,
-            statements: [`drop publication ${quoteIdentifier(publication)}`],
-          },
-        ]
-      : []),
+    ...setup.publications
+      .filter(({ isCreatedByCfha }) => isCreatedByCfha)
+      .map(({ name }) => ({
+        summary: `drop the publication ${name}`,
+        statements: [`drop publication ${quoteIdentifier(name)}`],
+      })),
     ...planRoleRemoval(region),
   ];
   return steps.map(({ summary, statements }) => ({
@@ -141,6 +142,7 @@ function planRegionCleanup(region: InspectedRegion, ownSlot: string | undefined)
  */
 function planRoleRemoval({
   facts,
+  setup,
   tables,
   login,
   user,
@@ -149,7 +151,9 @@ function planRoleRemoval({
   const role = quoteIdentifier(login);
   if (facts.login.isCreatedByCfha)
     return [{ summary: `drop the role ${login}`, statements: [`drop owned by ${role}`, `drop role ${role}`] }];
-  if (facts.publication?.isCreatedByCfha !== true) return [];
-  const list = tables.map(({ name }) => `public.${quoteIdentifier(name)}`).join(', ');
-  return [{ summary: `revoke the rights of the role ${login}`, statements: [`revoke select on ${list} from ${role}`] }];
+  if (findPublication(setup)?.isCreatedByCfha !== true) return [];
+  const statements = [`revoke select on ${tables.map(({ name }) => formatTableName(name)).join(', ')} from ${role}`];
+  if (setup.manageIq !== undefined)
+    statements.push(`${formatDefaultPrivileges(setup.manageIq.name)} revoke select on tables from ${role}`);
+  return [{ summary: `revoke the rights of the role ${login}`, statements }];
 }

@@ -6,9 +6,10 @@ import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-sta
 import { formatTableWithoutChildren } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type InspectedRegion } from '../findings/finding.ts';
-import { formatPublicationSql } from '../publication.ts';
+import { creationComment } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
+import { planPublication } from './publication-steps.ts';
 
 /** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {
@@ -19,21 +20,6 @@ export type Step = {
   /** Statements that run after `statements`, even after an error. */
   readonly lastly?: readonly string[];
 };
-
-/** The SQL comment on roles and publications that cfha has created. `cfha feed remove` drops only objects with this comment. */
-export const creationComment = 'created by cfha feed';
-
-/** The connection options with which the global server notices a failover of the region within seconds. */
-export const failoverDetectionOptions = {
-  // After a failover the virtual IP is on another node. That node resets the old connection when the first keepalive arrives.
-  connect_timeout: '5',
-  keepalives_idle: '2',
-  keepalives_interval: '2',
-  keepalives_count: '5',
-  // TCP sends no keepalive while a packet is unacknowledged, and doubles the pause before each retransmission. This timeout ends a
-  // connection whose packets stay unacknowledged.
-  tcp_user_timeout: '8000',
-} as const;
 
 export type LoginSecrets = {
   /** The connection string with which the global server logs in at the region. */
@@ -56,12 +42,12 @@ export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secr
       : [
           ...planFailoverSlot(region, existing),
           ...planSynchronousCommit(existing, global),
-          ...planKeepalives(existing),
+          ...planConnectionOptions(region),
         ];
   return steps.map((step) => ({ ...step, region: region.number }));
 }
 
-type StepWithoutRegion = Omit<Step, 'region'>;
+export type StepWithoutRegion = Omit<Step, 'region'>;
 
 /**
  * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys
@@ -100,25 +86,6 @@ function planRoleCreation(
       ],
     },
   ];
-}
-
-/** Returns the step that creates the publication if it is missing, and lets the global server read its tables for the initial copy. */
-function planPublication(region: InspectedRegion): readonly StepWithoutRegion[] {
-  const { facts, tables, publication, filters, login, user, number } = region;
-  const names = tables.map(({ name }) => name);
-  const isNew = facts.publication === undefined;
-  const creation = [
-    formatPublicationSql(publication, names, filters),
-    `comment on publication ${quoteIdentifier(publication)} is ${quoteLiteral(creationComment)}`,
-  ];
-  const list = names.map((name) => `public.${quoteIdentifier(name)}`).join(', ');
-  const grants = [`grant select on ${list} to ${quoteIdentifier(login)}`];
-  const statements = [...(isNew ? creation : []), ...(login === user ? [] : grants)];
-  if (statements.length === 0) return [];
-  const summary = isNew
-    ? `create the publication ${publication} in region ${number} with ${names.length} tables`
-    : `let the role ${login} read the ${names.length} tables of the publication ${publication} in region ${number}`;
-  return [{ on: 'region', summary, statements: ['begin', ...statements, 'commit'] }];
 }
 
 /**
@@ -202,13 +169,14 @@ function planSynchronousCommit(
 }
 
 /**
- * Returns the step that adds keepalive options to a subscription's connection string. PostgreSQL itself appends the options, so the
+ * Returns the step that adds the missing options to a subscription's connection string. PostgreSQL itself appends the options, so the
  * password never leaves the server.
  */
-function planKeepalives({ name, lacksKeepalives }: Subscription): readonly StepWithoutRegion[] {
-  if (!lacksKeepalives) return [];
-  const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(failoverDetectionOptions)}`)})
+function planConnectionOptions({ name, setup: { missingOptions } }: InspectedRegion): readonly StepWithoutRegion[] {
+  const keys = Object.keys(missingOptions);
+  if (keys.length === 0) return [];
+  const block = `begin execute (select format('alter subscription %I connection %L', subname, subconninfo || ${quoteLiteral(` ${formatConninfo(missingOptions)}`)})
  from pg_subscription where subname = ${quoteLiteral(name)} and subdbid = (select oid from pg_database where datname = current_database())); end`;
-  const summary = `add keepalives to the connection of ${name}, so that it reconnects within seconds after a failover`;
+  const summary = `add ${keys.join(', ')} to the connection of ${name}`;
   return [{ on: 'global', summary, statements: [disableStatementLoggingSql, `do ${quoteLiteral(block)}`] }];
 }

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ourAgent } from '../agent/programs.ts';
+import { expect } from '../waiting.ts';
 
 type WithFile = Readonly<{ file: string }>;
 
@@ -30,4 +31,13 @@ export async function mustFeed(feed: WithFile, command: string, ...options: read
 /** Replaces keys of the feed file. The value undefined removes a key. */
 export function editFeedFile({ file }: WithFile, keys: object): void {
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), ...keys }));
+}
+
+/** Checks the exit code of a command, and a text on its stdout or stderr. */
+export async function expectExit(running: Promise<Result>, code: number, text: string): Promise<void> {
+  const found = await running;
+  expect(
+    found.code === code && (found.out + found.err).includes(text),
+    `expected ${code}, ${text}: ${JSON.stringify(found)}`,
+  );
 }

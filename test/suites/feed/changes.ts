@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mustFeed, runFeed } from '../../harness/feed/command.ts';
+import { editFeedFile, expectExit, mustFeed, runFeed } from '../../harness/feed/command.ts';
 import type { World } from '../../harness/feed/servers.ts';
 import { cfha } from '../../harness/health/site.ts';
 import { port, promote, sql, start, stop, untilTrue, type Instance } from '../../harness/postgres/instance.ts';
@@ -23,14 +23,6 @@ async function startStreaming(world: World): Promise<Feed & { readonly first: In
 const readStatus = async (feed: Feed): Promise<string> => (await runFeed(feed, 'status', '--region', '10')).out;
 const untilStatus = (feed: Feed, text: RegExp): Promise<boolean> =>
   waitUntil(`status has ${text.source}`, async () => text.test(await readStatus(feed)), 120);
-
-async function expectExit(running: ReturnType<typeof runFeed>, code: number, text: string): Promise<void> {
-  const found = await running;
-  expect(
-    found.code === code && (found.out + found.err).includes(text),
-    `expected ${code}, ${text}: ${JSON.stringify(found)}`,
-  );
-}
 
 async function applyStatements(world: World): Promise<void> {
   const feed = await startStreaming(world);
@@ -64,6 +56,7 @@ async function applyStatements(world: World): Promise<void> {
   for (const command of ['pause', 'remove', 'drop-table t12'])
     await expectExit(runFeed(feed, command, '--plan', '--yes', '--json'), 0, '{"event":"plan","on":');
   await expectExit(runFeed(feed, 'drop-table t12', '--yes'), 0, 'remove t12');
+  editFeedFile(feed, { exclude_tables: ['t12'] });
   await expectExit(runFeed(feed, 'add-table disks', '--yes'), 0, 'copied 24 of 24');
   await sql(feed.global, 'delete from t2');
   await expectExit(runFeed(feed, 'resync t2', '--plan', '--yes'), 0, '40 rows differ');

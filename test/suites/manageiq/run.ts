@@ -2,9 +2,10 @@
 import { makeWorld, stopWorld } from '../../harness/feed/servers.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
 
 await runSuite({
-  cases: [...migrationCases],
+  cases: [...migrationCases, ...desiredStateCases],
   play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),
 });

@@ -27,7 +27,7 @@ describe('the checks before a feed is created', () => {
     ['RIGHTS', aCandidate({ tables: [{ ...vms, isOwned: false }] })],
     ['NO_TABLES', aCandidate({ tables: [] })],
     ['IDENTITY', aCandidate({ tables: [keyless] })],
-    ['IDS', aCandidate({ facts: { ids: { vms: [5, 10_000_000_000_200] } } })],
+    ['IDS', aCandidate({ facts: { ids: { vms: [5n, 10_000_000_000_200n] } } })],
     ['SCHEMA', aCandidate({ tables: [{ ...vms, columns: { ...vms.columns, cpu: 'integer' } }] })],
     ['ROW_FILTER', aCandidate({ facts: { rejection: 'name is not part of the replica identity' } })],
     ['OCCUPIED', aCandidate({ merge: { occupied: ['vms'] } })],
@@ -82,8 +82,7 @@ describe('the checks before a feed is created', () => {
 });
 
 describe('an existing subscription', () => {
-  it('is taken over with its rows', () =>
-    expect(codes(aCandidate({ facts: { slots: [slot] }, merge: { occupied: ['vms'] } }), existing)).toEqual([]));
+  it('is taken over', () => expect(codes(aCandidate({ facts: { slots: [slot] } }), existing)).toEqual([]));
 
   it.each([
     ['is missing', []],

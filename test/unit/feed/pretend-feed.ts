@@ -1,4 +1,5 @@
 // Facts of a feed that can be created: one region with one table, and an empty global database.
+import type { CatalogTable, FeedSetup, Publication } from '../../../feed/rules/desired/setup.ts';
 import type { GlobalFacts, RegionFacts, Table } from '../../../feed/rules/facts.ts';
 import type { InspectedRegion } from '../../../feed/rules/findings/finding.ts';
 
@@ -24,9 +25,8 @@ const aRegion: RegionFacts = {
   may: { publish: true, createLogin: true },
   login: undefined,
   tables: [vms],
-  publication: undefined,
   slots: [],
-  ids: { vms: [10_000_000_000_001, 10_000_000_000_200] },
+  ids: { vms: [10_000_000_000_001n, 10_000_000_000_200n] },
   rejection: undefined,
 };
 
@@ -40,6 +40,7 @@ export const aGlobal: GlobalFacts = {
   standbys: 'none',
   tables: [vms],
   subscriptions: [],
+  manageIq: undefined,
   uniqueWithoutId: {},
 };
 
@@ -50,14 +51,48 @@ export const aSubscription: GlobalFacts['subscriptions'][number] = {
   publications: ['miq'],
   failover: undefined,
   synchronousCommit: 'off',
-  lacksKeepalives: false,
   record: undefined,
   tables: { vms: 'r' },
 };
 
+export function aCatalogTable(name: string, changes: Partial<CatalogTable> = {}): CatalogTable {
+  return {
+    name,
+    ancestors: [],
+    isPartition: false,
+    isPartitioned: false,
+    outerPartitions: [],
+    isReadable: true,
+    ...changes,
+  };
+}
+
+export const aPublication: Publication = {
+  name: 'miq',
+  tables: new Map([['vms', {}]]),
+  entries: ['vms'],
+  isWholesale: false,
+  sendsAllChanges: true,
+  truncates: false,
+  isOwned: true,
+  isCreatedByCfha: true,
+};
+
+export const aSetup: FeedSetup = {
+  wanted: { name: 'miq', tables: aPublication.tables },
+  outerPartitions: [],
+  catalog: [aCatalogTable('vms')],
+  publications: [],
+  subscription: undefined,
+  reader: 'cfha_feed',
+  manageIq: undefined,
+  readsNewTables: false,
+  missingOptions: {},
+};
+
 export const aLink = { address: '10.1.0.100 port 5432, database vmdb', isVerified: true };
 
-export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}): InspectedRegion {
+export function aCandidate({ facts = {}, merge = {}, setup = {}, ...others }: Changes = {}): InspectedRegion {
   return {
     number: 10,
     name: 'region_10_subscription',
@@ -68,7 +103,7 @@ export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}):
     filters: {},
     mayReplace: false,
     tables: [vms],
-    changes: { added: [], removed: [] },
+    setup: { ...aSetup, ...setup },
     facts: { ...aRegion, ...facts },
     excludedByName: [],
     links: { wanted: aLink, present: aLink },
@@ -77,7 +112,8 @@ export function aCandidate({ facts = {}, merge = {}, ...others }: Changes = {}):
   };
 }
 
-type Changes = Partial<Omit<InspectedRegion, 'facts' | 'merge'>> & {
+type Changes = Partial<Omit<InspectedRegion, 'facts' | 'merge' | 'setup'>> & {
+  readonly setup?: Partial<FeedSetup>;
   readonly facts?: Partial<RegionFacts>;
   readonly merge?: Partial<InspectedRegion['merge']>;
 };

@@ -18,8 +18,12 @@ it.each([
 it.each([
   ['its own rows', {}, false],
   ['no rows', { ids: { vms: undefined } }, false],
-  ['a stray row beside its own', { ids: { vms: [5, 10e12], hosts: [99e12, 99e12] } }, false],
-  ['only rows of another region', { ids: { vms: [20e12, 21e12], hosts: undefined } }, true],
+  [
+    'a stray row beside its own',
+    { ids: { vms: [5n, 10_000_000_000_000n], hosts: [99_000_000_000_000n, 99_000_000_000_000n] } },
+    false,
+  ],
+  ['only rows of another region', { ids: { vms: [20_000_000_000_000n, 21_000_000_000_000n], hosts: undefined } }, true],
   ['the role of a standby', { inRecovery: true }, true],
 ] as const)('a server with %s', (_, facts, isWrong) =>
   expect(describeWrongSource(aCandidate({ facts })) !== undefined).toBe(isWrong),

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { planFeedRemoval, planSkip, planEnableOrDisable } from '../../../feed/rules/steps/change-steps.ts';
 import { planFeedSetup } from '../../../feed/rules/steps/init-steps.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
-import { aCandidate, aGlobal, aSubscription } from './pretend-feed.ts';
+import { aCandidate, aGlobal, aPublication, aSubscription } from './pretend-feed.ts';
 
 const secrets = { conninfo: 'host=db password=geheim', verifier: 'SCRAM-SHA-256$…' };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
@@ -19,7 +19,7 @@ describe('cfha feed init', () => {
       'global: create the subscription region_10_subscription in the global database, which copies all rows of region 10',
     ]);
     expect(statements(steps)).toContain(
-      `create publication "miq" for table public."vms" with (publish = 'insert, update, delete')`,
+      `create publication "miq" for table only public."vms" with (publish = 'insert, update, delete')`,
     );
     expect(JSON.stringify(steps.map(({ summary }) => summary))).not.toContain('geheim');
   });
@@ -69,8 +69,8 @@ describe('a global database with standbys', () => {
 });
 
 it('a subscription that is taken over gets keepalives, and its password stays in the server', () => {
-  const subscriptions = [{ ...aSubscription, lacksKeepalives: true }];
-  const sql = statements(planFeedSetup(aCandidate({ facts: { slots } }), { ...aGlobal, subscriptions }, secrets));
+  const setup = { missingOptions: { keepalives_idle: '2' } };
+  const sql = statements(planFeedSetup(aCandidate({ facts: { slots }, setup }), existing, secrets));
   expect(sql).toMatch(/subconninfo \|\| .*keepalives/);
   expect(sql).not.toContain('password');
 });
@@ -86,12 +86,10 @@ describe('cfha feed skip', () => {
 
 describe('cfha feed remove', () => {
   const login = { canLogin: true, canReplicate: true, isCreatedByCfha: true };
-  const publication = { tables: ['vms'], isCreatedByCfha: true };
+  const setup = { publications: [aPublication] };
 
   it('drops what cfha has created', () =>
-    expect(
-      statements(planFeedRemoval(aCandidate({ facts: { slots, login, publication } }), existing)).split('\n'),
-    ).toEqual([
+    expect(statements(planFeedRemoval(aCandidate({ facts: { slots, login }, setup }), existing)).split('\n')).toEqual([
       'drop subscription "region_10_subscription"',
       'drop publication "miq"',
       'drop owned by "cfha_feed"',
@@ -102,9 +100,9 @@ describe('cfha feed remove', () => {
     const facts = {
       slots,
       login: { ...login, isCreatedByCfha: false },
-      publication: { ...publication, isCreatedByCfha: false },
     };
-    expect(statements(planFeedRemoval(aCandidate({ facts }), existing))).toBe(
+    const publications = [{ ...aPublication, isCreatedByCfha: false }];
+    expect(statements(planFeedRemoval(aCandidate({ facts, setup: { publications } }), existing))).toBe(
       'drop subscription "region_10_subscription"',
     );
   });
@@ -113,9 +111,8 @@ describe('cfha feed remove', () => {
     const facts = {
       slots: [...slots, { name: 'other', isActive: false, walStatus: 'reserved', isCopiedToStandbys: false }],
       login,
-      publication,
     };
-    expect(planFeedRemoval(aCandidate({ facts }), existing)).toHaveLength(1);
+    expect(planFeedRemoval(aCandidate({ facts, setup }), existing)).toHaveLength(1);
   });
 
   it('drops a subscription whose slot is missing', () =>

@@ -24,7 +24,7 @@ const publisher: PublisherFacts = {
   timeline: 3,
   version: 170000,
   mayMonitor: true,
-  tables: ['vms'],
+  differences: [],
   slot,
   hasCopySlot: false,
   walLimitBytes: 4e9,
@@ -66,7 +66,16 @@ describe('the state of a feed', () => {
     ['stopped', { ...facts, publisher: { ...publisher, slot: { ...slot, isActive: false } } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: undefined } }],
     ['lost', { ...facts, publisher: { ...publisher, slot: { ...slot, walStatus: 'lost' } } }],
-    ['schema', { ...facts, publisher: { ...publisher, tables: ['vms', 'disks'] } }],
+    [
+      'schema',
+      {
+        ...facts,
+        publisher: {
+          ...publisher,
+          differences: [{ kind: 'unpublished', tables: ['disks'], isFatal: true, text: 'disks' }],
+        },
+      },
+    ],
     ['lost', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: false } }],
     ['copying', { ...facts, subscriber: stalledCopy, publisher: { ...publisher, hasCopySlot: true } }],
     ['absent', { ...facts, subscriber: undefined }],

@@ -1,30 +1,67 @@
-import { expect, it } from '@jest/globals';
-import { findTableChanges } from '../../../feed/rules/publication.ts';
+import { describe, expect, it } from '@jest/globals';
+import { findMissingOptions } from '../../../feed/rules/desired/connection.ts';
+import { findSetupDifferences } from '../../../feed/rules/desired/differences.ts';
+import { selectWanted, type SelectionKeys } from '../../../feed/rules/desired/selection.ts';
+import type { FeedSetup } from '../../../feed/rules/desired/setup.ts';
 import { planTableChanges } from '../../../feed/rules/steps/table-changes.ts';
-import { aCandidate, aSubscription, vms } from './pretend-feed.ts';
+import { aCandidate, aCatalogTable, aGlobal, aPublication, aSetup, aSubscription } from './pretend-feed.ts';
 
-const hosts = { ...vms, name: 'hosts' };
-const publication = { tables: ['vms', 'metrics'], isCreatedByCfha: true };
+function setUp(keys: Partial<SelectionKeys>, changes: Partial<FeedSetup> = {}): FeedSetup {
+  const state = { ...aSetup, publications: [aPublication], subscription: aSubscription, ...changes };
+  return { ...state, ...selectWanted({ publication: 'miq', excluded: new Set(), filters: {}, ...keys }, state) };
+}
 
-it('an existing publication is compared with the feed file', () => {
-  const { added, removed } = findTableChanges({ tables: [vms, hosts], publication }, new Set(['metrics']));
-  expect([added.map(({ name }) => name), removed]).toEqual([['hosts'], ['metrics']]);
+/** Returns the first word of each step. */
+function plan(setup: FeedSetup): string {
+  const global = { ...aGlobal, subscriptions: [{ ...aSubscription, ...setup.subscription }] };
+  return planTableChanges(aCandidate({ setup }), global)
+    .map(({ summary }) => summary.split(' ')[0])
+    .join(' ');
+}
+
+const manageIq = { name: 'root', isSuperuser: true };
+const filters = { vms: 'id > 5' };
+
+it.each([
+  ['', '', setUp({})],
+  ['unpublished', 'change refresh', setUp({}, { catalog: [aCatalogTable('vms'), aCatalogTable('hosts')] })],
+  [
+    'unpublished',
+    'before change after',
+    setUp({}, { publications: [{ ...aPublication, tables: new Map(), entries: [] }] }),
+  ],
+  ['excluded', 'change refresh', setUp({ excluded: new Set(['vms']) })],
+  ['filter', 'before change after', setUp({ filters })],
+  ['filter publication', 'before create wait move after', setUp({ filters }, { manageIq })],
+  ['subscription', 'refresh', setUp({}, { subscription: { ...aSubscription, tables: {} } })],
+  ['grant', 'let', setUp({}, { catalog: [aCatalogTable('vms', { isReadable: false })] })],
+  ['grant', 'let', setUp({}, { manageIq })],
+  ['publication', 'before create after', setUp({}, { publications: [] })],
+  ['publication', 'before change after', setUp({}, { publications: [{ ...aPublication, sendsAllChanges: false }] })],
+])('the differences "%s" have the steps "%s"', (kinds, steps, setup) => {
+  expect(
+    findSetupDifferences(setup)
+      .map(({ kind }) => kind)
+      .join(' '),
+  ).toBe(kinds);
+  expect(plan(setup)).toBe(steps);
 });
 
-it('the publication changes before the subscription', () => {
-  const region = aCandidate({ tables: [hosts], facts: { publication } });
-  const subscription = { ...aSubscription, tables: { vms: 'r', metrics: 'r' } as const };
-  expect(planTableChanges(region, ['metrics'], subscription).flatMap(({ statements }) => statements)).toEqual([
-    'begin',
-    'alter publication "miq" add table public."hosts"',
-    'grant select on public."hosts" to "cfha_feed"',
-    'alter publication "miq" drop table public."metrics"',
-    'commit',
-    'alter subscription "region_10_subscription" refresh publication',
-  ]);
+describe('a partitioned table', () => {
+  const catalog = [
+    aCatalogTable('vms', { isPartitioned: true }),
+    aCatalogTable('vms_1', { isPartition: true, ancestors: ['vms'] }),
+  ];
+  const select = (keys: Partial<SelectionKeys>) => [...setUp(keys, { catalog, publications: [] }).wanted.tables];
+
+  it('passes its row filter to its partitions', () =>
+    expect(select({ filters })).toEqual([['vms_1', { filter: 'id > 5' }]]));
+  it('is excluded with its partitions', () => expect(select({ excluded: new Set(['vms']) })).toEqual([]));
+  it('may stay published under its own name', () => expect(findSetupDifferences(setUp({}, { catalog }))).toEqual([]));
 });
 
-it('a run that was interrupted after the publication continues with the subscription', () => {
-  const region = aCandidate({ tables: [], facts: { publication: { ...publication, tables: ['vms', 'hosts'] } } });
-  expect(planTableChanges(region, [], aSubscription).map(({ on }) => on)).toEqual(['global']);
+it('a connection gets no weaker TLS, and no password', () => {
+  const wanted = { sslmode: 'verify-ca', sslrootcert: '/ca', password: 'secret' };
+  expect(findMissingOptions({}, wanted)).toEqual({ sslmode: 'verify-ca', sslrootcert: '/ca' });
+  expect(findMissingOptions({ sslmode: 'verify-full' }, wanted)).toEqual({});
 });

@@ -1,6 +1,7 @@
 // What happens to a feed on the testbed, one event after the other, while both regions write.
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { editFeedFile } from '../../../harness/feed/command.ts';
 import { sqlOn } from '../../../harness/region/several.ts';
 import type { Stage } from '../../../harness/region/stage.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
@@ -123,6 +124,7 @@ export const events: readonly FeedEvent[] = [
       await callFeed(feed, `apply-ddl ${feed.path('new.sql')} --yes`);
       await sqlAt(feed.first, "insert into disks values (nextval('ids'))");
       for (const command of ['add-table disks', 'drop-table t200']) await callFeed(feed, `${command} --yes`);
+      editFeedFile({ file: feed.path('feed.yaml') }, { exclude_tables: ['t200'] });
       return (await callFeed(feed, 'resync t7 --yes')).trim().split('\n').at(-1) ?? '';
     },
   },

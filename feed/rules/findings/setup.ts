@@ -1,0 +1,85 @@
+// Checks whether a region's publication and grants can be brought to the wanted state.
+import { compareSelections, findSetupDifferences } from '../desired/differences.ts';
+import {
+  findPublication,
+  isSubscribed,
+  listUnreadableTables,
+  listWantedTables,
+  type FeedSetup,
+} from '../desired/setup.ts';
+import { findSubscription, type GlobalFacts } from '../facts.ts';
+import { formatNames, unless, type FeedProblem, type InspectedRegion } from './finding.ts';
+
+const useOwner = 'in the feed file, set the region’s user to the owner of the database, its tables and the publication';
+const useOtherName = 'choose another name with the key publication of the feed file';
+
+function listChangedTables(setup: FeedSetup): readonly string[] {
+  return Object.values(compareSelections(findPublication(setup, setup.wanted.name), setup.wanted)).flat();
+}
+
+export function findSetupErrors(region: InspectedRegion): readonly FeedProblem[] {
+  const { setup, tables, user } = region;
+  const touched = new Set([...listChangedTables(setup), ...listUnreadableTables(setup)]);
+  const foreign = tables.filter(({ name, isOwned }) => touched.has(name) && !isOwned).map(({ name }) => name);
+  return [
+    ...findPublicationErrors(region),
+    ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, useOwner),
+    ...findPartitionErrors(setup),
+  ];
+}
+
+function findPublicationErrors({ setup, facts, user }: InspectedRegion): readonly FeedProblem[] {
+  const present = findPublication(setup, setup.wanted.name);
+  if (present === undefined)
+    return unless(facts.may.publish, 'RIGHTS', `the role ${user} is not allowed to create a publication`, useOwner);
+  if (listChangedTables(setup).length === 0) return [];
+  const { name, isOwned, isWholesale } = present;
+  return [
+    ...unless(isOwned, 'RIGHTS', `the role ${user} does not own the publication ${name}`, useOwner),
+    ...unless(
+      !isWholesale,
+      'TABLES',
+      `the publication ${name} covers whole schemas, and can leave nothing out`,
+      useOtherName,
+    ),
+  ];
+}
+
+function findPartitionErrors(setup: FeedSetup): readonly FeedProblem[] {
+  const roots = listWantedTables(setup).filter(({ name, isPartitioned }) => isPartitioned && isSubscribed(setup, name));
+  return [
+    ...unless(
+      setup.outerPartitions.length === 0,
+      'TABLES',
+      `these partitions are unlogged, foreign or outside the schema public: ${formatNames(setup.outerPartitions)}`,
+      'make them ordinary tables of the schema public, or exclude their partitioned tables',
+    ),
+    ...unless(
+      roots.length === 0 || findPublication(setup, setup.wanted.name) !== undefined,
+      'TABLES',
+      `the subscription receives ${formatNames(roots.map(({ name }) => name))} by publish_via_partition_root`,
+      `in the region, create the publication ${setup.wanted.name} with that option`,
+    ),
+  ];
+}
+
+/** Returns an error if a publication must change that another subscriber may read. The slots of initial copies do not count. */
+export function findSharedPublicationError(region: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
+  const { setup, facts } = region;
+  const own = findSubscription(global, region.name)?.slot;
+  const others = facts.slots.map(({ name }) => name).filter((name) => name !== own && !/_\d+_sync_\d+/.test(name));
+  const changes = findPublication(setup, setup.wanted.name) !== undefined && listChangedTables(setup).length > 0;
+  return unless(
+    !changes || others.length === 0,
+    'TABLES',
+    `the publication ${setup.wanted.name} differs from the feed file, and the slots ${formatNames(others)} may read it too`,
+    `add --update-tables to change it for all of them, or ${useOtherName}`,
+  );
+}
+
+/** Returns the differences that the steps of `cfha feed init` correct. */
+export function findSetupWarnings({ setup }: InspectedRegion): readonly FeedProblem[] {
+  return findSetupDifferences(setup)
+    .filter(({ isFatal }) => isFatal)
+    .map(({ text }) => ['TABLES', text, 'nothing if the feed file is right: cfha feed init corrects the feed']);
+}
