@@ -27,6 +27,13 @@ const doors = [
   '^lib/postgres/client/session\\.ts$',
 ];
 
+/** What only presents the state of a region (`operate/state/`). */
+const presenters = [
+  '^(health|operate/(check|watch))/',
+  '^operate/(status|status/(status-text|node-table)|recorder/(region-record|events))\\.ts$',
+  '^operate/observation/(endpoint-status|fleet|remote-status|status-object)\\.ts$',
+];
+
 const directions = folders.flatMap((folder) => {
   const closed = folders.filter((other) => other !== folder && !allowedImports.get(folder).includes(other));
   const to = { path: `^(${closed.join('|')})/` };
@@ -75,6 +82,14 @@ module.exports = {
       severity: 'error',
       from: { path: '^backup/', pathNot: '^backup/restore-region/' },
       to: { path: '^(update|backup/restore-region)/' },
+    },
+    {
+      name: 'presenters-ask-only-the-model',
+      severity: 'error',
+      from: { path: presenters },
+      to: {
+        path: '^(lib/pacemaker/cib/|operate/(cib-query|local-query|readiness/|status/(facts|findings|region-status|fencing/)))',
+      },
     },
     {
       name: 'core-is-pure',

@@ -4,7 +4,7 @@ import type { SiteRecord } from '../lib/pair/site-record.ts';
 import { buildPatroniCluster, type EndpointAddress } from './cluster.ts';
 import { buildPatroniServerFields, findOwnNode } from './patroni.ts';
 import type { HealthAnswer, HealthRequest, MaximumLag, RoleRequest, StandbyCondition } from './paths.ts';
-import type { HealthState } from '../lib/postgres/server/health-state.ts';
+import { findCurrentMissingBytes, type HealthState } from '../lib/postgres/server/health-state.ts';
 import type { HealthReason } from './reasons.ts';
 
 /** The result of one check of the server. */
@@ -143,7 +143,7 @@ function findStandbyRejection(state: HealthState, condition: StandbyCondition): 
   if (streams === true && state.lagBytes === undefined)
     return buildRejection('NOT_STREAMING', 'the standby does not stream from a primary');
   if (lag === undefined) return undefined;
-  const bytes = ignoresReplay === true ? state.missingBytes : state.lagBytes;
+  const bytes = ignoresReplay === true ? findCurrentMissingBytes(state) : state.lagBytes;
   return findLagRejection(lag, lag.unit === 'bytes' ? bytes : state.lagSeconds);
 }
 

@@ -1,7 +1,7 @@
 // The answer to /status, from which `cfha status --host` builds its report. Pure.
 import { selectRegion } from '../lib/pacemaker/status-record.ts';
 import { listRecordedProblems, selectSite } from '../lib/pair/site-record.ts';
-import type { HealthState } from '../lib/postgres/server/health-state.ts';
+import { findCurrentMissingBytes, type HealthState } from '../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
@@ -21,7 +21,9 @@ export function buildNodeStatusBody(checkResult: HealthCheckResult, host: string
 function buildServerFields(checkResult: HealthCheckResult, node: string) {
   const { state, failure, gateOpen, siteRecord } = checkResult;
   const own =
-    state === undefined ? { role: null, lag_bytes: null, warnings: [] } : buildRoleLagAndWarnings(state, node);
+    state === undefined
+      ? { role: null, timeline: null, lag_bytes: null, replay_lag_bytes: null, warnings: [] }
+      : buildRoleLagAndWarnings(state, node);
   return {
     ...own,
     warnings: [...own.warnings, ...listRecordedProblems(siteRecord, node)],
@@ -32,5 +34,11 @@ function buildServerFields(checkResult: HealthCheckResult, node: string) {
 
 function buildRoleLagAndWarnings(state: HealthState, node: string) {
   const role = state.inRecovery ? 'standby' : 'primary';
-  return { role, lag_bytes: state.lagBytes ?? null, warnings: findServerWarnings(state, node) };
+  return {
+    role,
+    timeline: state.server.timeline,
+    lag_bytes: findCurrentMissingBytes(state) ?? null,
+    replay_lag_bytes: state.lagBytes ?? null,
+    warnings: findServerWarnings(state, node),
+  };
 }

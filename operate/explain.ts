@@ -133,7 +133,7 @@ async function readAgentEnvironment(wanted: string | undefined, exec: Exec): Pro
 
 /** The agent's look at the data directory would hang with the disk. */
 async function findHangingDisk(environment: Environment, exec: Exec): Promise<AgentEnvironmentResult | undefined> {
-  const { ownHang } = await lookAtStorage(readParameters(environment).parameters, exec, 'read');
+  const { ownHang } = await lookAtStorage(readParameters(environment).parameters, exec, { access: 'read' });
   return ownHang && { problem: `${describeHang('this node', ownHang)}. See cfha explain STORAGE_STALLED`, exitCode: 1 };
 }
 

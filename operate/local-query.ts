@@ -6,7 +6,6 @@ import { monotonicMs } from '../lib/host/clock.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findUser } from '../lib/host/identity.ts';
 import { query, type QueryResult, type Row } from '../lib/postgres/client/session.ts';
-import type { SessionSettings } from '../lib/postgres/client/session-settings.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 
 /** Returns the first row of the result; undefined if no PostgreSQL server answers on this node. */
@@ -18,26 +17,20 @@ export async function queryLocalServer(sql: string, view: View, exec: Exec): Pro
 }
 
 /** Runs statements in one session, until one fails. */
-export function queryInContext(
-  context: ActionContext,
-  statements: readonly string[],
-  settings: SessionSettings = {},
-): Promise<readonly QueryResult[]> {
-  return query(
-    { ...buildAgentConnectionTarget(context, readOwnPidFile(context)), settings },
-    (rows) => statements[rows.length],
-  );
+export function queryInContext(context: ActionContext, statements: readonly string[]): Promise<readonly QueryResult[]> {
+  return query(buildAgentConnectionTarget(context, readOwnPidFile(context)), (rows) => statements[rows.length]);
 }
 
 /**
  * Returns the resource parameters, service user and deadline with which the agent would run a monitor on this node. With this context, cfha
- * connects to PostgreSQL as the agent does. Returns undefined if the service user does not exist.
+ * connects to PostgreSQL as the agent does. Returns undefined if the service user does not exist. `node`: this node's name, if known.
  */
-export async function createMonitorContext(view: View, exec: Exec): Promise<ActionContext | undefined> {
+export async function createMonitorContext(view: View, exec: Exec, node = ''): Promise<ActionContext | undefined> {
   const environment = Object.fromEntries(
     Object.entries(view.parameters).map(([name, value]) => [`OCF_RESKEY_${name}`, value]),
   );
-  const { call } = await readActionCall('monitor', { ...environment, OCF_RESOURCE_INSTANCE: view.resource }, exec);
+  const names = { OCF_RESOURCE_INSTANCE: view.resource, OCF_RESKEY_CRM_meta_on_node: node };
+  const { call } = await readActionCall('monitor', { ...environment, ...names }, exec);
   const user = await findUser(call.parameters.pgdba, exec);
   return user && { action: 'monitor', call, user, exec, deadline: monotonicMs() + 4000 };
 }

@@ -1,7 +1,6 @@
 // Defines the file from which the health endpoint (`cfha serve`) reads the status of the region. The endpoint is unprivileged, and only
 // root can query the cluster. The unit cfha-status.service replaces the file every few seconds (docs/decisions/0025).
 import { readTimedRecord } from '../host/files/timed-record.ts';
-import type { Problem } from '../../meta/status-problems.ts';
 import type { FenceProof } from './fencing/device.ts';
 
 /** Only root can write to this directory. The directory is gone after a reboot. */
@@ -20,6 +19,8 @@ export const monitoringFile = '/etc/cfha/monitoring.json';
 
 /** The version of the file format. A record with another format number comes from another version of cfha, and is rejected. */
 export const statusRecordFormat = 2;
+
+export type RecordedProblem = Readonly<{ code: string; node?: string | null | undefined; says: string; todo: string }>;
 
 export type NodeRecord = {
   readonly name: string;
@@ -43,7 +44,7 @@ export type RegionRecord = {
   /** The WAL that a failure of the primary would lose now, in bytes; null if the amount is unknown or has no upper bound. */
   readonly lossBytes: number | null;
   /** The problems that prevent clients from writing, or that would make a failover fail or lose data. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly RecordedProblem[];
   /** The command that an administrator should run first; null if no action is needed. */
   readonly todo: string | null;
   readonly quorate: boolean;

@@ -1,18 +1,13 @@
 // cfha check: a plugin for Nagios, Icinga and similar monitoring systems. The plugin runs one of its checks, such as `lag`, or all of them.
 // Nagios calls each check a service.
 import { findClosestWord } from '../../lib/host/did-you-mean.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import type { View } from '../../lib/pacemaker/cib/region-view.ts';
-import { readRegion } from '../cib-query.ts';
-import { queryLocalServer } from '../local-query.ts';
-import { collectStatusFacts } from '../status.ts';
-import { judgeRegion } from '../status/region-status.ts';
 import { checkExitCodes, findWorstState, formatAllResults, formatCheckResult, judgeMeasurement } from './result.ts';
-import { parseServerFigures, serverFiguresSql, type ServerFigures } from './server-figures.ts';
-import { services, type Service, type ServiceFacts, type ServiceName } from './services.ts';
+import { services, type Service, type ServiceName } from './services.ts';
 import { parseThreshold, type Limits } from './threshold.ts';
+import { readRegionState } from '../state/read.ts';
 
 export type CheckOptions = {
   readonly name: string | undefined;
@@ -48,12 +43,12 @@ export async function checkCommand(options: CheckOptions, { out }: Pick<Output, 
   };
   if (problem !== undefined) return unknown(problem);
   try {
-    const facts = await collectServiceFacts(options.resource, createSpawnExec());
+    const region = await readRegionState(options.resource, createSpawnExec(), 'this node');
     const names = Object.keys(services).filter(
       (name): name is ServiceName => options.name === undefined || name === options.name,
     );
     const results = names.map((name) =>
-      judgeMeasurement(name, services[name].measure(facts), selectThresholds(services[name], options)),
+      judgeMeasurement(name, services[name].measure(region), selectThresholds(services[name], options)),
     );
     out(options.name === undefined ? formatAllResults(results) : results.map(formatCheckResult).join(''));
     return checkExitCodes[findWorstState(results.map(({ state }) => state))];
@@ -84,21 +79,4 @@ export function findOptionProblem({ name, warning, critical }: CheckOptions): st
 function selectThresholds(service: Service, { warning, critical }: CheckOptions): Limits {
   const read = (text: string | undefined) => (text === undefined ? undefined : parseThreshold(text));
   return { warning: read(warning ?? service.warning), critical: read(critical ?? service.critical) };
-}
-
-async function collectServiceFacts(resource: string | undefined, exec: Exec): Promise<ServiceFacts> {
-  const view = await readRegion(exec, resource);
-  const facts = await collectStatusFacts(view, exec);
-  // A server that has not answered may be on a disk that hangs.
-  const server = facts.local && (await queryServerFigures(view, exec));
-  return { view, facts, server, status: judgeRegion(view, facts) };
-}
-
-async function queryServerFigures(view: View, exec: Exec): Promise<ServerFigures | undefined> {
-  try {
-    return parseServerFigures(await queryLocalServer(serverFiguresSql, view, exec));
-  } catch (error) {
-    if (error instanceof OperationalError) return undefined;
-    throw error;
-  }
 }

@@ -2,26 +2,12 @@
 // that it needs. Pure.
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { formatSize, megabyte } from '../../lib/units/size.ts';
-import { isSynchronousStatus } from '../../meta/attributes.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
-import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isUnknown, readAnswer, readCause } from '../status/answer.ts';
-import type { FactsOutsideCib, RegionStatus } from '../status/region-status.ts';
-import type { ServerFigures } from './server-figures.ts';
 import type { Figure } from './threshold.ts';
-import { findBlockingFencings } from '../status/fencing/failed-fencing.ts';
-import { doesDeviceAnswer, findFencingProblems, findFencingWarnings } from '../status/fencing/problems.ts';
-import { findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
-
-/** The input of all checks of `cfha check`. `view`: the state of the region according to the CIB. */
-export type ServiceFacts = {
-  readonly view: View;
-  readonly facts: FactsOutsideCib;
-  readonly status: RegionStatus;
-  /** Undefined if no server answers on this node. */
-  readonly server: ServerFigures | undefined;
-};
+import { isArchiveFailing } from '../../lib/postgres/server/warnings.ts';
+import { countFailures, type RegionState } from '../state/region-state.ts';
+import { isSynchronous } from '../status/node-table.ts';
 
 /** The result of a measurement. `state` is the verdict before the thresholds are applied. The thresholds can only make the state worse. */
 export type Measurement = {
@@ -39,7 +25,7 @@ export type Service = {
   readonly critical?: string;
   /** The user who can run this check. Members of `haclient` can read the state of the cluster, but only root can query PostgreSQL. */
   readonly rights: 'root' | 'root, or a member of the group haclient';
-  readonly measure: (facts: ServiceFacts) => Measurement;
+  readonly measure: (region: RegionState) => Measurement;
 };
 
 const clusterReaders = 'root, or a member of the group haclient';
@@ -49,12 +35,12 @@ export const services = {
     says: 'clients can write at the virtual IP',
     rights: 'root',
     measure: ({ status }) =>
-      status.notWritable === unknownWriteCode
+      status.not_writable === unknownWriteCode
         ? createMeasurement('unknown', status.write)
         : createMeasurement(
-            status.notWritable === undefined ? 'ok' : 'critical',
+            status.writable ? 'ok' : 'critical',
             status.write,
-            createFigure('writable', status.notWritable === undefined ? 1 : 0),
+            createFigure('writable', Number(status.writable)),
           ),
   },
   failover: {
@@ -70,8 +56,8 @@ export const services = {
   warnings: {
     says: 'cfha status has no warning about slots, logical replication, the archive or settings, on this node',
     rights: 'root',
-    measure: ({ facts, status: { warnings } }) =>
-      facts.local === undefined
+    measure: ({ own, status: { warnings } }) =>
+      own.server === undefined
         ? noServerMeasurement
         : createMeasurement(
             warnings.length === 0 ? 'ok' : 'warning',
@@ -105,11 +91,9 @@ export const services = {
     says: 'failures of PostgreSQL that Pacemaker has recorded',
     warning: '0',
     rights: clusterReaders,
-    measure: ({ view }) => {
-      const counts = view.nodes.map(({ name, failures }) =>
-        createFigure(name, Number.isFinite(failures) ? failures : 1_000_000),
-      );
-      const failed = view.nodes.filter(({ failures }) => failures > 0).map(({ name }) => name);
+    measure: ({ status: { nodes } }) => {
+      const counts = nodes.map(({ name, failures }) => createFigure(name, countFailures(failures)));
+      const failed = counts.filter(({ value }) => value > 0).map(({ name }) => name);
       const sum = counts.reduce((all, { value }) => all + value, 0);
       return createMeasurement(
         'ok',
@@ -126,14 +110,14 @@ export const services = {
     warning: '80%',
     critical: '95%',
     rights: 'root',
-    measure: ({ server }) =>
+    measure: ({ own: { server } }) =>
       server === undefined
         ? noServerMeasurement
         : createMeasurement(
             'ok',
-            `${server.connections} of ${server.maxConnections} connections are in use`,
-            { name: 'used', value: (100 * server.connections) / Math.max(1, server.maxConnections), unit: '%' },
-            createFigure('connections', server.connections),
+            `${server.connections.used} of ${server.connections.max} connections are in use`,
+            { name: 'used', value: (100 * server.connections.used) / Math.max(1, server.connections.max), unit: '%' },
+            createFigure('connections', server.connections.used),
           ),
   },
   archive: {
@@ -148,10 +132,11 @@ export const services = {
     warning: '30:',
     critical: '7:',
     rights: 'root',
-    measure: ({ facts: { local, now } }) => {
-      if (local === undefined) return noServerMeasurement;
-      if (local.certificateExpiry === undefined) return createMeasurement('ok', 'the server has no TLS certificate');
-      const days = Math.floor((local.certificateExpiry.getTime() - now.getTime()) / 86_400_000);
+    measure: ({ own: { server, certificateExpiry }, now }) => {
+      if (server === undefined) return noServerMeasurement;
+      if (certificateExpiry === undefined) return createMeasurement('unknown', 'the certificate could not be read');
+      if (certificateExpiry === null) return createMeasurement('ok', 'the server has no TLS certificate');
+      const days = Math.floor((certificateExpiry.getTime() - now.getTime()) / 86_400_000);
       const text = days < 0 ? 'the certificate has expired' : `the certificate expires in ${days} days`;
       return createMeasurement('ok', text, createFigure('days', days));
     },
@@ -170,11 +155,12 @@ function createMeasurement(state: Measurement['state'], says: string, ...figures
 
 const noServerMeasurement = createMeasurement('unknown', 'no PostgreSQL server answers on this node');
 
-function measureLag({ view, facts }: ServiceFacts): Measurement {
-  const { lags = [] } = facts;
-  const primary = findPrimaryNode(view);
-  const standbys = view.nodes.filter((node) => node !== primary);
-  if (primary === undefined) return createMeasurement('critical', 'there is no primary');
+function measureLag({ status: { primary, nodes }, own }: RegionState): Measurement {
+  if (primary === null) return createMeasurement('critical', 'there is no primary');
+  const standbys = nodes.filter(({ name }) => name !== primary);
+  const lags = standbys.flatMap(({ name, lag_bytes: bytes, lag_seconds: seconds }) =>
+    bytes === null ? [] : { node: name.toLowerCase(), bytes, seconds },
+  );
   if (lags.length === 0)
     return standbys.length === 0
       ? createMeasurement('ok', 'the region has no standby')
@@ -183,9 +169,9 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
   const [worst = { node: '', bytes: 0 }] = sorted;
   const each = sorted.flatMap(({ node, bytes, seconds }): Figure[] => [
     { name: `${node}_lag`, value: bytes, unit: 'B' },
-    ...(seconds === undefined ? [] : [{ name: `${node}_delay`, value: seconds, unit: 's' } as const]),
+    ...(seconds === null ? [] : [{ name: `${node}_delay`, value: seconds, unit: 's' } as const]),
   ]);
-  const { state, says } = judgeMissingLags(standbys, facts);
+  const { state, says } = judgeMissingLags(standbys, own);
   return createMeasurement(
     state,
     `${says}${worst.node} is ${formatSize(worst.bytes)} behind`,
@@ -200,25 +186,22 @@ function measureLag({ view, facts }: ServiceFacts): Measurement {
  * its LSN. A failed query does not prove that the standby has stopped streaming.
  */
 function judgeMissingLags(
-  standbys: readonly NodeView[],
-  { lags = [], local }: FactsOutsideCib,
+  standbys: RegionState['status']['nodes'],
+  { server }: RegionState['own'],
 ): Pick<Measurement, 'state' | 'says'> {
-  const missing = standbys.filter(({ name, standby }) => !standby && !lags.some(({ node }) => isSameNode(node, name)));
+  const missing = standbys.filter((node) => !node.in_standby && node.lag_bytes === null);
   const names = missing.map(({ name }) => name).join(', ');
   if (names === '') return { state: 'ok', says: '' };
-  return local?.role === 'primary'
+  return server?.inRecovery === false
     ? { state: 'critical', says: `not streaming: ${names}; ` }
     : { state: 'unknown', says: `lag unknown for ${names}; ` };
 }
 
-function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
-  if (view.parameters['rep_mode'] !== 'sync')
-    return createMeasurement('ok', 'replication is asynchronous, as configured');
-  const names = view.nodes
-    .filter((node) => node.online && isSynchronousStatus(getAttribute(view, node, 'dataStatus')))
-    .map(({ name }) => name);
+function measureSynchronousStandbys({ status, parameters }: RegionState): Measurement {
+  if (parameters.rep_mode !== 'sync') return createMeasurement('ok', 'replication is asynchronous, as configured');
+  const names = status.nodes.filter(isSynchronous).map(({ name }) => name);
   const count = createFigure('synchronous', names.length);
-  const wanted = Number(view.parameters['synchronous_standbys'] ?? 0);
+  const wanted = parameters.synchronous_standbys;
   if (names.length > 0 && names.length < wanted)
     return createMeasurement('warning', `synchronous: ${names.join(', ')}; synchronous_standbys is ${wanted}`, count);
   return names.length === 0
@@ -230,37 +213,32 @@ function measureSynchronousStandbys({ view }: ServiceFacts): Measurement {
     : createMeasurement('ok', `synchronous: ${names.join(', ')}`, count);
 }
 
-function measureFencing({ view, facts }: ServiceFacts): Measurement {
-  const [blocking] = findBlockingFencings(view, facts);
-  const all = [...findFencingProblems(view, facts), ...findFencingWarnings(view, facts)];
-  const worst = blocking ?? all.find((one) => readAnswer(one) === 'no');
-  const devices = createFigure('devices', view.devices.filter(({ id }) => doesDeviceAnswer(view, id, facts)).length);
+function measureFencing({ status, fencing: { blocking, findings } }: RegionState): Measurement {
+  const worst = blocking[0] ?? findings.find((one) => readAnswer(one) === 'no');
+  const devices = createFigure('devices', status.fencing.devices.filter(({ answers }) => answers).length);
   if (worst !== undefined) return createMeasurement('critical', worst.says, devices);
-  const [doubt] = all;
+  const [doubt] = findings;
   if (doubt === undefined) return createMeasurement('ok', 'fencing is on, and its devices answer', devices);
   return createMeasurement(doubt.code === 'NOT_MEASURED' ? 'unknown' : 'warning', doubt.says, devices);
 }
 
-function measureArchive({ server }: ServiceFacts): Measurement {
+function measureArchive({ own: { server } }: RegionState): Measurement {
   if (server === undefined) return noServerMeasurement;
-  if (!server.archives) return createMeasurement('ok', 'this server does not archive WAL');
-  const waiting = createFigure('waiting', server.waitingFiles);
-  return server.archiveFails
+  const { isOn, waitingFiles } = server.archive;
+  if (!isOn) return createMeasurement('ok', 'this server does not archive WAL');
+  if (waitingFiles === undefined) return createMeasurement('unknown', 'the waiting WAL files could not be counted');
+  const waiting = createFigure('waiting', waitingFiles);
+  return isArchiveFailing(server)
     ? createMeasurement(
         'critical',
-        `the last attempt to archive a WAL file has failed or hangs, and ${server.waitingFiles} files are waiting`,
+        `the last attempt to archive a WAL file has failed or hangs, and ${waitingFiles} files are waiting`,
         waiting,
       )
-    : createMeasurement('ok', `${server.waitingFiles} WAL files wait for the archive`, waiting);
+    : createMeasurement('ok', `${waitingFiles} WAL files wait for the archive`, waiting);
 }
 
-function measureDisks({ view, facts }: ServiceFacts): Measurement {
-  const problems = findDiskProblems(view, facts);
-  const found = {
-    critical: problems.filter((one) => !isUnknown(one)),
-    warning: findDiskWarnings(view, facts),
-    unknown: problems,
-  };
+function measureDisks({ disks: { problems, warnings } }: RegionState): Measurement {
+  const found = { critical: problems.filter((one) => !isUnknown(one)), warning: warnings, unknown: problems };
   const state = (['critical', 'warning', 'unknown'] as const).find((one) => found[one].length > 0);
   const count = createFigure('disks', found.critical.length + found.warning.length);
   if (state === undefined) return createMeasurement('ok', 'all disks have room', count);

@@ -6,10 +6,9 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { asServiceUser } from '../../lib/host/files/as-owner.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { limits } from '../../lib/limits.ts';
 import { findNode, findPrimaryNode, isPrimary, type View } from '../../lib/pacemaker/cib/region-view.ts';
-import { createMonitorContext } from '../local-query.ts';
 import { findPrimaryStall } from '../storage/problems.ts';
 import type { StorageReports } from '../storage/rules.ts';
 import { buildPrimaryTarget } from './primary-target.ts';
@@ -21,11 +20,14 @@ let refusal = { untilMs: 0, result: undefined as CommitResult | undefined };
 
 const untested = (because: string): CommitResult => ({ outcome: 'untested', because });
 
-export async function commitOnPrimary(view: View, exec: Exec, reports: StorageReports): Promise<CommitResult> {
+export async function commitOnPrimary(
+  view: View,
+  context: ActionContext | undefined,
+  reports: StorageReports,
+): Promise<CommitResult> {
   const reason = findReasonNotToCommit(view, reports);
   if (reason !== undefined) return untested(reason);
   if (refusal.result !== undefined && monotonicMs() < refusal.untilMs) return refusal.result;
-  const context = await createMonitorContext(view, exec);
   if (context === undefined) return untested('this node has no PostgreSQL');
   if (![0, context.user.uid].includes(getOwnIdentity().uid))
     return { outcome: 'untested', because: 'only root can log in as the agent does', todo: 'run cfha status as root' };

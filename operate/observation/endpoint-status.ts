@@ -20,7 +20,8 @@ export const nodeStatusSchema = z.object({
      * clients.
      */
     writable: z.boolean(),
-    /** The standby's lag in bytes; null unless the server is a standby that streams. */
+    timeline: z.number().nullish(),
+    /** The WAL that the standby does not have on disk; null unless the server is a standby that streams. */
     lag_bytes: z.number().nullable(),
     warnings: z.array(problemSchema),
   }),
@@ -30,6 +31,8 @@ export const nodeStatusSchema = z.object({
 
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
 export type FailedEndpoint = { readonly host: string; readonly problem: string };
+
+const noSentences = { write: undefined, loss: undefined, failover: undefined };
 
 /** Returns one status for the answers of all endpoints. `answers` must have at least one element. */
 export function combineStatus(answers: readonly NodeStatus[], silent: readonly FailedEndpoint[]): StatusObject {
@@ -56,8 +59,9 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
   ]);
   const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
-  // The sentences of one node's record could contradict what the other endpoints report.
-  return { ...status, ...selectExitCodeAndAdvice(status), write: undefined, loss: undefined, failover: undefined };
+  // The sentences of one node's record stay only if all endpoints answer, and report the same problems.
+  const isConfirmed = silent.length === 0 && JSON.stringify(problems) === JSON.stringify(base.problems);
+  return { ...status, ...selectExitCodeAndAdvice(status), ...(!isConfirmed && noSentences) };
 }
 
 function selectExitCodeAndAdvice({
@@ -173,6 +177,7 @@ function buildStatusWithoutCluster(answers: readonly NodeStatus[], writer: NodeS
       answers: server.failure === null,
       role: server.role,
       lag_bytes: server.lag_bytes,
+      timeline: server.timeline,
       in_standby: false,
       status: null,
       data_status: null,

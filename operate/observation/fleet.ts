@@ -12,7 +12,7 @@ import { requireCa } from '../../lib/host/network/named-ca.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
-import { formatRegion } from '../watch/screen.ts';
+import { formatStatus } from '../status/status-text.ts';
 import { combineStatus, nodeStatusSchema, type NodeStatus, type FailedEndpoint } from './endpoint-status.ts';
 import type { RemoteRegion } from './remote-status.ts';
 
@@ -72,9 +72,7 @@ export function createEndpointRegion(name: string, hosts: readonly string[], tls
       if (answers.length === 0)
         return { code: 1, problem: silent.map(({ host, problem }) => `${host}: ${problem}`).join('; ') };
       const report = combineStatus(answers, silent);
-      const stdout = json
-        ? JSON.stringify(report)
-        : `${formatRegion({ name: '', report, problem: undefined, atMs: 0 }, 80, 0).join('\n')}\n`;
+      const stdout = json ? JSON.stringify(report) : formatStatus(report);
       return { code: report.code, node: answers.map(({ node }) => node).join(), stdout };
     },
   };

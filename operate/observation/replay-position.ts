@@ -1,11 +1,11 @@
 // Reads how far a standby has come that does not stream yet. After a long clone it first replays the WAL of those hours from the archive,
 // which the CIB does not show.
-import { queryPrimaryHistory, withPrimaryClient } from '../../agent/look/primary-connection.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
+import type { Exec } from '../../lib/host/processes/exec.ts';
 import { findNode, getAttribute, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { createMonitorContext } from '../local-query.ts';
+import { queryOtherServer } from './other-server.ts';
 
 const intervalMs = 5000;
 
@@ -25,16 +25,9 @@ export function watchReplayPosition(name: string | undefined, exec: Exec): (view
   };
 }
 
-/** The connection has the standbys' replication settings, with the node's name instead of the virtual IP. */
 async function queryPosition(node: string, view: View, exec: Exec): Promise<string | undefined> {
   const context = await createMonitorContext(view, exec);
   if (context === undefined) return undefined;
-  const access = { ...context, call: { ...context.call, parameters: { ...context.call.parameters, master_ip: node } } };
-  try {
-    const answer = await withPrimaryClient(access, (client) => queryPrimaryHistory(access, client));
-    return 'answers' in answer && answer.inRecovery ? formatLsn(answer.answers.end) : undefined;
-  } catch (error) {
-    if (error instanceof OperationalError) return undefined;
-    throw error;
-  }
+  const answer = await queryOtherServer(node, context);
+  return 'answers' in answer && answer.inRecovery ? formatLsn(answer.answers.end) : undefined;
 }

@@ -1,8 +1,6 @@
 // Measures the lag of every standby. On the primary, PostgreSQL reports the lags. On any other node, the LSNs of all servers are compared.
-import { queryPrimaryHistory, withPrimaryClient } from '../../agent/look/primary-connection.ts';
 import type { ActionContext } from '../../agent/context.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
-import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import {
   findNode,
@@ -11,8 +9,11 @@ import {
   type NodeView,
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
-import type { LocalReplication, StandbyLag } from '../status/local-server.ts';
 import { answerLimitMs } from './silent-nodes.ts';
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
+import { selectOneSenderPerName } from '../../lib/postgres/server/senders.ts';
+import type { StandbyLag } from '../status/facts.ts';
+import { queryOtherServer } from './other-server.ts';
 
 /**
  * Returns the lag of each standby that could be measured. `context`: the agent's connection parameters, from `createMonitorContext`. On the
@@ -21,22 +22,23 @@ import { answerLimitMs } from './silent-nodes.ts';
  */
 export async function measureStandbyLags(
   view: View,
-  local: LocalReplication | undefined,
+  local: HealthState | undefined,
   context: ActionContext | undefined,
 ): Promise<readonly StandbyLag[]> {
-  if (local?.role === 'primary')
-    return local.standbys.filter(({ node, bytes }) => Number.isFinite(bytes) && findNode(view, node) !== undefined);
+  if (local?.inRecovery === false)
+    return listSenderLags(local).filter(({ node }) => findNode(view, node) !== undefined);
   if (context === undefined) return [];
   const standbys = view.nodes.filter((node) => isStreaming(view, node));
   const others = standbys.filter(({ name }) => !isSameNode(name, context.call.node));
-  const own = readOwnLag(local, context.call.node);
+  const own = local?.missingBytes === undefined ? [] : [{ node: context.call.node, bytes: local.missingBytes }];
   return others.length === 0 ? own : [...own, ...(await measureLagsByLsn(view, others, context))];
 }
 
-function readOwnLag(local: LocalReplication | undefined, node: string): readonly StandbyLag[] {
-  return local?.role === 'standby' && local.behindBytes !== undefined
-    ? [{ node, state: 'streaming', bytes: Math.max(0, local.behindBytes), seconds: undefined }]
-    : [];
+function listSenderLags({ standbys }: HealthState): readonly StandbyLag[] {
+  return selectOneSenderPerName(standbys, ({ name, state }) => ({ name: name ?? '', state: state ?? '' })).flatMap(
+    ({ name: node, missingBytes: bytes, flushSeconds }) =>
+      node === null || bytes === null ? [] : { node, bytes, seconds: flushSeconds ?? 0 },
+  );
 }
 
 /**
@@ -54,19 +56,12 @@ async function measureLagsByLsn(
   return standbys.flatMap(({ name: node }, n) => {
     const own = ends[n];
     if (end === undefined || own === undefined) return [];
-    return [{ node, state: 'streaming', bytes: Math.max(0, Number(end - own)), seconds: undefined }];
+    return [{ node, bytes: Math.max(0, Number(end - own)) }];
   });
 }
 
 /** Returns the end of a server's WAL, over the replication protocol; undefined without an answer in time. */
 async function queryWalEnd(node: string, context: ActionContext): Promise<bigint | undefined> {
-  const call = { ...context.call, parameters: { ...context.call.parameters, master_ip: node } };
-  const access = { ...context, call, deadline: monotonicMs() + answerLimitMs * 2 };
-  try {
-    const answer = await withPrimaryClient(access, (client) => queryPrimaryHistory(access, client));
-    return 'silent' in answer ? undefined : answer.answers.end;
-  } catch (error) {
-    if (error instanceof OperationalError) return undefined;
-    throw error;
-  }
+  const answer = await queryOtherServer(node, { ...context, deadline: monotonicMs() + answerLimitMs * 2 });
+  return 'silent' in answer ? undefined : answer.answers.end;
 }

@@ -1,5 +1,5 @@
-// The schema of the output of `cfha status --json`, as received from another host. Keys that this version of cfha does not use are
-// preserved.
+// The keys of `cfha status --json` that cfha itself reads, possibly from another host. A key is optional if an older release or a status
+// without a cluster lacks it. Other keys are preserved.
 import * as z from 'zod';
 import { parseJson } from '../../lib/json.ts';
 
@@ -14,13 +14,17 @@ export const problemSchema = z.object({
 
 const nodeSchema = z.looseObject({
   name: z.string(),
+  address: text.optional(),
   online: z.boolean(),
   answers: z.boolean(),
   role: text,
   in_standby: z.boolean(),
+  rejoining: z.boolean().optional(),
   status: text,
   data_status: text,
+  timeline: z.number().nullish(),
   lag_bytes: z.number().nullable(),
+  lag_seconds: z.number().nullish(),
   failures: z.number().or(z.string()),
 });
 
@@ -31,14 +35,22 @@ export const statusSchema = z.looseObject({
   primary: text,
   address: text,
   loss_bytes: z.number().nullable(),
-  change: z.object({ phase: z.string(), node: z.string() }).nullable(),
+  change: z.object({ phase: z.string(), node: z.string(), says: z.string().optional() }).nullable(),
   problems: z.array(problemSchema),
   warnings: z.array(problemSchema).default([]),
   nodes: z.array(nodeSchema),
+  feeds: z.array(z.looseObject({ slot: z.string(), backlog_bytes: z.number() })).nullish(),
+  write: z.string().optional(),
+  loss: z.string().optional(),
+  failover: z.array(z.string()).optional(),
+  pause: z.array(z.string()).optional(),
+  schedule: text.optional(),
+  last_backup: text.optional(),
   todo: z.string(),
 });
 
 export type StatusObject = z.infer<typeof statusSchema>;
+export type ReportedNode = z.infer<typeof nodeSchema>;
 export type ReportedProblem = z.infer<typeof problemSchema>;
 
 /** Parses the output of `cfha status --json`; undefined for any other text. */

@@ -3,7 +3,7 @@
 // delays no other task. Pacemaker waits for none of these tasks. See docs/decisions/0025.
 import { hostname } from 'node:os';
 import { monotonicMs, timeOfDayMs } from '../../lib/host/clock.ts';
-import { isDirectory, readText, replaceFile } from '../../lib/host/files/disk.ts';
+import { isDirectory, replaceFile } from '../../lib/host/files/disk.ts';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { OperationalError, type Argv, type Exec } from '../../lib/host/processes/exec.ts';
@@ -11,10 +11,8 @@ import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { repeatTask } from '../../lib/host/task-loop.ts';
 import type { Output } from '../../lib/host/terminal.ts';
-import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { buildRegionView, findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
+import { buildRegionView } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCibadminOutput } from '../../lib/pacemaker/cib/sections.ts';
-import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import {
   formatStatusRecord,
   statusRecordDirectory,
@@ -22,17 +20,16 @@ import {
   type RegionRecord,
   type TimelineEnd,
 } from '../../lib/pacemaker/status-record.ts';
-import type { Warning } from '../../meta/status-problems.ts';
 import { queryCib } from '../cib-query.ts';
 import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson } from '../history/report.ts';
 import { planProblemCodesUpdate, publishProblemCodesArgv } from '../observation/node-reports.ts';
-import { collectStatusFacts } from '../status.ts';
 import type { EventFacts } from './events.ts';
 import { openOutbox } from './outbox.ts';
 import { buildRegionRecord } from './region-record.ts';
 import { readTimelineEnds, readOwnHistory, retentionMs, type HistorySource } from './saved-history.ts';
-import { judgeRegion } from '../status/region-status.ts';
+import { collectStatusFacts, readCorosyncConf } from '../state/read.ts';
+import { buildRegionState, type RegionState } from '../state/region-state.ts';
 
 /**
  * The interval between two runs of each of the recorder's tasks. A shorter interval would gain little: most values in the status come from
@@ -56,7 +53,7 @@ const maxRecordedEvents = 50;
 /** The result of one poll of the region by the recorder. */
 type Observation = HistorySource & {
   readonly region: RegionRecord;
-  readonly warnings: readonly Warning[];
+  readonly status: RegionState['status'];
   /** The command that publishes this node's problem codes to the other nodes; undefined if the published codes are current. */
   readonly report: Argv | undefined;
 };
@@ -107,19 +104,15 @@ export async function recordStatusCommand(resource: string | undefined, { out, e
   return 0;
 }
 
-function readCorosyncConf() {
-  const text = readText('/etc/corosync/corosync.conf');
-  return text === undefined ? undefined : parseCorosyncConf(text);
-}
-
 async function observeRegion(resource: string | undefined, exec: Exec): Promise<RecorderState['present']> {
   try {
     const cib = parseCibadminOutput(await queryCib(exec));
     const view = buildRegionView(cib, resource, timeOfDayMs());
-    const [facts, node] = await Promise.all([collectStatusFacts(view, exec), readLocalName(exec)]);
-    const region = buildRegionRecord(view, facts, { node, corosync: readCorosyncConf() });
-    const { warnings } = judgeRegion(view, facts);
-    return { view, node, region, state: facts.state, warnings, report: planProblemCodesUpdate(view, facts, node) };
+    const facts = await collectStatusFacts(view, exec);
+    const regionState = buildRegionState(view, facts);
+    const { node, server: state } = regionState.own;
+    const report = planProblemCodesUpdate(view, facts, node);
+    return { view, node, state, report, status: regionState.status, region: buildRegionRecord(regionState) };
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
     return { problem: error.message };
@@ -147,14 +140,14 @@ function buildEventFacts({ present, entries }: RecorderState): EventFacts {
     };
     return { ...common, node, reporter: undefined, problems: [problem] };
   }
-  const { view, node, region, warnings } = present;
-  const reporter = (findPrimaryNode(view) ?? view.nodes.find(({ online }) => online))?.name ?? node;
+  const { node, region, status } = present;
+  const reporter = status.primary ?? status.nodes.find(({ online }) => online)?.name ?? node;
   return {
     ...common,
     node,
     reporter,
     isServerSilent: present.state === undefined,
-    problems: [...region.problems, ...warnings],
+    problems: [...region.problems, ...status.warnings],
   };
 }
 
@@ -168,7 +161,7 @@ function createHistoryTask(recorderState: RecorderState, exec: Exec): () => Prom
     const { present } = recorderState;
     if ('problem' in present) return;
     const state = JSON.stringify([
-      present.region.nodes,
+      present.status.nodes.map((one) => [one.name, one.online, one.role, one.sync, one.failures, one.rejoining]),
       present.view.vip,
       present.region.fencing.last,
       present.state?.server.timeline,

@@ -6,6 +6,7 @@ import type { HistoryEntry } from '../history/entry.ts';
 import { buildEntryJson, entryKindLabels } from '../history/report.ts';
 import { statusWarnings } from '../../meta/status-problems.ts';
 import { readCause } from '../status/answer.ts';
+import type { RecordedProblem } from '../../lib/pacemaker/status-record.ts';
 
 export type RegionEvent = {
   /** The ID stays the same if the event is delivered again, so that the receiver can drop duplicates. */
@@ -22,14 +23,7 @@ export type RegionEvent = {
   readonly text: string;
 };
 
-export type PresentProblem = {
-  readonly code: string;
-  readonly node?: string | undefined;
-  readonly says: string;
-  readonly todo: string;
-};
-
-type TrackedProblem = PresentProblem & {
+type TrackedProblem = RecordedProblem & {
   readonly sinceMs: number;
   readonly isSent: boolean;
   /** The time at which the problem disappeared; set only if the problem's event has been sent. */
@@ -48,7 +42,7 @@ export type EventFacts = {
   readonly node: string;
   readonly nowMs: number;
   readonly entries: readonly HistoryEntry[];
-  readonly problems: readonly PresentProblem[];
+  readonly problems: readonly RecordedProblem[];
   /** The node that sends the events about region-wide problems; undefined while the cluster does not answer. */
   readonly reporter: string | undefined;
   /** True if PostgreSQL on this node does not answer. */
@@ -140,13 +134,13 @@ function createHistoryEvent(entry: HistoryEntry): RegionEvent {
   const { kind, node, from = node, cause, phases, code = kind.toUpperCase() } = entry;
   const { atMs } = phases.find(({ phase }) => phase === 'promoted') ?? entry;
   const loss = entry.loss?.says ?? null;
-  const todo = selectAdvice(entry);
+  const todo = adviseOnEntry(entry);
   const title = `${entryKindLabels[kind]}: ${[...new Set([from, node])].join(' to ')}`;
   const text = [`${title}: ${cause}`, loss && `Lost: ${loss}`, todo && `To do: ${todo}`].filter(Boolean).join('. ');
   return { ...buildEntryJson(entry), id: `${node}-${Math.round(atMs)}`, code, loss, todo, text };
 }
 
-function selectAdvice({ kind, code = '' }: HistoryEntry): string | null {
+function adviseOnEntry({ kind, code = '' }: HistoryEntry): string | null {
   if (kind === 'refusal') return `cfha explain ${code}`;
   return ['failover', 'restart', 'fencing'].includes(kind)
     ? 'cfha status shows whether the region has recovered'
@@ -177,7 +171,7 @@ function trackAbsentProblem(problem: TrackedProblem, { nowMs, reporter, isServer
     : { event: createProblemEvent('solved', problem, goneMs) };
 }
 
-function createProblemEvent(event: 'problem' | 'solved', problem: PresentProblem, atMs: number): RegionEvent {
+function createProblemEvent(event: 'problem' | 'solved', problem: RecordedProblem, atMs: number): RegionEvent {
   const { code, node = null } = problem;
   const cause = readCause(problem);
   const todo = event === 'solved' || problem.todo === '' ? null : problem.todo;

@@ -5,10 +5,13 @@ import type { CommitResult } from '../commit/test-commit.ts';
 import type { StorageReports } from '../storage/rules.ts';
 import type { Measurements } from '../measurements/topic.ts';
 import type { FencingFacts } from './fencing/problems.ts';
-import type { LocalReplication, StandbyLag } from './local-server.ts';
 import type { ServerStates } from './pause-end.ts';
 import type { StepTimes } from '../readiness/steps/steps.ts';
 import type { BacklogFacts } from '../recovery/backlog.ts';
+import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
+
+/** The WAL that a standby does not have on disk, and the time that a commit needs to get there. Only the primary knows that time. */
+export type StandbyLag = { readonly node: string; readonly bytes: number; readonly seconds?: number | undefined };
 
 /** The facts for `cfha status` that do not come from the CIB. A field is undefined if it could not be read. */
 export type FactsOutsideCib = FencingFacts & {
@@ -16,15 +19,17 @@ export type FactsOutsideCib = FencingFacts & {
   readonly node?: string | undefined;
   /** Why a base backup cannot replace the data of this node; set only if the parameter `rejoin` allows a clone. */
   readonly copyObstacle?: string | undefined;
-  readonly local: LocalReplication | undefined;
+  readonly corosync?: CorosyncConf | undefined;
+  /** The state of PostgreSQL on this node. */
+  readonly local: HealthState | undefined;
+  /** When the TLS certificate of that server expires; null if it has none. */
+  readonly certificateExpiry?: Date | null | undefined;
   /** The lag of every standby; undefined if no server could be queried. */
   readonly lags?: readonly StandbyLag[] | undefined;
   /** The nodes whose PostgreSQL does not answer, although Pacemaker lists it as running. The values are the reasons. */
   readonly silent?: Readonly<Record<string, string>> | undefined;
   /** The role of PostgreSQL on each node; read in maintenance mode only. */
   readonly servers?: ServerStates | undefined;
-  /** The state of PostgreSQL on this node, including its replication slots and its archiver. */
-  readonly state?: HealthState | undefined;
   readonly warnings?: readonly Warning[] | undefined;
   /** The settings of the region file that another file overrides on this node. */
   readonly drift?: readonly string[] | undefined;

@@ -1,44 +1,29 @@
-// The report of `cfha status`: whether clients can write, what a failure would lose, whether a failover works, what to do.
-import { formatSize } from '../../lib/units/size.ts';
-import { isSynchronousStatus } from '../../meta/attributes.ts';
+// Judges a region: whether clients can write, what a failure would lose, whether a failover works, what to do.
 import { unknownWriteCode, type Problem, type ProblemCode, type Warning } from '../../meta/status-problems.ts';
 import { completeExitReasons } from '../readiness/last-failure.ts';
 import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findOngoingChange, type OngoingChange } from './ongoing-change.ts';
-import { listRejoins, type RejoinProgress } from './rejoin-progress.ts';
-import { describePause, describeScheduledSwitchover } from './pause-text.ts';
+import { describePause } from './pause-text.ts';
 import { findFailoverProblems, findWarnings } from './findings.ts';
-import {
-  findPrimaryNode,
-  isStreaming,
-  getAttribute,
-  type NodeView,
-  type View,
-} from '../../lib/pacemaker/cib/region-view.ts';
 import { judgeRegionWritability, listLastResorts } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
-import { describeBackups } from '../observation/job-findings.ts';
 import { maxReplaySeconds } from '../recovery/backlog.ts';
-import { formatNode } from '../observation/node-line.ts';
 import { listReadyStandbys } from '../readiness/candidates.ts';
 import { selectAdvice } from './advice/wait.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
+import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { judgePossibleLoss, type PossibleLoss } from '../state/loss.ts';
 
 /** Exit code of `cfha status`. 0: healthy; 3: writable, but there is a warning, or a failover would fail or lose data; 4: not writable. */
 export type StatusExitCode = 0 | 3 | 4;
 
 export type { FactsOutsideCib };
 
-export type RegionStatus = {
-  /**
-   * The exit code without regard to warnings; `selectExitCode` includes them.
-   */
+export type RegionStatus = PossibleLoss & {
+  /** The exit code without regard to warnings. */
   readonly code: StatusExitCode;
   readonly warnings: readonly Warning[];
-  /** One line for each logical replication slot (a feed), if this node is the primary. */
-  readonly feeds: readonly string[];
-  readonly backups: readonly string[];
   /** The failover, switchover or restart that is under way. */
   readonly change: OngoingChange | undefined;
   /** What prevents clients from writing; undefined if they can write. */
@@ -47,17 +32,9 @@ export type RegionStatus = {
   readonly problems: readonly Problem[];
   /** The lines about the pause (`cfha pause`) and its consequences; empty if the region is not paused. */
   readonly pause: readonly string[];
-  /** The scheduled switchover, or the result of the last scheduled switchover; undefined if there is neither. */
-  readonly scheduled: string | undefined;
-  /**
-   * `write`, `loss` and `failover` are the texts that `cfha status` prints after `Writable`, `Lost on a failure now` and `Failover works`.
-   */
+  /** The answers to `Writable` and `Failover works`. */
   readonly write: string;
-  readonly loss: string;
   readonly failover: readonly string[];
-  readonly nodes: readonly string[];
-  /** Nodes that are rejoining. */
-  readonly rejoins: readonly RejoinProgress[];
   readonly todo: string;
 };
 
@@ -77,15 +54,10 @@ export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatu
     problems,
     warnings,
     notWritable: write.code,
-    feeds: describeLogicalSlots(facts),
-    backups: describeBackups(view),
     pause: describePause(view, facts.now),
-    scheduled: describeScheduledSwitchover(view, facts.now),
     write: write.says,
-    loss: describePossibleLoss(view, facts),
+    ...judgePossibleLoss(view, facts),
     failover: describeFailover(view, facts, problems),
-    nodes: view.nodes.map((node) => formatNode(view, node, facts.lags)),
-    rejoins: listRejoins(view, facts.now),
     todo: adviseOnRegion(view, [
       ...findBlockingFencings(view, facts),
       ...(code === 4
@@ -93,18 +65,6 @@ export function judgeRegion(recorded: View, facts: FactsOutsideCib): RegionStatu
         : [...doubts, ...warnings]),
     ]),
   };
-}
-
-/** Returns the name and the backlog of each logical replication slot. */
-function describeLogicalSlots({ state }: FactsOutsideCib): readonly string[] {
-  return (state?.slots ?? []).flatMap(({ name, backlogBytes }) =>
-    backlogBytes === null ? [] : `${name}, backlog ${formatSize(backlogBytes)}`,
-  );
-}
-
-/** Returns the exit code of `cfha status`. A warning turns 0 into 3, so that the code is never 0 while a monitoring alert would fire. */
-export function selectExitCode({ code, warnings }: RegionStatus): StatusExitCode {
-  return code === 0 && warnings.length > 0 ? 3 : code;
 }
 
 type Finding = { readonly code?: string | undefined; readonly says: string; readonly todo: string };
@@ -122,33 +82,6 @@ function adviseOnRegion({ vip }: View, findings: readonly Finding[]): string {
     advise(findings) ??
     'cfha explain, on the node of the primary'
   );
-}
-
-function listStreamingStandbys(view: View): readonly NodeView[] {
-  return view.nodes.filter((node) => isStreaming(view, node));
-}
-
-function describePossibleLoss(view: View, facts: FactsOutsideCib): string {
-  if (findPrimaryNode(view) === undefined) return 'unknown: there is no primary';
-  const names = listStreamingStandbys(view)
-    .filter((node) => isSynchronousStatus(getAttribute(view, node, 'dataStatus')))
-    .map(({ name }) => name);
-  if (names.length > 0)
-    return `nothing acknowledged: ${names.join(' or ')} has each commit on disk before the client gets its answer`;
-  if (listStreamingStandbys(view).length === 0) return 'everything written since a standby last streamed';
-  const measured = describeMeasuredLag(facts);
-  return measured === undefined
-    ? 'the WAL that the standby has not received, not measured here: run cfha status on a node where PostgreSQL runs'
-    : `${measured}, and the writes during the failure itself`;
-}
-
-/** Describes the smallest lag of any standby. */
-function describeMeasuredLag({ lags = [], local }: FactsOutsideCib): string | undefined {
-  const [best] = lags.toSorted((a, b) => a.bytes - b.bytes);
-  if (best === undefined) return undefined;
-  const bytes = `${formatSize(best.bytes)} that ${best.node} does not have on disk yet`;
-  if (best.seconds !== undefined) return `${bytes} (${best.seconds.toFixed(2)} s)`;
-  return local?.role === 'standby' ? `${bytes}, as of ${(local.silentSeconds ?? 0).toFixed(0)} s ago` : bytes;
 }
 
 function describeFailover(view: View, facts: FactsOutsideCib, problems: readonly Problem[]): readonly string[] {

@@ -1,25 +1,57 @@
-// The text of `cfha status`.
-import type { RegionStatus } from './region-status.ts';
+// The text of `cfha status`: on a node, with `--host` and with `--watch`. Pure.
+import { wrapWords } from '../../lib/host/text-box.ts';
+import { formatSize } from '../../lib/units/size.ts';
+import { unknownWriteCode } from '../../meta/status-problems.ts';
+import type { ReportedProblem, StatusObject } from '../observation/status-object.ts';
+import { formatNodeTable, isSynchronous } from './node-table.ts';
+import { readAnswer } from './answer.ts';
 
-const addCode = (line: string, code: string | undefined): string => (code === undefined ? line : `${line} [${code}]`);
+const labelWidth = 24;
 
-export function formatStatus(status: RegionStatus): string {
-  const { change, pause, scheduled, write, loss, failover, backups, feeds, warnings, nodes, todo } = status;
-  const [why = '', ...more] = failover.map((line, n) => addCode(line, status.problems[n]?.code));
+/** Returns the lines of one answer; none without a text. */
+export function formatAnswer(label: string, texts: readonly (string | null | undefined)[], columns: number): string[] {
+  const lines = texts.flatMap((text) => (text == null ? [] : wrapWords(text, columns - labelWidth)));
+  return lines.map((line, n) => (n === 0 ? `${label}: ` : '').padEnd(labelWidth) + line);
+}
+
+/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. Its figures stand in for them. */
+export function formatStatus(status: StatusObject, columns = Infinity): string {
+  const answer = (label: string, ...texts: (string | null | undefined)[]) => formatAnswer(label, texts, columns);
   return [
-    ...(change === undefined ? [] : [`Under way:              ${change.says}`]),
-    ...pause.map((line, n) => `${n === 0 ? 'Paused:                 ' : '                        '}${line}`),
-    ...(scheduled === undefined ? [] : [`Scheduled switchover:   ${scheduled}`]),
-    `Writable:               ${addCode(write, status.notWritable)}`,
-    `Lost on a failure now:  ${loss}`,
-    `Failover works:         ${why}`,
-    ...more.map((line) => `                        ${line}`),
-    ...backups.map((line) => `Backups:                ${line}`),
-    ...feeds.map((line) => `Feed:                   ${line}`),
-    ...warnings.map(({ says, code }) => `Warning:                ${addCode(says, code)}`),
-    `To do:                  ${todo}`,
+    ...answer('Under way', status.change?.says),
+    ...answer('Paused', ...(status.pause ?? [])),
+    ...answer('Scheduled switchover', status.schedule),
+    ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
+    ...answer('Lost on a failure now', status.loss ?? describeLoss(status)),
+    ...answer('Failover works', ...describeFailover(status)),
+    ...answer('Backups', status.last_backup),
+    ...(status.feeds ?? []).flatMap((one) => answer('Feed', `${one.slot}, backlog ${formatSize(one.backlog_bytes)}`)),
+    ...status.warnings.flatMap(({ says, code }) => answer('Warning', addCode(says, code))),
+    ...answer('To do', status.todo),
     '',
-    ...nodes,
+    ...formatNodeTable(status.nodes),
     '',
   ].join('\n');
+}
+
+const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
+
+function describeWritability({ writable, not_writable: reason, primary, address }: StatusObject): string {
+  if (!writable) return reason === unknownWriteCode ? 'unknown' : 'no';
+  return `yes, at ${address ?? 'its own address'} (${primary ?? ''})`;
+}
+
+function describeLoss({ loss_bytes: bytes, primary, nodes }: StatusObject): string {
+  if (primary !== null && nodes.some(isSynchronous)) return 'nothing acknowledged';
+  return bytes === null ? 'unknown' : `${formatSize(bytes)}, and the writes during the failure itself`;
+}
+
+function describeFailover({ failover, problems, warnings }: StatusObject): readonly string[] {
+  if (problems.length > 0) return problems.map((one, n) => addCode(failover?.[n] ?? addAnswer(one), one.code));
+  return failover ?? [warnings.length > 0 ? 'unsure: see the warnings' : 'nothing is reported against it'];
+}
+
+/** A problem that only an endpoint shows does not start with an answer. */
+function addAnswer({ code, says }: ReportedProblem): string {
+  return readAnswer({ says }) === undefined ? `${code === 'CLUSTER_SILENT' ? 'unknown' : 'no'}: ${says}` : says;
 }

@@ -12,7 +12,6 @@ import type { FactsOutsideCib } from './facts.ts';
 import { awaitsFencing } from './fencing/failed-fencing.ts';
 import { describeLostPrimary } from './pause-end.ts';
 import { parseExitReason } from './exit-reason.ts';
-import type { LocalReplication } from './local-server.ts';
 import {
   findNode,
   findPrimaryNode,
@@ -22,6 +21,7 @@ import {
   type View,
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { describeRecovery } from '../recovery/steps.ts';
+import type { HealthState } from '../../lib/postgres/server/health-state.ts';
 
 /**
  * `code`: what prevents clients from writing; undefined if they can write. `todo`: the remedy, if the list of the region's problems does
@@ -50,7 +50,7 @@ function doubtCommit(view: View, facts: FactsOutsideCib): Writability | undefine
 function doubtLocalCommit(view: View, { local, silent = {}, measurements }: FactsOutsideCib): Writability | undefined {
   const primary = getNodeName(findPrimaryNode(view));
   const because = isPrimaryCutOff(view, measurements) ? 'no standby reaches its port' : getOwn(silent, primary);
-  if (local?.role !== 'primary' || because === undefined) return undefined;
+  if (local?.inRecovery !== false || because === undefined) return undefined;
   return toWritability({
     code: 'WRITE_UNTESTED',
     says: `unknown: ${primary} commits, but clients may not reach it (${because})`,
@@ -85,11 +85,11 @@ function toWritability({ code, says, todo }: Problem): Writability {
 }
 
 function findServerFault(view: View, facts: FactsOutsideCib): Writability | undefined {
-  const { servers, state } = facts;
+  const { servers, local } = facts;
   const lost = servers && describeLostPrimary(view, servers);
   if (lost !== undefined) return notWritable('PRIMARY_FAILED', lost);
   const primary = getNodeName(findPrimaryNode(view));
-  const isReadOnly = state?.inRecovery === false && !state.mayWrite;
+  const isReadOnly = local?.inRecovery === false && !local.mayWrite;
   return isReadOnly ? toWritability(describeReadOnly([], primary)) : judgeSilence(primary, facts);
 }
 
@@ -139,21 +139,21 @@ function describeFailure({ name, reason, pendingOperation: underWay }: NodeView)
   return `the primary on ${name} has failed${words}${then}`;
 }
 
-type LocalObservation = { readonly local: LocalReplication | undefined; readonly now: Date };
+type LocalObservation = { readonly local: HealthState | undefined; readonly now: Date };
 
 /** Returns which standby the commits wait for, and for how long; undefined if no wait is known. */
 function describeCommitWait(view: View, primary: NodeView, { local, now }: LocalObservation): string | undefined {
   const recorded = primary.attributes[`${view.resource}-waits-for`];
   if (recorded !== undefined) return `commits wait for ${formatRecordedWait(recorded, now)}`;
-  if (local?.role === 'primary') return describeMeasuredWait(local);
+  if (local?.inRecovery === false) return describeMeasuredWait(local);
   const lost = listLostSynchronousStandbys(view);
   return lost.length === 0
     ? undefined
     : `commits wait for ${lost.join(', ')}, which has left the cluster, until the primary records that standby as lost. To measure the wait: cfha status on ${primary.name}`;
 }
 
-function describeMeasuredWait({ waiting: here }: Extract<LocalReplication, { role: 'primary' }>): string | undefined {
-  if (here === undefined || here.count === 0 || here.seconds < maxCommitWaitSeconds) return undefined;
+function describeMeasuredWait({ waiting: here }: HealthState): string | undefined {
+  if (here.count === 0 || here.seconds < maxCommitWaitSeconds) return undefined;
   const commits = here.count === 1 ? '1 commit waits' : `${here.count} commits wait`;
   return `${commits} for a synchronous standby (SyncRep), the longest for ${Math.round(here.seconds)} s`;
 }

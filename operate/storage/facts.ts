@@ -15,11 +15,11 @@ export type StorageLook = { readonly reports: StorageReports; readonly ownHang?:
 export async function lookAtStorage(
   { pgdata, tmpdir, pgdba }: ParameterValues,
   exec: Exec,
-  access: DiskAccess = 'write',
+  { access, knownNode }: { readonly access: DiskAccess; readonly knownNode?: string },
 ): Promise<StorageLook> {
   const [reports, node, user] = await Promise.all([
     readStorageReports(exec),
-    readLocalName(exec),
+    knownNode ?? readLocalName(exec),
     findUser(pgdba, exec),
   ]);
   const own = findValueForNode(reports, node);

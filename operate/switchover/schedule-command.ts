@@ -10,7 +10,7 @@ import { performRegionCommand, type RegionCommandOptions } from '../change/perfo
 import { readRegion } from '../cib-query.ts';
 import { cancelScheduledSwitchover, scheduleSwitchover } from './schedule.ts';
 import { findReasonToCancelSwitchover } from './scheduled-run.ts';
-import { readRegionStatus } from '../status.ts';
+import { readRegionStatus } from '../state/read.ts';
 import { formatCaller } from '../../lib/host/identity.ts';
 import { parseStartTime } from '../time-input.ts';
 

@@ -12,7 +12,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { switchoverCommand } from './command.ts';
 import { readRegion } from '../cib-query.ts';
 import { findDueSchedule, removeTimerArgv } from './schedule.ts';
-import { readRegionStatus } from '../status.ts';
+import { readRegionStatus } from '../state/read.ts';
 import type { RegionStatus } from '../status/region-status.ts';
 
 /** A switchover is cancelled if its start would be delayed by more than this time. */

@@ -1,10 +1,6 @@
 // The screen of `cfha status --watch`, as lines for a terminal of any size. Pure.
-import { formatSize } from '../../lib/units/size.ts';
-import { unknownWriteCode } from '../../meta/status-problems.ts';
-import { wrapWords } from '../../lib/host/text-box.ts';
-import { isSynchronousStatus } from '../../meta/attributes.ts';
-import { readCause } from '../status/answer.ts';
 import { describeVerdict, type StatusObject } from '../observation/status-object.ts';
+import { formatAnswer, formatStatus } from '../status/status-text.ts';
 
 export type WatchedRegion = {
   /** Empty for the region of this node. */
@@ -20,8 +16,6 @@ export type WatchedRegion = {
 export type WatchEvent = { readonly atMs: number; readonly region: string; readonly says: string };
 
 export type ScreenSize = { readonly columns: number; readonly rows: number };
-
-const labelWidth = 12;
 
 /** Returns a sort key: higher is worse. A region that does not answer ranks between the exit codes 3 and 4. */
 const rankSeverity = ({ problem, report }: WatchedRegion): number =>
@@ -83,58 +77,19 @@ function describeRegion({ report, problem, atMs }: WatchedRegion, nowMs: number)
 }
 
 /** Returns the lines of one region. */
-export function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
+function formatRegion(region: WatchedRegion, columns: number, nowMs: number): readonly string[] {
   const { name, report, problem, atMs } = region;
   const stale =
     problem === undefined || report === undefined
       ? ''
       : `; the status below is ${formatElapsedSeconds(atMs, nowMs)} old`;
-  const rows: readonly Row[] = [
-    [name === '' ? 'Region' : name, `${formatVerdict(region)}${stale}`],
-    ...(problem === undefined ? [] : [['No answer', problem] as const]),
-    ...(report === undefined ? [] : listRows(report)),
-  ];
-  const lines = rows.flatMap(([label, text]) =>
-    wrapWords(text, columns - labelWidth).map((line, n) => (n === 0 ? label : '').padEnd(labelWidth) + line),
-  );
-  return report === undefined ? lines : [...lines, '', ...report.nodes.map(formatNode)];
-}
-
-type Row = readonly [label: string, text: string];
-
-function listRows({ problems, warnings, todo, ...report }: StatusObject): readonly Row[] {
   return [
-    ['Writable', describeWritability(report)],
-    ['Would lose', describeLoss(report)],
-    ...problems.map(({ code, says }): Row => ['Problem', `${readCause({ says })} (${code})`]),
-    ...warnings.map(({ code, says }): Row => ['Warning', `${says} (${code})`]),
-    ['To do', todo],
+    ...formatAnswer(name === '' ? 'Region' : name, [`${formatVerdict(region)}${stale}`], columns),
+    ...formatAnswer('No answer', [problem], columns),
+    ...(report === undefined ? [] : formatStatus(report, columns).trimEnd().split('\n')),
   ];
-}
-
-function describeLoss({ loss_bytes: loss, nodes }: Pick<StatusObject, 'loss_bytes' | 'nodes'>): string {
-  if (
-    nodes.some((node) => node.online && node.role === 'standby' && isSynchronousStatus(node.data_status ?? undefined))
-  )
-    return 'nothing acknowledged';
-  return loss === null ? 'unknown' : `${formatSize(loss)} and the writes during the failure itself`;
-}
-
-type Writability = Pick<StatusObject, 'writable' | 'not_writable' | 'primary' | 'address'>;
-
-function describeWritability({ writable, not_writable: reason, primary, address }: Writability): string {
-  if (!writable) return `${reason === unknownWriteCode ? 'unknown' : 'no'} (${reason ?? 'unknown'})`;
-  return `yes, at ${address ?? 'its own address'} (${primary ?? ''})`;
 }
 
 function formatElapsedSeconds(sinceMs: number, nowMs: number): string {
   return `${Math.round((nowMs - sinceMs) / 1000)} s`;
-}
-
-function formatNode(node: StatusObject['nodes'][number]): string {
-  const role = node.online ? (node.in_standby ? 'in standby' : (node.role ?? 'stopped')) : 'offline';
-  const lag = node.lag_bytes === null ? '' : `${formatSize(node.lag_bytes)} behind`;
-  const failures = node.failures === 0 ? '' : `failures: ${node.failures}`;
-  const words = [role, node.answers ? '' : 'no answer', node.status, node.data_status, lag, failures];
-  return `${node.name.padEnd(labelWidth)}${words.filter((word) => word !== null && word !== '').join(', ')}`;
 }

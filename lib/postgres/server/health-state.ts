@@ -11,8 +11,16 @@ export type HealthState = {
   readonly lagBytes: number | undefined;
   /** The seconds since the commit of the last replayed transaction; 0 if the standby has replayed up to its primary's last reported LSN. */
   readonly lagSeconds: number | undefined;
-  /** How many bytes of its primary's WAL a standby has not received yet; undefined if it does not stream. */
+  /** How many bytes of its primary's WAL a standby did not have on disk at the primary's last message; undefined if it does not stream. */
   readonly missingBytes: number | undefined;
+  /** The seconds since that message. */
+  readonly silentSeconds: number | undefined;
+  /** The commits that wait for a synchronous standby, and the longest wait. */
+  readonly waiting: { readonly count: number; readonly seconds: number };
+  /** `max`: without the connections that are reserved for superusers. */
+  readonly connections: { readonly used: number; readonly max: number };
+  /** max_slot_wal_keep_size, such as `4GB` or `-1`. */
+  readonly slotLimit: string;
   readonly server: ServerDetails;
   readonly wal: WalPositions;
   /** The standbys that stream from this server. */
@@ -32,6 +40,8 @@ export type SlotState = {
   readonly safeBytes: number | null;
   /** WAL that the subscriber of a logical slot has not confirmed, in bytes; null for a physical slot, and on a standby. */
   readonly backlogBytes: number | null;
+  /** Set for a logical slot that no client reads, and that is not synchronised from a primary. */
+  readonly isUnused?: true | undefined;
 };
 
 /** The counters of pg_stat_archiver. Times are in seconds since 1970; null if no file has been archived, or none has failed. */
@@ -40,10 +50,14 @@ export type ArchiveState = {
   readonly failed: number;
   readonly archivedAt: number | null;
   readonly failedAt: number | null;
+  /** Set if the server archives its WAL. */
+  readonly isOn?: true | undefined;
   /** True if the server archives, and the session's role may run `archiveStallQuery`. */
   readonly mayTestStall?: true | undefined;
   /** How long the oldest file has waited for a stalled archiver. `addArchiveStall` adds this value. */
   readonly stalledSeconds?: number | undefined;
+  /** The complete WAL files that are not in the archive yet. `addArchiveStall` adds this value too. */
+  readonly waitingFiles?: number | undefined;
 };
 
 export type ServerDetails = {
@@ -82,6 +96,8 @@ export type ConnectedStandby = {
   readonly lagBytes: number | null;
   /** The time from a commit until the standby has replayed it, in seconds; null if nothing was written lately. */
   readonly lagSeconds: number | null;
+  /** The same until the standby has the commit on disk. */
+  readonly flushSeconds: number | null;
 };
 
 // A standby gets the end of its primary's WAL from the last replication message. If that message is older than this limit, the lag is
@@ -101,12 +117,16 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) as received,
  case when not pg_is_in_recovery() then pg_current_wal_lsn() end as written,
  extract(epoch from clock_timestamp() - pg_last_xact_replay_timestamp())::float8 as age),
- r as (select latest_end_lsn as latest, received_tli as timeline from pg_stat_wal_receiver
- where status = 'streaming' and last_msg_receipt_time > clock_timestamp() - interval '${maxMessageAgeSeconds} s')
+ receiver as (select latest_end_lsn as latest, received_tli as timeline,
+ extract(epoch from clock_timestamp() - last_msg_receipt_time)::float8 as silent from pg_stat_wal_receiver where status = 'streaming'),
+ r as (select * from receiver where silent < ${maxMessageAgeSeconds})
  select in_recovery, current_setting('transaction_read_only') = 'off' as may_write,
  case when in_recovery and r.latest is not null then greatest(pg_wal_lsn_diff(r.latest, replayed), 0)::float8 end as lag_bytes,
  case when not in_recovery then null when r.latest <= replayed then 0 else age end as lag_seconds,
- case when in_recovery and r.latest is not null then greatest(pg_wal_lsn_diff(r.latest, received), 0)::float8 end as missing_bytes,
+ (select greatest(pg_wal_lsn_diff(latest, received), 0)::float8 from receiver where in_recovery and latest is not null) as missing_bytes,
+ (select silent from receiver) as silent_seconds, activity.*, current_setting('max_slot_wal_keep_size') as slot_limit,
+ current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int as max_connections,
+ has_function_privilege('pg_read_file(text, bigint, bigint, boolean)', 'execute') as may_read_files,
  current_setting('server_version_num')::int as version,
  to_char(pg_postmaster_start_time() at time zone 'UTC', ${utcFormat}) as started,
  (select system_identifier::text from pg_control_system()) as system,
@@ -118,25 +138,31 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  case when in_recovery then pg_is_wal_replay_paused() else false end as replay_paused,
  (select coalesce(json_agg(json_build_array(usename, application_name, client_addr, state, sync_state, sync_priority,
    ${bytesAfterSql('flush_lsn')}, ${bytesAfterSql('replay_lsn')},
-   extract(epoch from replay_lag)) order by application_name, pid), '[]')::text from pg_stat_replication
+   extract(epoch from replay_lag), extract(epoch from flush_lag)) order by application_name, pid), '[]')::text from pg_stat_replication
    where pid not in (select active_pid from pg_replication_slots where slot_type = 'logical' and active)) as standbys,
  (select coalesce(json_agg(json_build_array(slot_name, active, wal_status is not distinct from 'lost',
    greatest(pg_wal_lsn_diff(coalesce(written, received), restart_lsn), 0), safe_wal_size,
-   pg_wal_lsn_diff(written, confirmed_flush_lsn)) order by slot_name), '[]')::text
-   from pg_replication_slots) as slots,
+   pg_wal_lsn_diff(written, confirmed_flush_lsn),
+   slot_type = 'logical' and not active and to_jsonb(slot)->>'synced' is distinct from 'true') order by slot_name), '[]')::text
+   from pg_replication_slots slot) as slots,
  (select json_build_array(archived_count, failed_count, extract(epoch from last_archived_time), 
    case when current_setting('archive_mode') <> 'off' then extract(epoch from last_failed_time) end,
-   ${isArchivingSql} and has_function_privilege('pg_ls_archive_statusdir()', 'execute'))::text
+   ${isArchivingSql} and has_function_privilege('pg_ls_archive_statusdir()', 'execute'), ${isArchivingSql})::text
    from pg_stat_archiver) as archive
- from s left join r on true`;
+ from s left join r on true, (select count(*) filter (where backend_type = 'client backend')::int as connections,
+   count(*) filter (where wait_event = 'SyncRep')::int as waits,
+   extract(epoch from max(clock_timestamp() - state_change) filter (where wait_event = 'SyncRep'))::float8 as wait_seconds
+   from pg_stat_activity) activity`;
 
 /** This query is no part of `healthStateSql`, because a role without the privilege could then not read the state at all. */
-export const archiveStallQuery = `select ${archiveStallSql} as stalled`;
+export const archiveStallQuery = `select ${archiveStallSql} as stalled,
+ (select count(*)::int from pg_ls_archive_statusdir() where name like '%.ready') as waiting`;
 
 /** Adds the row that `archiveStallQuery` has selected to a state. */
 export function addArchiveStall(state: HealthState, row: Row | undefined): HealthState {
-  const stalled = row?.['stalled'];
-  return typeof stalled === 'number' ? { ...state, archive: { ...state.archive, stalledSeconds: stalled } } : state;
+  const read = (value: unknown) => (typeof value === 'number' ? value : undefined);
+  const archive = { ...state.archive, stalledSeconds: read(row?.['stalled']), waitingFiles: read(row?.['waiting']) };
+  return { ...state, archive };
 }
 
 /**
@@ -159,6 +185,10 @@ export function readHealthState(answer: Row | undefined): HealthState {
     lagBytes: readOptionalNumber(row, 'lag_bytes'),
     lagSeconds: readOptionalNumber(row, 'lag_seconds'),
     missingBytes: readOptionalNumber(row, 'missing_bytes'),
+    silentSeconds: readOptionalNumber(row, 'silent_seconds'),
+    waiting: { count: readCount(row, 'waits'), seconds: readOptionalNumber(row, 'wait_seconds') ?? 0 },
+    connections: { used: readCount(row, 'connections'), max: readCount(row, 'max_connections') },
+    slotLimit: readText(row, 'slot_limit'),
     server: {
       version: readCount(row, 'version'),
       started: readText(row, 'started'),
@@ -201,6 +231,7 @@ function readConnectedStandby(entry: unknown): ConnectedStandby {
     missingBytes: number(6),
     lagBytes: number(7),
     lagSeconds: number(8),
+    flushSeconds: number(9),
   };
 }
 
@@ -213,6 +244,7 @@ function readSlotState(entry: unknown): SlotState {
     retainedBytes: number(3),
     safeBytes: number(4),
     backlogBytes: number(5),
+    isUnused: flag(6) || undefined,
   };
 }
 
@@ -224,5 +256,11 @@ function readArchiveState(entry: unknown): ArchiveState {
     archivedAt: number(2),
     failedAt: number(3),
     mayTestStall: flag(4) || undefined,
+    isOn: flag(5) || undefined,
   };
+}
+
+/** Returns the WAL that a standby does not have on disk; undefined unless it has heard from its primary lately. */
+export function findCurrentMissingBytes({ lagBytes, missingBytes }: HealthState): number | undefined {
+  return lagBytes === undefined ? undefined : missingBytes;
 }

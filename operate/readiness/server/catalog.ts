@@ -6,7 +6,8 @@ import { parseJson } from '../../../lib/json.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { queryRows } from '../service-access.ts';
-import { localReplicationSql } from '../../status/local-server.ts';
+import { healthStateSql } from '../../../lib/postgres/server/health-state.ts';
+import { certificateSql } from '../../observation/server-certificate.ts';
 
 /** Reading pg_file_settings also updates pending_restart in this session, so this statement comes first. */
 const fileSettingsSql = `select lower(name) as name, setting, error, sourcefile || ' line ' || sourceline as place from pg_file_settings order by seqno`;
@@ -82,7 +83,7 @@ export async function readServerCatalog(target: ConnectionTarget): Promise<Serve
   const [files, [row] = [], [replication] = []] = await queryRows(target, [
     fileSettingsSql,
     serverSql,
-    localReplicationSql,
+    `select * from (${healthStateSql}) state, (${certificateSql}) certificate`,
   ]);
   return {
     ...serverSchema.parse(parseJson(String(row?.['server']))),

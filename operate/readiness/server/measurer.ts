@@ -10,8 +10,9 @@ import { listDatabaseNeeds, listStartNeeds, needsScript, type Need } from './nee
 import { digestClientRules, findSettingDefects } from './settings.ts';
 import { ownProblemsSchema, serverTopic, type Defect, type ServerFitness } from './topic.ts';
 import { findOwnServerProblems } from '../../status/advice/server-problems.ts';
-import { parseLocalReplication } from '../../status/local-server.ts';
 import { listNodeHosts, resolveListening } from './hosts.ts';
+import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
+import { readCertificateExpiry } from '../../observation/server-certificate.ts';
 
 const intervalMs = 15_000;
 const maxDefects = 30;
@@ -62,7 +63,8 @@ async function measureFitness(
     rules: digestClientRules(catalog, parameters.repuser, await listNodeHosts()),
     own: ownProblemsSchema.parse(
       findOwnServerProblems(context.view, {
-        local: parseLocalReplication(catalog.replication),
+        local: readHealthState(catalog.replication),
+        certificateExpiry: readCertificateExpiry(catalog.replication ?? {}),
         fencing: undefined,
         now: new Date(),
       }),

@@ -2,8 +2,8 @@
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, ProblemCode, Warning } from '../../../meta/status-problems.ts';
 import type { FactsOutsideCib } from '../facts.ts';
-import type { LocalReplication } from '../local-server.ts';
 import { parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
+import type { HealthState } from '../../../lib/postgres/server/health-state.ts';
 
 type ProblemText = readonly [code: ProblemCode, says: string, todo: string];
 
@@ -42,14 +42,14 @@ export function findOwnServerWarnings(view: View, facts: FactsOutsideCib): reado
 }
 
 /** True if replication slots can retain WAL without a limit: max_slot_wal_keep_size is -1 on this node. */
-function hasUnlimitedSlots({ parameters }: View, local: LocalReplication | undefined): boolean {
+function hasUnlimitedSlots({ parameters }: View, local: HealthState | undefined): boolean {
   const wanted = (parameters['replication_slot_name'] ?? '') !== '';
-  return local?.slots.limit === '-1' && (wanted || local.slots.count > 0);
+  return local?.slotLimit === '-1' && (wanted || local.slots.length > 0);
 }
 
 /** Returns the names of unused logical slots on this standby; `cfha verify` checks the other nodes. */
-function formatUnusedSlotNames(local: LocalReplication | undefined): string {
-  return local?.role === 'standby' ? local.slots.strays.join(', ') : '';
+function formatUnusedSlotNames(local: HealthState | undefined): string {
+  return local?.inRecovery === true ? local.slots.flatMap((slot) => (slot.isUnused ? slot.name : [])).join(', ') : '';
 }
 
 const certificateWarningMs = 30 * 86_400_000;
@@ -61,9 +61,9 @@ const certificateWarningMs = 30 * 86_400_000;
 const verifiesCertificates = ({ parameters }: View): boolean =>
   parseConninfoOrEmpty(parameters['primary_conninfo_opt'])['sslmode']?.startsWith('verify-') === true;
 
-function findCertificateExpiryWarning({ local, now }: FactsOutsideCib): readonly (Problem & Warning)[] {
-  const expiry = local?.certificateExpiry;
-  if (expiry === undefined || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
+function findCertificateExpiryWarning(facts: FactsOutsideCib): readonly (Problem & Warning)[] {
+  const { certificateExpiry: expiry, now } = facts;
+  if (expiry == null || expiry.getTime() - now.getTime() > certificateWarningMs) return [];
   const date = expiry.toISOString().slice(0, 10);
   return [
     {

@@ -7,9 +7,10 @@ import { balancerConfigurations, throughPgbouncer } from './balancers.ts';
 import { behindHaproxy } from './haproxy.ts';
 import { tests } from './tests.ts';
 import { encrypted } from './tls.ts';
+import { ownServer } from './own-server.ts';
 
 await runSuite({
-  cases: [...tests, encrypted, behindHaproxy, alerting, balancerConfigurations, throughPgbouncer],
+  cases: [...tests, ownServer, encrypted, behindHaproxy, alerting, balancerConfigurations, throughPgbouncer],
   play: onServers({
     prefix: '/var/tmp/cfs-',
     packages: {

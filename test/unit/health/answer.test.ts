@@ -4,6 +4,7 @@ import { buildHealthAnswer, type HealthCheckResult } from '../../../health/answe
 import { parseHealthRequest, type HealthRequest } from '../../../health/paths.ts';
 import { readHealthState } from '../../../lib/postgres/server/health-state.ts';
 import { findingWith, primaryState, regionRecord, standbyState } from './states.ts';
+import { OperationalError } from '../../../lib/host/processes/exec.ts';
 
 const question = (url: string): HealthRequest => {
   const read = parseHealthRequest(url);
@@ -68,6 +69,10 @@ describe('the answer', () => {
 });
 
 const recorded = {
+  waits: 0,
+  connections: 5,
+  max_connections: 97,
+  slot_limit: '4GB',
   in_recovery: true,
   may_write: false,
   lag_bytes: 7,
@@ -98,6 +103,17 @@ it('the server’s row is read, or it is no answer', () => {
   });
   expect(() => readHealthState({ ...recorded, in_recovery: 't' })).toThrow('"t" for in_recovery');
   expect(() => readHealthState(undefined)).toThrow('no row');
+});
+
+it('any value in a column is read, or refused with an operational error', () => {
+  const isHandled = (column: string, value: unknown): boolean => {
+    try {
+      return 'inRecovery' in readHealthState({ ...recorded, [column]: value });
+    } catch (error) {
+      return error instanceof OperationalError;
+    }
+  };
+  fc.assert(fc.property(fc.constantFrom(...Object.keys(recorded)), fc.anything(), isHandled));
 });
 
 it('the answer has the fields of Patroni’s documentation', () => {

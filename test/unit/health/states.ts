@@ -12,10 +12,20 @@ const server = {
   restartPending: false,
 };
 
-const slot = { name: 'db2', active: true, lost: false, retainedBytes: 0, safeBytes: 4_294_967_296, backlogBytes: null };
+export const slot = {
+  name: 'db2',
+  active: true,
+  lost: false,
+  retainedBytes: 0,
+  safeBytes: 4_294_967_296,
+  backlogBytes: null,
+};
 const archive = { archived: 12, failed: 1, archivedAt: 1_797_622_200, failedAt: 1_797_622_100 };
+const load = { waiting: { count: 0, seconds: 0 }, connections: { used: 90, max: 97 }, slotLimit: '4GB' };
 
 export const primaryState: HealthState = {
+  ...load,
+  silentSeconds: undefined,
   inRecovery: false,
   mayWrite: true,
   lagBytes: undefined,
@@ -34,6 +44,7 @@ export const primaryState: HealthState = {
       missingBytes: 0,
       lagBytes: 64,
       lagSeconds: 0.01,
+      flushSeconds: 0.002,
     },
   ],
   slots: [slot],
@@ -41,6 +52,8 @@ export const primaryState: HealthState = {
 };
 
 export const standbyState: HealthState = {
+  ...load,
+  silentSeconds: 1,
   inRecovery: true,
   mayWrite: false,
   lagBytes: 2048,

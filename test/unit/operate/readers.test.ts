@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { parseLocalReplication } from '../../../operate/status/local-server.ts';
 import { parseRegionView } from '../../../lib/pacemaker/cib/region-view.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import { parseUnreachableNodes } from '../../../lib/pacemaker/corosync-links.ts';
@@ -129,29 +128,6 @@ describe('the region in a CIB', () => {
     const cut = (text: string) => fc.integer({ min: 0, max: text.length - 1 }).map((at) => text.slice(0, at));
     fc.assert(fc.property(fc.oneof(fc.string(), cut(recorded)), (text) => readable(() => parseRegionView(answer(text), undefined))));
   }); // prettier-ignore
-});
-
-describe('what the server says', () => {
-  it('is read', () => {
-    const row = { standby: false, senders: '[["db2","streaming",120,0.01]]', behind: null, silent: null, slots: 2, slot_limit: '4GB', strays: '["app"]' };
-    const slots = { count: 2, limit: '4GB', strays: ['app'] };
-    expect(parseLocalReplication(row)).toEqual({ role: 'primary', standbys: [{ node: 'db2', state: 'streaming', bytes: 120, seconds: 0.01 }], slots });
-    const none = { count: 0, limit: undefined, strays: [] };
-    expect(parseLocalReplication({ standby: true, behind: '0', silent: '0.5', slots: 0, slot_limit: null })).toEqual({ role: 'standby', behindBytes: 0, silentSeconds: 0.5, slots: none });
-  }); // prettier-ignore
-
-  it('is refused when it is something else', () => {
-    const row = fc.record({
-      standby: fc.anything(),
-      senders: fc.anything(),
-      behind: fc.anything(),
-      silent: fc.anything(),
-      slots: fc.anything(),
-      slot_limit: fc.anything(),
-      strays: fc.anything(),
-    });
-    fc.assert(fc.property(row, (given) => readable(() => parseLocalReplication(given))));
-  });
 });
 
 describe('the history of fencing', () => {

@@ -18,7 +18,11 @@ const bootstrap = ['bootstrap/apply/printer.ts', 'bootstrap/print.ts'];
 const dayTwo = ['operate/command-run.ts', 'cli/commands/region.ts'];
 
 const printed: readonly Output[] = [
-  { name: 'status', paths: ['operate/observation/status-json.ts', 'cli/commands/status.ts'], printsNull: true },
+  {
+    name: 'status',
+    paths: ['operate/status.ts', 'operate/observation/status-json.ts', 'cli/commands/status.ts'],
+    printsNull: true,
+  },
   { name: 'status FILE', paths: ['operate/observation/remote-status.ts'] },
   { name: 'status --host', paths: ['operate/observation/fleet.ts'] },
   { name: 'explain', paths: ['operate/explain.ts', 'cli/commands/explain.ts'] },

@@ -13,7 +13,6 @@ import { healthRole, healthRoleSql } from '../../../../lib/postgres/server/healt
 import { waitForCheckpoint } from '../../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql } from '../../../../lib/postgres/server/queries.ts';
 import { terminateConflictingSessionsSql } from '../../../../lib/postgres/server/replay-conflicts.ts';
-import { localReplicationSql } from '../../../../operate/status/local-server.ts';
 import { primaryTimelineSql } from '../../../../operate/status/timeline-records.ts';
 import { shutdownBlockersSql } from '../../../../operate/switchover/shutdown-blockers.ts';
 import { buildRetentionSql } from '../../../../sites/wal-retention/policy.ts';
@@ -24,6 +23,8 @@ import { postgresPrograms } from '../../../harness/agent/programs.ts';
 import { aSpec } from '../../../unit/bootstrap/pretend-hosts.ts';
 import { expectThat, type Case } from '../server/case.ts';
 import { hostileDatabase, readOnly, type HostileDatabase } from './server.ts';
+import { healthStateSql } from '../../../../lib/postgres/server/health-state.ts';
+import { certificateSql } from '../../../../operate/observation/server-certificate.ts';
 
 const port = 5432;
 const verifiers = { replicator: 'SCRAM-SHA-256$4096:c2FsdA==$a:b', cloudforms: 'SCRAM-SHA-256$4096:c2FsdA==$a:b' };
@@ -32,7 +33,8 @@ const verifiers = { replicator: 'SCRAM-SHA-256$4096:c2FsdA==$a:b', cloudforms: '
 const questions: Readonly<Record<string, string>> = {
   'the agent’s monitor': serverStatusSql,
   'the agent, before a promotion': terminateConflictingSessionsSql,
-  'cfha status': localReplicationSql,
+  'cfha status': healthStateSql,
+  'cfha status, the certificate': certificateSql,
   'cfha status, what holds a shutdown up': shutdownBlockersSql,
   'cfha verify, records of promotions': primaryTimelineSql,
   'cfha wal': serverWalStateSql,

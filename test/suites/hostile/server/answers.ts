@@ -15,13 +15,13 @@ import { healthRoleSql } from '../../../../lib/postgres/server/health-role.ts';
 import { waitForCheckpoint } from '../../../../lib/postgres/server/promotion-checkpoint.ts';
 import { serverStatusSql, readServerStatus } from '../../../../lib/postgres/server/queries.ts';
 import { queryTimelineHistory } from '../../../../lib/postgres/wal/walsender.ts';
-import { parseServerFigures, serverFiguresSql } from '../../../../operate/check/server-figures.ts';
-import { localReplicationSql, parseLocalReplication } from '../../../../operate/status/local-server.ts';
 import { parseServerWalState, serverWalStateSql } from '../../../../wal/required-wal.ts';
 import { postgresPrograms } from '../../../harness/agent/programs.ts';
 import { hostileDatabase, type HostileDatabase } from '../role/server.ts';
 import { flood, message } from './asking-server.ts';
 import { expectThat, type Case } from './case.ts';
+import { healthStateSql, readHealthState } from '../../../../lib/postgres/server/health-state.ts';
+import { certificateSql, readCertificateExpiry } from '../../../../operate/observation/server-certificate.ts';
 
 const canary = '/var/tmp/hostile-server-canary';
 const huge = 300 * 1024 * 1024;
@@ -159,8 +159,8 @@ const program = (name: string, ask: (other: ServiceClient) => Promise<unknown>):
 const clients: readonly Client[] = [
   session('the agent’s monitor, and the look at the other site', serverStatusSql, readServerStatus),
   session('cfha wal', serverWalStateSql, parseServerWalState),
-  session('cfha status', localReplicationSql, parseLocalReplication),
-  session('cfha check', serverFiguresSql, parseServerFigures),
+  session('cfha status', healthStateSql, readHealthState),
+  session('cfha check', certificateSql, readCertificateExpiry),
   {
     name: 'cfha feed',
     ask: async ({ folder }) => {

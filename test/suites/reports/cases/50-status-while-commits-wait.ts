@@ -3,10 +3,11 @@ import { judgeRegion } from '../../../../operate/status/region-status.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { aView, primary, standby } from '../../../unit/operate/pretend-view.ts';
 import type { FunctionCase } from '../case.ts';
+import { primaryState } from '../../../unit/health/states.ts';
 
 const now = new Date(1_764_050_012_000);
 const sync = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|SYNC' } });
-const waiting = { role: 'primary', standbys: [], slots: { count: 0, limit: '4GB', strays: [] }, waiting: { count: 3, seconds: 104 } } as const; // prettier-ignore
+const waiting = { ...primaryState, waiting: { count: 3, seconds: 104 } };
 
 export const cases: readonly FunctionCase[] = [
   {

@@ -1,38 +1,42 @@
 import { describe, expect, it } from '@jest/globals';
 import { measureStandbyLags } from '../../../../operate/observation/standby-lags.ts';
-import type { LocalReplication } from '../../../../operate/status/local-server.ts';
 import type { FactsOutsideCib } from '../../../../operate/status/region-status.ts';
-import { judgeRegion } from '../../../../operate/status/region-status.ts';
 import { findOptionProblem } from '../../../../operate/check/command.ts';
 import { formatAllResults, formatCheckResult, judgeMeasurement } from '../../../../operate/check/result.ts';
-import { parseServerFigures } from '../../../../operate/check/server-figures.ts';
 import { services, type Service, type ServiceName } from '../../../../operate/check/services.ts';
 import { isExceeded, parseThreshold } from '../../../../operate/check/threshold.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
+import { buildRegionState } from '../../../../operate/state/region-state.ts';
+import { primaryState } from '../../health/states.ts';
 
 const now = new Date(1_764_050_012_000);
-const figures = { connections: 90, maxConnections: 97, archives: true, waitingFiles: 3, archiveFails: false };
-const lags = [{ node: 'db2', state: 'streaming', bytes: 33_554_432, seconds: 1.25 }];
+const lags = [{ node: 'db2', bytes: 33_554_432, seconds: 1.25 }];
 
-const local: LocalReplication = { role: 'primary', standbys: lags, slots: { count: 0, limit: undefined, strays: [] } };
+const local = { ...primaryState, archive: { ...primaryState.archive, isOn: true, waitingFiles: 3 } } as const;
 
-type More = Partial<FactsOutsideCib> & { readonly server?: typeof figures };
-
-function check(name: ServiceName, changes: Partial<View> = {}, { server = figures, ...more }: More = {}) {
+function check(name: ServiceName, changes: Partial<View> = {}, more: Partial<FactsOutsideCib> = {}) {
   const view = aView(changes);
   const facts = { local: undefined, fencing: [], lags, now, ...more };
   const service: Service = services[name];
   const read = (text: string | undefined) => (text === undefined ? undefined : parseThreshold(text));
   const limits = { warning: read(service.warning), critical: read(service.critical) };
-  const measurement = services[name].measure({ view, facts, server, status: judgeRegion(view, facts) });
+  const measurement = services[name].measure(buildRegionState(view, facts));
   return formatCheckResult(judgeMeasurement(name, measurement, limits)).trim();
 } // prettier-ignore
 
 it('the lags on the primary are those of standbys, not of subscribers and backups', async () => {
-  const others = [{ ...lags[0], node: 'feed_dc1', bytes: 0 }, { ...lags[0], node: 'db1', bytes: NaN }] as typeof lags;
-  expect(await measureStandbyLags(aView(), { ...local, standbys: [...others, ...lags] }, undefined)).toEqual(lags);
-}); // prettier-ignore
+  const changes = [
+    { name: 'feed_dc1' },
+    { name: 'db1', missingBytes: null },
+    { state: 'startup', missingBytes: 9 },
+    {},
+  ];
+  const standbys = local.standbys.flatMap((sender) => changes.map((change) => ({ ...sender, ...change })));
+  expect(await measureStandbyLags(aView(), { ...local, standbys }, undefined)).toEqual([
+    { node: 'db2', bytes: 0, seconds: 0.002 },
+  ]);
+});
 
 describe('thresholds', () => {
   it.each([
@@ -70,9 +74,12 @@ describe('a service', () => {
     ['fencing', check('fencing'), /^FENCING OK/],
     ['fencing that is off', check('fencing', { stonith: false }), /^FENCING CRITICAL/],
     ['failures', check('failures', { nodes: [primary('db1'), standby('db2', { failures: 2 })] }), /^FAILURES WARNING - failures on db2.*failures=2;0;/],
-    ['connections', check('connections'), /^CONNECTIONS WARNING - 90 of 97 connections are in use \| used=92\.784%;80;95/],
-    ['archive', check('archive'), /^ARCHIVE OK - 3 WAL files wait/],
-    ['archive that fails', check('archive', {}, { server: { ...figures, archiveFails: true } }), /^ARCHIVE CRITICAL/],
+    ['connections', check('connections', {}, { local }), /^CONNECTIONS WARNING - 90 of 97 connections are in use \| used=92\.784%;80;95/],
+    ['archive', check('archive', {}, { local }), /^ARCHIVE OK - 3 WAL files wait/],
+    ['archive that fails', check('archive', {}, { local: { ...local, archive: { ...local.archive, stalledSeconds: 400 } } }), /^ARCHIVE CRITICAL/],
+    ['archive without a count', check('archive', {}, { local: { ...local, archive: { ...local.archive, waitingFiles: undefined } } }), /^ARCHIVE UNKNOWN/],
+    ['certificate that was not read', check('certificate', {}, { local }), /^CERTIFICATE UNKNOWN/],
+    ['certificate without TLS', check('certificate', {}, { local, certificateExpiry: null }), /^CERTIFICATE OK/],
     ['certificate without a server', check('certificate'), /^CERTIFICATE UNKNOWN/],
   ]; // prettier-ignore
   it.each(cases)('%s', (_, text, expected) => expect(text).toMatch(expected));
@@ -92,10 +99,4 @@ describe('cfha check', () => {
     expect(findOptionProblem({ ...call, critical: '5' })).toContain('need the name of a service');
     expect(findOptionProblem({ ...call, name: 'lag', warning: '1MB' })).toBeUndefined();
   });
-
-  it('reads only complete figures of the server', () => {
-    expect(parseServerFigures({ connections: 5, max_connections: 97, archives: true, waiting: 0, fails: false })).toMatchObject({ connections: 5, waitingFiles: 0 });
-    expect(parseServerFigures({ connections: '5' })).toBeUndefined();
-    expect(parseServerFigures(undefined)).toBeUndefined();
-  }); // prettier-ignore
 });

@@ -9,6 +9,7 @@ import { sendRequest } from '../../../../lib/host/network/http.ts';
 import { combineStatus, nodeStatusSchema } from '../../../../operate/observation/endpoint-status.ts';
 import { createEndpointRegion } from '../../../../operate/observation/fleet.ts';
 import { findingWith, primaryState, standbyState } from '../../health/states.ts';
+import { formatStatus } from '../../../../operate/status/status-text.ts';
 
 const [primary, standby] = [findingWith(primaryState), findingWith(standbyState)];
 const hung = findingWith(undefined, { failure: { code: 'HUNG', says: 'no answer' } });
@@ -37,6 +38,9 @@ describe('the status from endpoints', () => {
   it('does not repeat the "yes" of an outdated record', () => {
     const region = { ...combineStatus([primary, standby].map(answer), []), write: 'yes', failover: ['yes'] };
     expect(JSON.stringify(combineStatus([{ ...answer(hung, 0), region }], []))).not.toContain('"yes"');
+    const withSilentStandby = combineStatus([{ ...answer(primary, 0), region }], [{ host: 'db2', problem: 'refused' }]);
+    expect(formatStatus(withSilentStandby)).toMatch(/^Failover works: +unsure/m);
+    expect(formatStatus(combineStatus([primary, hung].map(answer), []))).toMatch(/^Failover works: +no: /m);
   });
 });
 

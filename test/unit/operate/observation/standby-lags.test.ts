@@ -25,6 +25,6 @@ function measureOnFirstNode(third: NodeView) {
 }
 
 it('a standby has a lag only while it streams, even if it has all WAL of the primary', async () => {
-  expect(await measureOnFirstNode(standby('db3'))).toMatchObject([{ node: 'db3', state: 'streaming', bytes: 0 }]);
+  expect(await measureOnFirstNode(standby('db3'))).toMatchObject([{ node: 'db3', bytes: 0 }]);
   expect(await measureOnFirstNode(standby('db3', { attributes: { 'pg-data-status': 'DISCONNECT' } }))).toEqual([]);
 });

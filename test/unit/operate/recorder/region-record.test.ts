@@ -1,15 +1,18 @@
 import { expect, it } from '@jest/globals';
 import { buildRegionRecord } from '../../../../operate/recorder/region-record.ts';
-import type { StandbyLag } from '../../../../operate/status/local-server.ts';
+import type { StandbyLag } from '../../../../operate/status/facts.ts';
 import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
+import { buildRegionState } from '../../../../operate/state/region-state.ts';
 
 const now = new Date(1_764_050_012_000);
 const corosync = { name: 'region1', nodes: [{ name: 'DB1', address: '10.0.0.11' }], twoNode: true, waitForAll: true };
 const record = (changes: Partial<View>, lags?: readonly StandbyLag[]) =>
-  buildRegionRecord(aView(changes), { local: undefined, lags, fencing: undefined, now }, { node: 'db1', corosync });
+  buildRegionRecord(
+    buildRegionState(aView(changes), { local: undefined, lags, fencing: undefined, now, node: 'db1', corosync }),
+  );
 const synchronous = (state: string) => standby('db2', { attributes: { 'pg-data-status': `STREAMING|${state}` } });
-const behind = [{ node: 'db2', state: 'streaming', bytes: 512, seconds: 0 }];
+const behind = [{ node: 'db2', bytes: 512, seconds: 0 }];
 
 it('has the answers of cfha status', () => {
   expect(record({})).toMatchObject({ name: 'region1', node: 'db1', writable: true, problems: [], todo: null });

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals';
 import type { FactsOutsideCib } from '../../../../operate/status/facts.ts';
-import type { LocalReplication } from '../../../../operate/status/local-server.ts';
 import { judgeRegionWritability, listLastResorts } from '../../../../operate/status/writability.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
+import { primaryState } from '../../health/states.ts';
 
 const open = { reach: { value: { port: 5432, silent: {} } } };
 const closed = { reach: { value: { port: 5432, silent: { db1: 'ETIMEDOUT' } } } };
@@ -32,7 +32,7 @@ it.each<[string, Partial<FactsOutsideCib>, RegExp]>([
   ['no node admits remote clients', { measurements: { db1: admits(), db2: admits() } }, /^yes/],
 ])('judges a commit through the socket if %s', (_, facts, answer) => {
   const { says } = judgeRegionWritability(aView({ nodes: [primary('db1'), standby('db2'), standby('db3')] }), {
-    local: { role: 'primary' } as LocalReplication,
+    local: primaryState,
     commit: { outcome: 'committed', readOnly: [] },
     fencing: [],
     now: new Date(),

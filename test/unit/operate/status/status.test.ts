@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import type { ChangePhase } from '../../../../operate/status/ongoing-change.ts';
-import { formatStatusJson } from '../../../../operate/observation/status-json.ts';
 import { parseExitReason } from '../../../../operate/status/exit-reason.ts';
 import { judgeRegion, type FactsOutsideCib } from '../../../../operate/status/region-status.ts';
 import type { FenceEvent } from '../../../../lib/pacemaker/fencing/history.ts';
@@ -8,8 +7,9 @@ import type { View } from '../../../../lib/pacemaker/cib/region-view.ts';
 import { aNodeView, aView, primary, standby } from '../pretend-view.ts';
 import { formatStatus } from '../../../../operate/status/status-text.ts';
 import { combineStepTimes } from '../../../../operate/readiness/steps/steps.ts';
+import { buildRegionState } from '../../../../operate/state/region-state.ts';
+import { primaryState, slot, standbyState } from '../../health/states.ts';
 
-const slots = { count: 0, limit: '4GB', strays: [] };
 const now = new Date(1_764_050_012_000);
 const asked: FactsOutsideCib = { local: undefined, fencing: undefined, now };
 const stopped = (name: string, changes: Parameters<typeof aNodeView>[1] = {}) =>
@@ -18,8 +18,11 @@ const failed: typeof stopped = (name, changes) =>
   stopped(name, { failures: Infinity, reason: '[STEP_FAILED] the disk is full', ...changes });
 const out = (name: string) => aNodeView(name, { attributes: { 'pg-data-status': 'DISCONNECT' } });
 const justTimed = { db2: { steps: { value: {} } } };
-const status = (changes: Partial<View>, more: Partial<FactsOutsideCib> = {}) =>
-  judgeRegion(aView(changes), { ...asked, steps: combineStepTimes(aView(changes), justTimed), ...more });
+const status = (changes: Partial<View>, more: Partial<FactsOutsideCib> = {}) => {
+  const view = aView(changes);
+  const facts = { ...asked, steps: combineStepTimes(view, justTimed), ...more };
+  return { ...judgeRegion(view, facts), text: formatStatus(buildRegionState(view, facts).status) };
+};
 
 /** A fencing that ended this number of seconds ago. */
 const fencing = (target: string, result: FenceEvent['status'], secondsAgo = 10): FenceEvent => ({
@@ -90,7 +93,7 @@ describe('cfha status', () => {
   it.each(notWell)('is not green with %s', (...[, changes, code, todo]) => {
     const found = status(changes);
     expect(found).toMatchObject({ code, todo: expect.stringMatching(todo) });
-    expect(formatStatus(found)).toContain(found.todo);
+    expect(found.text).toContain(found.todo);
   });
 
   it('names the standby for which commits wait, how long and why', () => {
@@ -105,7 +108,7 @@ describe('cfha status', () => {
 
   it('knows that commits wait from the server that is here, whatever the cluster says', () => {
     const sync = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|SYNC' } });
-    const local = (count: number, seconds: number) => ({ role: 'primary', standbys: [], slots, waiting: { count, seconds } }) as const;
+    const local = (count: number, seconds: number) => ({ ...primaryState, waiting: { count, seconds } }) as const;
     expect(status({ nodes: [primary('db1'), sync] }, { local: local(3, 104.2) })).toMatchObject({
       code: 4,
       write: 'reads only, at 10.77.0.100 (db1): 3 commits wait for a synchronous standby (SyncRep), the longest for 104 s',
@@ -118,7 +121,7 @@ describe('cfha status', () => {
     const here = standby('db3', { attributes: { 'pg-data-status': 'STREAMING|QUORUM' } });
     const parameters = { rep_mode: 'sync' };
     expect(status({ parameters, nodes: [primary('db1'), gone('db2')] })).toMatchObject({ code: 4, write: expect.stringMatching(/^reads only.*db2/) });
-    const local = { role: 'primary', standbys: [], slots, waiting: { count: 0, seconds: 0 } } as const;
+    const local = { ...primaryState, waiting: { count: 0, seconds: 0 } } as const;
     expect(status({ parameters, nodes: [primary('db1'), gone('db2')] }, { local }).write).toMatch(/^yes/);
     expect(status({ parameters: { ...parameters, synchronous_standbys: '1' }, nodes: [primary('db1'), gone('db2'), here] }).write).toMatch(/^yes/);
     expect(status({ parameters: { rep_mode: 'async' }, nodes: [primary('db1'), gone('db2')] }).write).toMatch(/^yes/);
@@ -148,10 +151,10 @@ describe('cfha status', () => {
   it('says what would be lost: nothing in sync mode, else what was measured', () => {
     const sync = standby('db2', { attributes: { 'pg-data-status': 'STREAMING|SYNC' } });
     expect(status({ nodes: [primary('db1'), sync] }).loss).toMatch(/^nothing/);
-    const standbys = [{ node: 'db2', state: 'streaming', bytes: 2_097_152, seconds: 0.5 }];
+    const standbys = [{ node: 'db2', bytes: 2_097_152, seconds: 0.5 }];
     expect(status({}, { lags: standbys }).loss).toContain('2 MB that db2');
-    expect(status({}, { lags: [{ node: 'db2', state: 'streaming', bytes: 0, seconds: undefined }], local: { role: 'standby', behindBytes: 0, silentSeconds: 1, slots } }).loss).toContain('0 bytes');
-    expect(status({}, { local: { role: 'standby', behindBytes: undefined, silentSeconds: undefined, slots } }).loss).toContain('not measured');
+    expect(status({}, { lags: [{ node: 'db2', bytes: 0, seconds: undefined }], local: standbyState }).loss).toContain('0 bytes');
+    expect(status({}, { local: { ...standbyState, missingBytes: undefined } }).loss).toContain('not measured');
   }); // prettier-ignore
 
   it.each([
@@ -159,9 +162,11 @@ describe('cfha status', () => {
     ['slots to come without a limit', { count: 0, limit: '-1' }, { replication_slot_name: 'cf' }, 3],
     ['slots with a limit', { count: 1, limit: '4GB' }, { replication_slot_name: 'cf' }, 0],
     ['no slots and no limit', { count: 0, limit: '-1' }, {}, 0],
-    ['a server that knows no limit (PostgreSQL 12)', { count: 1, limit: undefined }, {}, 0],
   ] as const)('checks what the server that runs says of its slots: %s', (...[, its, parameters, code]) => {
-    const found = status({ parameters }, { local: { role: 'primary', standbys: [], slots: { ...its, strays: [] } } });
+    const found = status(
+      { parameters },
+      { local: { ...primaryState, slots: [slot].slice(0, its.count), slotLimit: its.limit } },
+    );
     expect(found.code).toBe(code);
     if (code !== 0) expect(found.todo).toContain('max_slot_wal_keep_size');
   });
@@ -173,14 +178,13 @@ describe('cfha status', () => {
     ['in 10 days, and no standby verifies it', 10, 'sslmode=prefer', 'renew it'],
   ] as const)('checks the certificate of the server here: it expires %s', (...[, days, options, todo]) => {
     const certificateExpiry = new Date(Date.now() + days * 86_400_000);
-    const local = { role: 'primary', standbys: [], slots, certificateExpiry } as const;
-    const found = status({ parameters: { primary_conninfo_opt: options } }, { local, now: new Date() });
+    const found = status({ parameters: { primary_conninfo_opt: options } }, { certificateExpiry, now: new Date() });
     expect(found.todo).toContain(todo);
   });
 
   it('names logical slots that a former primary has left on this standby, and why a standby does not stream', () => {
-    const its = { count: 1, limit: '4GB', strays: ['app'] };
-    const found = status({}, { local: { role: 'standby', behindBytes: 0, silentSeconds: 1, slots: its } });
+    const its = [{ ...slot, name: 'app', isUnused: true }] as const;
+    const found = status({}, { local: { ...standbyState, slots: its } });
     expect(found).toMatchObject({ code: 3, failover: [expect.stringContaining('app')] });
     const silent = standby('db2', { attributes: { 'pg-data-status': 'DISCONNECT', 'pg-slot': 'missing' } });
     expect(status({ nodes: [primary('db1'), silent] }).failover[0]).toContain('replication slot');
@@ -218,7 +222,7 @@ describe('a change that is under way', () => {
       change: { phase, node },
       todo: expect.stringMatching(facts.silent ? /^check that db1 runs/ : /^wait: /),
     });
-    expect(formatStatus(found)).toMatch(/^Under way: {14}/);
+    expect(found.text).toMatch(/^Under way: {14}/);
     expect(found.failover.join()).not.toContain('pcs cluster start');
   });
 
@@ -243,8 +247,8 @@ describe('a change that is under way', () => {
 describe('cfha status --json', () => {
   it('has figures and codes', () => {
     const view = aView({ nodes: [primary('db1'), standby('db2')], stonith: false });
-    const facts = { ...asked, lags: [{ node: 'DB2', state: 'streaming', bytes: 512, seconds: 0.5 }], fencing: [fencing('db2', 'success')] };
-    expect(JSON.parse(formatStatusJson(view, facts, judgeRegion(view, facts)))).toMatchObject({
+    const facts = { ...asked, lags: [{ node: 'DB2', bytes: 512, seconds: 0.5 }], fencing: [fencing('db2', 'success')] };
+    expect(buildRegionState(view, facts).status).toMatchObject({
       code: 3, writable: true, not_writable: null, failover_ready: false, primary: 'db1', address: '10.77.0.100', loss_bytes: 512, change: null,
       write: expect.stringMatching(/^yes, at 10\.77\.0\.100/),
       loss: expect.stringMatching(/^512 bytes that DB2 /),

@@ -14,6 +14,7 @@ import {
   type StorageReport,
 } from '../../../../operate/storage/rules.ts';
 import { aView, primary, standby } from '../pretend-view.ts';
+import { standbyState } from '../../health/states.ts';
 
 const works: StorageReport = { state: 'works', seconds: 0, detail: '', limitSeconds: 30, primaryWalSeconds: 0 };
 const stalled = (seconds: number): StorageReport => ({ ...works, state: 'stalled', seconds, detail: '/data' });
@@ -169,9 +170,7 @@ it.each<[string, Partial<Evidence>, string | undefined]>([
 });
 
 it('does not deny writes that only this node cannot see', () => {
-  const slots = { count: 0, limit: undefined, strays: [] };
-  const local = { role: 'standby', behindBytes: 0, silentSeconds: 9, slots } as const;
-  const facts = { local, fencing: [], now: new Date(0), silent: { db1: 'the node is not reachable' } };
+  const facts = { local: standbyState, fencing: [], now: new Date(0), silent: { db1: 'the node is not reachable' } };
   expect(judgeRegion(aView(), facts).write).toMatch(/^unknown/);
   expect(judgeRegion(aView({ quorate: false, nodes: [standby('db2')] }), facts).write).toMatch(/^unknown/);
   expect(judgeRegion(aView(), { ...facts, commit: { outcome: 'committed', readOnly: [] } }).write).toMatch(/^yes/);

@@ -56,7 +56,9 @@ describe('cfha status --watch', () => {
     const nodes = healthy.nodes.map((one) =>
       one.role === 'standby' ? { ...one, data_status: 'STREAMING|SYNC' } : one,
     );
-    expect(draw([watched({ report: { ...healthy, nodes } })])).toContain('Would lose  nothing acknowledged');
+    expect(draw([watched({ report: { ...healthy, nodes } })])).toContain(
+      'Lost on a failure now:  nothing acknowledged',
+    );
   });
 
   it('names what has changed since the last report', () => {
@@ -78,16 +80,17 @@ describe('cfha status --watch', () => {
     expect(draw([watched({ report: failing })])).toEqual([
       'cfha status --watch   13:00:09                                           q: quit',
       '',
-      'dc1         NOT WRITABLE',
-      'Writable    no (SERVER_SILENT)',
-      'Would lose  0 bytes and the writes during the failure itself',
-      'Problem     db1 has left the cluster and is being fenced. After that, db2 is',
-      '            promoted (CHANGE_UNDER_WAY)',
-      'Problem     db1 is not in the cluster (NODE_OFFLINE)',
-      'To do       wait: no action is needed',
+      'dc1:                    NOT WRITABLE',
+      'Writable:               no [SERVER_SILENT]',
+      'Lost on a failure now:  0 bytes, and the writes during the failure itself',
+      'Failover works:         not yet: db1 has left the cluster and is being fenced.',
+      '                        After that, db2 is promoted [CHANGE_UNDER_WAY]',
+      '                        no: db1 is not in the cluster [NODE_OFFLINE]',
+      'To do:                  wait: no action is needed',
       '',
-      'db1         primary, PRI, LATEST',
-      'db2         standby, HS:async, STREAMING|ASYNC, 512 bytes behind',
+      'Node  Address  Role     Timeline  Lag        State',
+      'db1   -        primary  -         -          runs',
+      'db2   -        standby  -         512 bytes  streams, asynchronous',
       '',
       '13:00:09  solved: X',
     ]);

@@ -4,9 +4,9 @@ import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../../lib/pacemaker/cib/region-view.ts';
 import { combineStepTimes, createStepClock, listSteps } from '../../../../../operate/readiness/steps/steps.ts';
 import { selectAdvice } from '../../../../../operate/status/advice/wait.ts';
-import { judgeRegion } from '../../../../../operate/status/region-status.ts';
 import { formatStatus } from '../../../../../operate/status/status-text.ts';
 import { aNodeView, aView, primary, standby } from '../../pretend-view.ts';
+import { buildRegionState } from '../../../../../operate/state/region-state.ts';
 
 const startMs = 1_764_050_000_000;
 const failure = { failures: 1, failedAt: startMs / 1000 };
@@ -50,7 +50,7 @@ function judgeAfter(view: View, ms: number) {
   const fencing = [
     { action: 'reboot', target: 'db1', status: 'success', endedMs: startMs, client: '', origin: '' } as const,
   ];
-  return judgeRegion(view, { local: undefined, fencing, steps, now: new Date(startMs + ms) });
+  return buildRegionState(view, { local: undefined, fencing, steps, now: new Date(startMs + ms) }).status;
 }
 
 describe('the advice to wait', () => {

@@ -1,0 +1,51 @@
+// The state of each node of a region. Pure.
+import { getOwn } from '../../lib/own-property.ts';
+import { findNode, getAttribute, isStreaming, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import type { NodeRecord } from '../../lib/pacemaker/status-record.ts';
+import { isSynchronousStatus } from '../../meta/attributes.ts';
+import type { FactsOutsideCib } from '../status/facts.ts';
+
+const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
+
+export function buildNodeState(view: View, node: NodeView, facts: FactsOutsideCib) {
+  const lag = facts.lags?.find((one) => isSameNode(one.node, node.name));
+  return {
+    name: node.name,
+    address: findAddress(node, facts),
+    online: node.online,
+    answers: node.online && getOwn(facts.silent, node.name) === undefined,
+    role: node.role && roleNames[node.role],
+    in_standby: node.standby,
+    rejoining: getAttribute(view, node, 'rejoin') !== undefined,
+    status: getAttribute(view, node, 'status'),
+    data_status: getAttribute(view, node, 'dataStatus'),
+    sync: readSyncState(view, node),
+    timeline: findTimeline(view, node, facts),
+    lag_bytes: lag?.bytes,
+    lag_seconds: lag?.seconds,
+    failures: Number.isFinite(node.failures) ? node.failures : ('INFINITY' as const),
+  };
+}
+
+function findAddress(node: NodeView, { corosync }: FactsOutsideCib): string | undefined {
+  return corosync?.nodes.find(({ name }) => isSameNode(name, node.name))?.address;
+}
+
+export function readSyncState(view: View, node: NodeView): NodeRecord['sync'] {
+  if (!isStreaming(view, node)) return null;
+  const dataStatus = getAttribute(view, node, 'dataStatus');
+  if (!isSynchronousStatus(dataStatus)) return 'async';
+  return dataStatus === 'STREAMING|QUORUM' ? 'quorum' : 'sync';
+}
+
+/** The local server reports its timeline. A primary and the standbys that stream from it have the same one. */
+function findTimeline(view: View, node: NodeView, { local, node: name = '' }: FactsOutsideCib): number | undefined {
+  if (local === undefined) return undefined;
+  const own = findNode(view, name);
+  const sharesTimeline = local.inRecovery ? local.missingBytes !== undefined : isPromoted(own);
+  const isKnown = node === own || (sharesTimeline && (isPromoted(node) || isStreaming(view, node)));
+  return isKnown ? local.server.timeline : undefined;
+}
+
+const isPromoted = (node: NodeView | undefined): boolean => node?.role === 'Promoted';
