@@ -4,6 +4,7 @@ import { getOwn } from '../../lib/own-property.ts';
 import type { NodeView } from '../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { Problem } from '../../meta/status-problems.ts';
+import { adviseIfLasting } from '../status/advice/selection.ts';
 
 export type Topic<T> = {
   /** The key in the published value. Other versions of cfha read it, so a topic with an incompatible schema needs a new name. */
@@ -59,6 +60,8 @@ export function judgeTopic<T>(
   const todo =
     findValueForNode(measurements, node.name) === undefined
       ? `cfha watcher --install, on ${node.name}`
-      : `if this stays, repair what keeps ${node.name} from measuring ${topic.subject}; the measurement repeats by itself`;
+      : adviseIfLasting(
+          `repair what keeps ${node.name} from measuring ${topic.subject}; the measurement repeats by itself`,
+        );
   return [{ code: 'NOT_MEASURED', node: node.name, says: `unknown: ${reading.unknown}`, todo }];
 }

@@ -6,7 +6,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { unknownWriteCode } from '../../meta/status-problems.ts';
 import { problemSchema, statusSchema, type ReportedProblem, type StatusObject } from './status-object.ts';
 import { adviseOnSilentServer } from '../status/advice/step-advice.ts';
-import { selectAdvice } from '../status/advice/wait.ts';
+import { selectAdvice } from '../status/advice/selection.ts';
 
 /** The answer of `cfha serve` to GET /status. `region`: the output of `cfha status --json` for that node's cluster, if available. */
 export const nodeStatusSchema = z.object({

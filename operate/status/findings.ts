@@ -27,7 +27,7 @@ import { isUnknown } from './answer.ts';
 import type { FactsOutsideCib } from './facts.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
-import { isWaitAdvice } from './advice/wait.ts';
+import { isWaitAdvice } from './advice/selection.ts';
 import { findSlowReplays } from '../recovery/backlog.ts';
 
 type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];

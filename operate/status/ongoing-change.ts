@@ -3,6 +3,7 @@ import type { FenceEvent } from '../../lib/pacemaker/fencing/history.ts';
 import { isSameNode, findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { adviseOnPath } from './advice/step-advice.ts';
+import { addAction } from './advice/selection.ts';
 import { adviseWait } from './advice/wait.ts';
 import { isRecordedEligible } from './promotion-loss.ts';
 import { findBlockingFencings, isConfirmedOff } from './fencing/failed-fencing.ts';
@@ -122,7 +123,7 @@ function findRebootAfterFencing(view: View, { fencing = [], now }: ChangeFacts):
     const agoMs = last === undefined ? Infinity : measureMsSinceReboot(last, now);
     const seconds = Math.round(agoMs / 1000);
     const wait = adviseWait({ step: `the reboot of ${name}`, seconds, limitSeconds: maxRebootMs / 1000 }, '');
-    const todo = `${wait}. Besides: power ${name} on if it is off, and ${adviseOnPath(view)}`;
+    const todo = addAction(wait, `power ${name} on if it is off, and ${adviseOnPath(view)}`);
     if (agoMs < maxRebootMs)
       return { phase: 'return', node: name, says: `${name} was fenced ${seconds} s ago and is rebooting`, todo };
   }

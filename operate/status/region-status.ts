@@ -10,7 +10,7 @@ import { judgeRegionWritability, listLastResorts } from './writability.ts';
 import { describeReadyFencing } from './fencing/problems.ts';
 import { maxReplaySeconds } from '../recovery/backlog.ts';
 import { listReadyStandbys } from '../readiness/candidates.ts';
-import { selectAdvice } from './advice/wait.ts';
+import { selectAdvice } from './advice/selection.ts';
 import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import { judgePossibleLoss, type PossibleLoss } from '../state/loss.ts';

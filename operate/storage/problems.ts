@@ -8,6 +8,7 @@ import {
 } from '../../lib/pacemaker/cib/region-view.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import type { Problem } from '../../meta/status-problems.ts';
+import { adviseIfLasting } from '../status/advice/selection.ts';
 import { adviseWait } from '../status/advice/wait.ts';
 import type { FactsOutsideCib } from '../status/facts.ts';
 import {
@@ -93,7 +94,7 @@ function judgeUntested(view: View, node: NodeView, { measurements }: Facts): rea
   const { name } = node;
   const isServing = isPrimary(view, node) || isStreaming(view, node);
   if (!isServing || findValueForNode(measurements, name) === undefined) return [];
-  const todo = `if this stays: cfha watcher --install, on ${name}`;
+  const todo = adviseIfLasting(`cfha watcher --install, on ${name}`);
   return [{ code: 'NOT_MEASURED', node: name, says: `unknown: ${name} has not tested its storage yet`, todo }];
 }
 

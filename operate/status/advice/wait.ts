@@ -1,6 +1,7 @@
 // The only source of the advice to wait. Waiting is advised while a named step is within its time, or measurably advances. Pure.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { StepTimes } from '../../readiness/steps/steps.ts';
+import { marks } from './selection.ts';
 
 /**
  * `step`: a noun, such as "the fencing of db1". `seconds`: the time since the step began. `idleSeconds`: the time since it last advanced.
@@ -10,8 +11,6 @@ export type AwaitedStep = { readonly step: string; readonly limitSeconds: number
   { readonly seconds: number | undefined } | { readonly idleSeconds: number | undefined }
 );
 
-const prefix = 'wait: ';
-
 /** Returns the advice to wait for a step, or `otherwise` once the step is overdue. */
 export function adviseWait(awaited: AwaitedStep, otherwise: string): string {
   const { step, limitSeconds } = awaited;
@@ -19,12 +18,8 @@ export function adviseWait(awaited: AwaitedStep, otherwise: string): string {
   // A start far in the future comes from another node's clock, and must not prolong the wait.
   if (seconds === undefined || !(Math.abs(seconds) <= limitSeconds)) return otherwise;
   return 'seconds' in awaited
-    ? `${prefix}${step} has taken ${Math.max(0, Math.round(seconds))} s of at most ${Math.round(limitSeconds)} s`
-    : `${prefix}${step} advances`;
-}
-
-export function isWaitAdvice(todo: string): boolean {
-  return todo.startsWith(prefix);
+    ? `${marks.wait}${step} has taken ${Math.max(0, Math.round(seconds))} s of at most ${Math.round(limitSeconds)} s`
+    : `${marks.wait}${step} advances`;
 }
 
 /** `steps`: how long the present steps have lasted, as the watchers have timed them. */
@@ -36,19 +31,7 @@ type TimedStep = { readonly key: string; readonly step: string; readonly limitSe
 /** Like `adviseWait`, for a step that the watchers time. If none does, the administrator gets the limit and the remedy. */
 export function adviseOnStep({ steps }: StepFacts, { key, step, limitSeconds }: TimedStep, otherwise: string): string {
   const time = getOwn(steps, key);
-  if (time === undefined) return `if ${step} stands still for ${limitSeconds} s: ${otherwise}`;
+  if (time === undefined) return `if ${step}${marks.standstill}${limitSeconds} s: ${otherwise}`;
   const spent = time.advances === true ? { idleSeconds: time.seconds } : { seconds: time.seconds };
   return adviseWait({ step, limitSeconds: time.limit ?? limitSeconds, ...spent }, otherwise);
-}
-
-/** Such advice asks for nothing yet, as in "if this stays: …". */
-const isConditional = (todo: string): boolean => /^if th(is|e) /.test(todo);
-
-/** Returns the first remedy; undefined if there is none. If that is to wait, the first remedy that needs an action follows it. */
-export function selectAdvice(remedies: readonly string[]): string | undefined {
-  const [first, ...more] = remedies.filter((todo) => todo !== '');
-  if (first === undefined || !isWaitAdvice(first)) return first;
-  const action = more.find((todo) => !isWaitAdvice(todo) && !isConditional(todo));
-  if (action === undefined) return first;
-  return first.includes('Besides: ') ? `${first}; ${action}` : `${first}. Besides: ${action}`;
 }

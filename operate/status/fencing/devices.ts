@@ -6,6 +6,7 @@ import type { Problem } from '../../../meta/status-problems.ts';
 import { reportsState } from '../../../lib/pacemaker/fencing/device.ts';
 import { deviceTestsTopic, type DeviceTests } from '../../fencing/topics.ts';
 import { judgeTopic, type Measurements } from '../../measurements/topic.ts';
+import { adviseIfLasting } from '../advice/selection.ts';
 
 /** `level`: the first level that works; undefined if none does. `defects`: those of all levels. */
 export type FenceVerdict = { readonly level: readonly FenceStep[] | undefined; readonly defects: readonly Problem[] };
@@ -75,5 +76,5 @@ function judgeTest(
   const says = `unknown: ${from} has no recent answer of the fence device ${id}`;
   return on?.includes(target) === true
     ? []
-    : [{ code: 'NOT_MEASURED', node: from, says, todo: `if this lasts: ${repeat}` }];
+    : [{ code: 'NOT_MEASURED', node: from, says, todo: adviseIfLasting(repeat) }];
 }

@@ -43,7 +43,7 @@ export async function followAdvice(stage: Stage, node: string): Promise<void> {
   const step = async (): Promise<string> => {
     const said = await readStatus(stage, node);
     const [, command, on = node] =
-      /^To do:(?!.*if this lasts).*? ((?:pcs stonith|pcs constraint|crm_resource|systemctl restart) [\w -]+)(?:, on (\w+))?/m.exec(
+      /^To do:(?!.*if this stays).*? ((?:pcs stonith|pcs constraint|crm_resource|systemctl restart) [\w -]+)(?:, on (\w+))?/m.exec(
         said,
       ) ?? [];
     if (command !== undefined) stage.say(`${on}$ ${command}\n${await shell(stage, on, command)}`);

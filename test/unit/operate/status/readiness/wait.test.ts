@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import type { NodeView, View } from '../../../../../lib/pacemaker/cib/region-view.ts';
 import { combineStepTimes, createStepClock, listSteps } from '../../../../../operate/readiness/steps/steps.ts';
-import { selectAdvice } from '../../../../../operate/status/advice/wait.ts';
+import { adviseIfLasting, selectAdvice } from '../../../../../operate/status/advice/selection.ts';
+import { adviseOnStep } from '../../../../../operate/status/advice/wait.ts';
 import { formatStatus } from '../../../../../operate/status/status-text.ts';
 import { aNodeView, aView, primary, standby } from '../../pretend-view.ts';
 import { buildRegionState } from '../../../../../operate/state/region-state.ts';
@@ -64,15 +65,15 @@ describe('the advice to wait', () => {
     expect(listWaits(900_000)).toEqual([]);
   });
 
-  it('is written in one file only', () => {
+  it('is written in one file only, with the mark that another declares', () => {
     const root = join(import.meta.dirname, '../../../../..');
-    const files = globSync('operate/{status,observation,readiness,measurements,fencing}/**/*.ts', { cwd: root });
+    const files = globSync('operate/{state,status,observation,readiness,measurements,fencing}/**/*.ts', { cwd: root });
     const waiting = files.filter((file) =>
-      /(['`]|[;:,] (or |then )?)wait(:|;| for| until)/i.test(
+      /(['`]|[;:,] (or |then )?)wait(:|;| for| until)|marks\.wait/i.test(
         readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*/gm, ''),
       ),
     );
-    expect(waiting).toEqual(['operate/status/advice/wait.ts']);
+    expect(waiting.toSorted()).toEqual(['operate/status/advice/selection.ts', 'operate/status/advice/wait.ts']);
   });
 
   it('hides no other advice', () => {
@@ -100,6 +101,11 @@ it('every problem line of the status has its code', () => {
 });
 
 it('adds to a wait only a remedy that is due now', () => {
-  const remedies = ['wait: a step', 'if the fencing stands still: cfha confirm-off db1', 'free space'];
-  expect(selectAdvice(remedies)).toBe('wait: a step. Besides: free space');
+  const remedies = [
+    'wait: a step',
+    adviseOnStep({}, { key: 'k', step: 'a fencing', limitSeconds: 9 }, 'cfha confirm-off db1'),
+    adviseIfLasting('restart it'),
+    'if the disk is full, free space',
+  ];
+  expect(selectAdvice(remedies)).toBe('wait: a step. Besides: if the disk is full, free space');
 });
