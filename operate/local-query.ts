@@ -5,20 +5,16 @@ import { buildAgentConnectionTarget } from '../agent/look/local-connection.ts';
 import { monotonicMs } from '../lib/host/clock.ts';
 import type { Exec } from '../lib/host/processes/exec.ts';
 import { findUser } from '../lib/host/identity.ts';
-import { query, type QueryResult, type Row } from '../lib/postgres/client/session.ts';
+import { query, type Row } from '../lib/postgres/client/session.ts';
 import type { View } from '../lib/pacemaker/cib/region-view.ts';
 
 /** Returns the first row of the result; undefined if no PostgreSQL server answers on this node. */
 export async function queryLocalServer(sql: string, view: View, exec: Exec): Promise<Row | undefined> {
-  const site = await createMonitorContext(view, exec);
-  if (site === undefined) return undefined;
-  const [answer] = await queryInContext(site, [sql]);
+  const context = await createMonitorContext(view, exec);
+  if (context === undefined) return undefined;
+  const target = buildAgentConnectionTarget(context, readOwnPidFile(context));
+  const [answer] = await query(target, (rows) => (rows.length === 0 ? sql : undefined));
   return answer !== undefined && 'rows' in answer ? answer.rows[0] : undefined;
-}
-
-/** Runs statements in one session, until one fails. */
-export function queryInContext(context: ActionContext, statements: readonly string[]): Promise<readonly QueryResult[]> {
-  return query(buildAgentConnectionTarget(context, readOwnPidFile(context)), (rows) => statements[rows.length]);
 }
 
 /**

@@ -2,7 +2,7 @@
 import { getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { formatSize } from '../../lib/units/size.ts';
 
-export type RejoinProgress = {
+type RejoinProgress = {
   readonly node: string;
   readonly way: string;
   readonly doneBytes: number;

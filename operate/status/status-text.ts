@@ -14,7 +14,7 @@ export function formatAnswer(label: string, texts: readonly (string | null | und
   return lines.map((line, n) => (n === 0 ? `${label}: ` : '').padEnd(labelWidth) + line);
 }
 
-/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. Its figures stand in for them. */
+/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
 export function formatStatus(status: StatusObject, columns = Infinity): string {
   const answer = (label: string, ...texts: (string | null | undefined)[]) => formatAnswer(label, texts, columns);
   return [
