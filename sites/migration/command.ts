@@ -88,7 +88,7 @@ async function proposeMigration(site: MigratingSite, options: MigrationOptions, 
     summary: `migrate the pair to ${options.release ? 'the scripts' : 'cfha'}`,
     print: () => {
       print();
-      terminal.err(`${describeConsequences(options, site.spec)}\n`);
+      if (!(options.plan && options.json)) terminal.err(`${describeConsequences(options, site.spec)}\n`);
     },
     run: () => terminal.runUninterrupted(notice, () => takePlannedSteps(plan, site)),
   };
