@@ -213,12 +213,14 @@ async function promoteAndOpenGate(site: Site, { epoch, server }: AcquiredEpoch):
  * safely try again after a failure.
  */
 async function acquireNextEpoch(site: Site, permits: (facts: Facts) => boolean): Promise<AcquiredEpoch | undefined> {
-  // prettier-ignore
   try {
     const facts = await lookAtSite(site);
     if (!permits(facts)) return undefined;
     const epoch = calculateNextEpoch(facts);
-    const steps: readonly Step[] = facts.reports === undefined ? [{ do: 'save state', state: { epoch, requested: epoch } }] : planEpochAcquisition(epoch);
+    const steps: readonly Step[] =
+      facts.reports === undefined
+        ? [{ do: 'save state', state: { epoch, requested: epoch } }]
+        : planEpochAcquisition(epoch);
     return (await takeSteps(steps, site)) ? { epoch, server: facts.server } : undefined;
   } catch (error) {
     if (!(error instanceof OperationalError)) throw error;
@@ -248,7 +250,9 @@ export async function handOverPrimary(site: Site, out: (text: string) => void): 
     site.user,
     site.exec,
   )({ argv: controlDataArgv(`${programs}/pg_ctl`, data), timeoutMs: 10_000 });
-  const checkpoint = await (facts.region === undefined ? findShutdownCheckpoint(control) : readRegionLastCheckpoint(site, control)); // prettier-ignore
+  const checkpoint = await (facts.region === undefined
+    ? findShutdownCheckpoint(control)
+    : readRegionLastCheckpoint(site, control));
   if (checkpoint === undefined) throw new OperationalError('the database was not shut down cleanly: start it again');
   await takeStep({ do: 'release lease', epoch: facts.state.epoch }, site);
   out(`checkpoint ${formatLsn(checkpoint)}\n`);
