@@ -6,6 +6,7 @@ import { documentedMessages } from '../../../cli/message-list.ts';
 import { alerts } from '../../../health/metrics/alerts.ts';
 import { root } from '../../harness/checkout.ts';
 import { productFolders } from '../../../scripts/folders.ts';
+import { productSources } from '../product-sources.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
@@ -105,6 +106,13 @@ test.each(['docs/architecture.md', 'docs/developer-guide.md'])('every path that 
   const paths = pathsIn(page);
   expect(paths.length).toBeGreaterThan(10);
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
+});
+
+test('architecture.md and scripts/folders.ts name every folder of the product', () => {
+  const found = [...new Set(productSources.map(({ path }) => path.replace(/\/.*/, '')))];
+  const described = listRows('docs/architecture.md').map(([folder]) => folder);
+  expect(found.toSorted()).toEqual([...productFolders, 'packaging'].toSorted());
+  expect(found.filter((folder) => !described.includes(`\`${folder}/\``))).toEqual([]);
 });
 
 test('every function, type and constant that the developer guide names exists', () => {
