@@ -1,7 +1,6 @@
 // The systemd services on the hosts of a pair. `cfha sites watch` monitors both sites and fails over. The voter votes on which site may
-// accept clients. Two more services prune the WAL archive, and create the gate.
+// accept clients. A third service creates the gate.
 import { runReportingErrors } from '../lib/host/terminal.ts';
-import { pruneSiteArchive } from './archive/commands.ts';
 import { readGateState, createGate } from './gate/gate.ts';
 import { readVoterRecord, serveVoterWhenAddressExists, type VoterOptions } from './lease/voter-service.ts';
 import { openFirewallPort } from './gate/host-firewall.ts';
@@ -12,7 +11,7 @@ import { findScriptName, voterFile } from './paths.ts';
 import { watchSite } from './site/watch.ts';
 import { runAtSite, readPairHost, printRefusal, type ConfigOption, type CommandTerminal } from './site-command.ts';
 
-/** Runs the command of one systemd unit of the pair. `name`: `watch`, `keeper` (the voter) or `prune`. Any other name creates the gate. */
+/** Runs the command of one systemd unit of the pair. `name`: `watch` or `keeper` (the voter). Any other name creates the gate. */
 export async function serviceCommand(name: string, options: ConfigOption, terminal: CommandTerminal): Promise<number> {
   return name === 'keeper'
     ? runReportingErrors(terminal, () => serveOwnVoter(options, terminal))
@@ -21,7 +20,6 @@ export async function serviceCommand(name: string, options: ConfigOption, termin
 
 async function runSiteService(name: string, site: Site, terminal: CommandTerminal): Promise<number> {
   if (name === 'watch') return watchSite(site, terminal.stopping, createFileLog(findScriptName('check-promote')));
-  if (name === 'prune') return pruneSiteArchive(site);
   await prepareGate(site);
   return 0;
 }

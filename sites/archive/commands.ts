@@ -5,11 +5,12 @@ import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
 import type { Site } from '../config/site.ts';
 import { pruneUnitName } from '../rules/host-files.ts';
-import { runAtSite, type CommandTerminal, type ConfigOption } from '../site-command.ts';
+import { runAtSite, type CommandTerminal, type ConfigOption, type SiteChangeOptions } from '../site-command.ts';
 import { querySiteServer, type SiteServer } from './contents.ts';
 import { recordArchiveRemedies, recordOwnArchive } from './records.ts';
 import { formatArchiveReport, type ArchiveReport } from './report.ts';
-import { inspectArchives, maintainArchive, type SiteArchive } from './upkeep.ts';
+import { inspectArchives, maintainArchive, planArchiveUpkeep, type SiteArchive } from './upkeep.ts';
+import { performUnattended, type Preview } from '../../lib/command/unattended.ts';
 
 /** Runs `cfha sites archive`. Exit code 3: an administrator has to repair something. */
 export function archiveCommand(
@@ -29,11 +30,28 @@ export function archiveCommand(
   });
 }
 
+export function pruneCommand(options: SiteChangeOptions, terminal: CommandTerminal): Promise<number> {
+  return runAtSite(options, terminal, {
+    log: options.plan ? undefined : 'cfha-global',
+    work: (site) =>
+      performUnattended({ plan: () => planPruning(site), run: () => pruneSiteArchive(site) }, options, terminal),
+  });
+}
+
+async function planPruning(site: Site): Promise<Preview> {
+  const { archive, postgres } = site.spec;
+  if (archive === undefined || !(await canWrite(archive.write, site)))
+    return { nothing: 'this site has no writable archive' };
+  const server = await querySiteServer(site);
+  if (server === undefined) return { nothing: 'the database does not run' };
+  return planArchiveUpkeep({ ...site, archive, data: postgres.data, isWritable: true }, server);
+}
+
 /**
  * Runs `cfha sites prune`, and logs what an administrator has to repair. Prunes nothing while PostgreSQL is stopped, because only a running
  * server can report which WAL it needs.
  */
-export async function pruneSiteArchive(site: Site): Promise<0> {
+async function pruneSiteArchive(site: Site): Promise<0> {
   const archive = await openSiteArchive(site);
   if (archive === undefined) return 0;
   const server = await querySiteServer(site);
@@ -77,11 +95,16 @@ export function findOwnArchiveProblem(write: string, site: Pick<Site, 'user' | '
  * Returns whether the service user can write the site's own archive. If so, creates the file that `hasHadOwnArchive` tests. Throws if the
  * file system does not answer.
  */
-async function probeOwnArchive(write: string, { user, exec }: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
+async function probeOwnArchive(write: string, site: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
+  const isWritable = await canWrite(write, site);
+  if (isWritable) recordOwnArchive();
+  return isWritable;
+}
+
+async function canWrite(write: string, { user, exec }: Pick<Site, 'user' | 'exec'>): Promise<boolean> {
   const { code, failure } = await exec({ argv: asUserArgv(user, ['test', '-w', `${write}/`]), timeoutMs: 20_000 });
   if (failure !== undefined)
     throw new OperationalError(`${write} cannot be tested (${failure}): check its file system`);
-  if (code === 0) recordOwnArchive();
   return code === 0;
 }
 

@@ -24,6 +24,7 @@ import { hasHadMirroredBackups, mirroredBackupsMarkFile, recordMirroredBackups }
 import { buildArchiveReport, type ArchiveReport } from './report.ts';
 import { selectSiteFilesToPrune } from './retention.ts';
 import { hasArchivedInto } from './writers.ts';
+import type { Preview } from '../../lib/command/unattended.ts';
 
 export type SiteArchive = Pick<Site, 'site' | 'user' | 'log'> & {
   readonly archive: NonNullable<Site['spec']['archive']>;
@@ -45,25 +46,44 @@ export function maintainArchive(site: SiteArchive, server: SiteServer): void {
   if (!server.inRecovery || !isSharedArchive(site, mark)) pruneArchive(site, server);
 }
 
+/** Returns what `maintainArchive` would do. The files to remove are known only if no other step comes first. */
+export function planArchiveUpkeep(site: SiteArchive, server: SiteServer): Preview {
+  const { write } = site.archive;
+  const pruning = 'remove the files that nothing needs';
+  const former = server.isStreaming ? runAsArchiveUser(site, () => findFormerFiles(site, server)) : [];
+  if (former.length > 0) return { plan: [`move ${former.length} abandoned files into a folder of ${write}`, pruning] };
+  const mark = findArchiveMark(site, write);
+  if (mark === undefined) return { plan: [`initialise the archive ${write}`, pruning] };
+  if (server.inRecovery && isSharedArchive(site, mark)) return { nothing: `the primary prunes ${write}` };
+  const { remove } = selectPruning(site, server);
+  return { plan: [`remove ${remove.length} files from ${write} (${formatSegmentRange(remove)})`] };
+}
+
+function findArchiveMark(site: SiteArchive, folder: string): ArchiveMark | undefined {
+  return runAsArchiveUser(site, () =>
+    exists(join(folder, markFileName)) ? readArchiveMark(nodeFileSystem, folder) : undefined,
+  );
+}
+
 /**
  * Whether both sites use the same directory: the other site has archived into `archive.write`, or `archive.read` has the same archive ID.
  */
 function isSharedArchive(site: SiteArchive, { id }: ArchiveMark): boolean {
   if (runAsArchiveUser(site, () => hasArchivedInto(site.archive.write, findOtherSite(site.site)))) return true;
-  const { read } = site.archive;
-  return runAsArchiveUser(
-    site,
-    () => exists(join(read, markFileName)) && readArchiveMark(nodeFileSystem, read).id === id,
-  );
+  return findArchiveMark(site, site.archive.read)?.id === id;
 }
 
-function setFormerWalAside(site: SiteArchive, { systemId }: SiteServer): void {
+function findFormerFiles(site: SiteArchive, { systemId }: SiteServer) {
+  // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would look abandoned.
+  const own = readArchiveContents(site.archive.write);
+  const history = readServerHistory(nodeFileSystem, site.data);
+  return 'problem' in own ? [] : listFormerFiles(own, { systemId, history });
+}
+
+function setFormerWalAside(site: SiteArchive, server: SiteServer): void {
   const folder = runAsArchiveUser(site, () => {
-    // The archive is read before the history. In the opposite order, a timeline that starts between the two reads would look abandoned.
-    const own = readArchiveContents(site.archive.write);
-    const history = readServerHistory(nodeFileSystem, site.data);
-    const files = 'problem' in own ? [] : listFormerFiles(own, { systemId, history });
-    return files.length === 0 ? undefined : moveFormerFiles(own.directory, files, timeOfDayMs());
+    const files = findFormerFiles(site, server);
+    return files.length === 0 ? undefined : moveFormerFiles(site.archive.write, files, timeOfDayMs());
   });
   if (folder !== undefined)
     site.log([
@@ -80,21 +100,25 @@ function requireNoMirroredBackups(mirror: string, problem: string): void {
     );
 }
 
-function pruneArchive(site: SiteArchive, server: SiteServer): void {
+function selectPruning(site: SiteArchive, server: SiteServer, onMirroredBackups?: () => void) {
   const { write, read, days } = site.archive;
   const mirror = runAsArchiveUser(site, () => readArchiveContents(read));
   if ('problem' in mirror) requireNoMirroredBackups(read, mirror.problem);
-  else if (mirror.catalog.backups.length > 0) recordMirroredBackups();
-  const { remove, holds } = runAsArchiveUser(site, () => {
+  else if (mirror.catalog.backups.length > 0) onMirroredBackups?.();
+  return runAsArchiveUser(site, () => {
     const own = readArchiveContents(write);
     if ('problem' in own) throw new OperationalError(`${write}: ${own.problem}`);
     const mirrored = 'problem' in mirror || mirror.systemId !== own.systemId ? [] : mirror.catalog.backups;
     const history = readServerHistory(nodeFileSystem, site.data);
     const pruning = selectSiteFilesToPrune({ ...own, mirrored, history, server, nowMs: timeOfDayMs() }, days);
     if ('refused' in pruning) throw new OperationalError(`${pruning.refused}; nothing was removed`);
-    removeArchivedFiles(write, pruning.remove, pruning.parts);
     return pruning;
   });
+}
+
+function pruneArchive(site: SiteArchive, server: SiteServer): void {
+  const { remove, parts, holds } = selectPruning(site, server, recordMirroredBackups);
+  runAsArchiveUser(site, () => removeArchivedFiles(site.archive.write, remove, parts));
   const removed = `Removed ${remove.length} files from the WAL archive (${formatSegmentRange(remove)})`;
   site.log(['INFO', `${removed}. Reason for the oldest remaining WAL: ${holds[0]?.why ?? 'none'}`]);
 }

@@ -31,7 +31,7 @@ const lockWaitMs = 15_000;
 
 type JobOptions = ChangeOptions & { readonly job: Exclude<Job, 'archive-wal'> };
 
-/** Nobody is asked, so the plan is made once, with the lock. A job has a log of its own, and writes no journal line. */
+/** A job asks no question, so the plan is made once, with the lock. A job has a log of its own, and writes no journal line. */
 export async function runJob(found: PairHost, options: JobOptions, { out, err }: Output): Promise<number> {
   const { job } = options;
   const print = createProgressOutput(createReporter(options.json, { out }));

@@ -106,7 +106,7 @@ async function measureRejoinLoss(site: Site): Promise<string> {
     if ('silent' in primary) throw new OperationalError(primary.silent);
     return describeRejoinLoss(lineage, primary.answers);
   } catch (error) {
-    return `Changes that only this site has are lost. Their size is unknown: ${formatErrorMessage(error)}`;
+    return `Changes that only this site has are lost. The size of that WAL is unknown: ${formatErrorMessage(error)}`;
   }
 }
 

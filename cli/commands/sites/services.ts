@@ -1,6 +1,6 @@
 // cfha sites watch, keeper, prune, gate: the services that systemd units run.
 import { declareCommand, type Command } from '../../declaration.ts';
-import { configOption } from './config-option.ts';
+import { configOption, siteChangeOptions } from './config-option.ts';
 
 function declareService(name: string, summary: string): Command {
   return declareCommand({
@@ -30,7 +30,17 @@ export const serviceDeclarations: readonly Command[] = [
     ),
     aliases: ['voter'],
   },
-  declareService('prune', 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs'),
+  declareCommand({
+    word: 'prune',
+    summary: 'Remove WAL from this site’s archive that is older than archive.days and that nothing needs',
+    group: 'service',
+    target: 'site',
+    effect: 'changes data',
+    options: siteChangeOptions,
+    examples: [['cfha sites prune', 'the call in the systemd unit']],
+    run: async (options, { terminal }) =>
+      (await import('../../../sites/archive/commands.ts')).pruneCommand(options, terminal()),
+  }),
   {
     ...declareService(
       'gate make',

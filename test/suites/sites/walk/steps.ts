@@ -119,6 +119,8 @@ const prune: Step<Pair> = {
     await pair.sh('db1', `touch -d '-30 days' ${archive}/0*`);
     const recent = await archiveSegment(pair);
     await ask(pair, 'db1', 'checkpoint');
+    await expectPlan(pair, 'db1', ['prune', /remove [1-9]/]);
+    await pair.sh('db1', `test -e ${old}`);
     await run(pair, 'db1', 'prune');
     await pair.sh('db1', `test ! -e ${old}; test -e ${recent}`);
     await expectPrimary(pair, 'db1');
