@@ -7,7 +7,7 @@ import { findTerms } from './terms.ts';
 
 /** The list itself, the output of other programs and of earlier releases, and the sentences of the OCF API. */
 const ignored =
-  /^(test\/((suites\/wording|recordings|unit\/wording)\/|suites\/conformance\/sentences\.ts$)|bootstrap\/upgrade\/defaults\/texts-|LICENSE|package-lock\.json)/;
+  /^(test\/((suites\/wording|recordings|unit\/wording)\/|suites\/conformance\/sentences\.ts$)|bootstrap\/defaults\/texts-|LICENSE|package-lock\.json)/;
 const written = /\.(ts|md|sh|cjs|js|json|yaml|yml)$|^scripts\/[\w-]+$/;
 
 const paths = process.argv.slice(2);
