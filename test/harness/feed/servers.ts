@@ -33,6 +33,7 @@ export const addressOf = ({ network }: World, host: number): string => `${networ
 
 const settings = (address: string): string => `
 listen_addresses = '${address}'
+password_encryption = 'scram-sha-256'
 wal_level = logical
 max_slot_wal_keep_size = 1GB
 max_replication_slots = 20

@@ -59,6 +59,30 @@ async function editFilters(world: World): Promise<void> {
   }
 }
 
+async function recreatePublication(world: World): Promise<void> {
+  const feed = await deploy(world);
+  await mustFeed(feed, 'init', '--yes');
+  await sql(feed.region, "drop publication miq; insert into vms (name) values ('new')");
+  await expectExit(runFeed(feed, 'status'), 4, 'the publication miq does not exist');
+  await expectExit(runFeed(feed, 'init', '--yes'), 1, 'cfha feed repair --region 10');
+  await mustFeed(feed, 'repair', '--yes');
+  await untilEqual(feed, 'vms');
+}
+
+async function keepFormerPublication(world: World): Promise<void> {
+  const tables = `create table notes (id bigint primary key, secret text);
+create table p (id bigint primary key) partition by hash (id);
+create table p0 partition of p for values with (modulus 2, remainder 0);
+create table p1 partition of p for values with (modulus 2, remainder 1)`;
+  const feed = await deploy(world, { tables, rows: 'create publication miq for table p, notes (id)' });
+  await mustFeed(feed, 'init', '--yes');
+  editFeedFile(feed, { exclude_tables: ['p1'], row_filters: { notes: 'id > 0' } });
+  await mustFeed(feed, 'init', '--yes');
+  const published =
+    "select string_agg(concat(tablename, attnames, rowfilter), ' ' order by tablename) from pg_publication_tables";
+  assert.equal(await readValue(feed.region, published), 'notes{id}(id > 0) p0{id}');
+}
+
 async function addTableAfterTakeOver(world: World): Promise<void> {
   const feed = await deploy(world);
   await subscribe(feed.global, feed.region);
@@ -119,6 +143,16 @@ export const desiredStateCases: readonly Case<World>[] = [
     play: restoreRewrittenPublication,
   },
   { level: 'full', name: 'F5 a changed row filter is checked, published and repaired', play: editFilters },
+  {
+    level: 'full',
+    name: 'F4 init creates a dropped publication again, and does not exit 0 before the repair',
+    play: recreatePublication,
+  },
+  {
+    level: 'full',
+    name: 'F5 a publication of a partitioned table is changed, and keeps its column list',
+    play: keepFormerPublication,
+  },
   { level: 'full', name: 'F10 add-table works after a take-over', play: addTableAfterTakeOver },
   { level: 'full', name: 'S2 the feed file may follow --region and --table', play: nameFileAfterList },
   {
