@@ -241,7 +241,7 @@ const settings: readonly Mechanism[] = [
   },
   {
     name: 'global.yaml has known_hosts',
-    reversals: [{ file: 'sites/config/schema.ts', text: '  known_hosts: key(', without: '  another_key: key(' }],
+    reversals: [{ file: 'lib/config-file/ssh-values.ts', text: '  known_hosts: key(', without: '  another_key: key(' }],
     cases: ['global.yaml has known_hosts, and ssh uses it'],
   },
   {

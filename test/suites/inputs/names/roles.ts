@@ -26,7 +26,8 @@ async function keepRolesWithoutPassword(server: Server): Promise<void> {
 
 async function publishTable(server: Server): Promise<void> {
   await create(server);
-  await asSuperuser(server, `CREATE TABLE constructor (); ${formatPublicationSql('miq', ['constructor'], {})}`);
+  const selection = { name: 'miq', tables: new Map([['constructor', {}]]) };
+  await asSuperuser(server, `CREATE TABLE constructor (); ${formatPublicationSql(selection)}`);
   expectEqual(await asSuperuser(server, 'SELECT tablename FROM pg_publication_tables'), 'constructor\n', 'the tables');
 }
 
