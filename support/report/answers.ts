@@ -1,6 +1,6 @@
 // `cfha report` saves the output of `cfha status`, `history`, `diagnose` and `verify` in its tar file. Each of these commands can later
 // print its saved output from that file.
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
 import { readFileSize } from '../../lib/host/files/bounded-read.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -15,6 +15,7 @@ import { formatDiagnosis } from '../diagnose/text.ts';
 import { formatChecks } from '../../verify/report/static-text.ts';
 import type { JudgedCheck } from '../../verify/static/check.ts';
 import { isFailedCheck } from '../../verify/static/checks.ts';
+import { statusFileNames } from './node-files.ts';
 import type { BundleFile } from './tar.ts';
 
 export const savedOutputsFileName = 'answers.json';
@@ -69,8 +70,8 @@ export function collectCommandOutputs({ now, files, entries, diagnosis, checks }
 /** Of the nodes' outputs of `cfha status`, returns the one with the highest exit code; undefined if no node has sent a status. */
 function selectWorstStatus(files: readonly BundleFile[]): SavedOutputs['status'] | undefined {
   const all = files.flatMap((file) => {
-    const json = file.name.endsWith('/status.json') ? parseStatusJson(file.text) : undefined;
-    const text = files.find(({ name }) => name === file.name.replace(/json$/, 'txt'))?.text ?? '';
+    const json = file.name.endsWith(`/${statusFileNames.json}`) ? parseStatusJson(file.text) : undefined;
+    const text = files.find(({ name }) => name === `${dirname(file.name)}/${statusFileNames.text}`)?.text ?? '';
     return json === undefined ? [] : [{ code: json.code, parts: [{ text, json }] }];
   });
   return all.toSorted((a, b) => b.code - a.code)[0];

@@ -10,6 +10,8 @@ import type { HistoryEntry } from '../../operate/history/entry.ts';
 import type { CibFacts } from '../../verify/static/facts.ts';
 import { createScriptVariables } from '../../verify/static/node-script.ts';
 
+export const statusFileNames = { text: 'status.txt', json: 'status.json' } as const;
+
 /** A span of time, in ms since 1970. */
 export type TimeSpan = { readonly sinceMs: number; readonly untilMs: number };
 
@@ -77,8 +79,8 @@ for file in /etc/cfha/*password* /etc/cfha/*secret* /root/.pgpass; do secret "$f
 for file in "$passfile" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
   [ -z "$file" ] || echo "secret $(as_user "$user" timeout 5 head -c 20000 "$file" 2>/dev/null | base64 -w0)"
 done
-take status.txt timeout 20 cfha status
-take status.json timeout 20 cfha status --json
+take ${statusFileNames.text} timeout 20 cfha status
+take ${statusFileNames.json} timeout 20 cfha status --json
 take explain.txt timeout 20 cfha explain
 take facts.json timeout 20 cfha explain --facts
 take cluster.txt timeout 10 crm_mon -Afr -1
