@@ -1,6 +1,6 @@
 // Runs `cfha update` and `cfha backup restore-region`: prints the plan, asks for confirmation, and runs the steps.
 import { performChange, type ChangeOptions, type ChangeTerminal, type Proposal } from '../lib/command/change.ts';
-import { createReporter, printPlan, type Report } from '../lib/command/plan.ts';
+import { createFailureReporter, createReporter, identifyLosses, type Report } from '../lib/command/plan.ts';
 import { timeOfDayMs } from '../lib/host/clock.ts';
 import { dirname, resolve } from 'node:path';
 import { lockNodes } from '../bootstrap/hosts/nodes-lock.ts';
@@ -26,6 +26,7 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
   const spec = readValidRegionFile(options, terminal);
   if (spec === undefined) return 2;
   const report = createLinePrinter('progress', createReporter(options.json, terminal));
+  const fail = createFailureReporter(options.json, terminal);
   const region = { spec, report, hosts: connectHosts(spec, dirname(resolve(options.file))) };
   const lock = await lockNodes(region.hosts, 'cfha update or cfha backup restore-region', listNodes(region));
   // The names of the former data contain this time, so the plan after the question must use the same.
@@ -34,9 +35,9 @@ export async function procedureCommand(options: ProcedureOptions, terminal: Chan
     if (!('release' in lock))
       throw new OperationalError('a node does not answer over ssh, or another bootstrap, update or restore is running');
     const plan = await planProcedure(region, options, startMs);
-    return options.dryRun === true ? proposeDryRun(region, plan, terminal) : proposeSteps(region, plan);
+    return options.dryRun === true ? proposeDryRun(region, plan, fail) : proposeSteps(region, plan, fail);
   };
-  const plan = () => propose().catch((error: unknown) => refuse(error, terminal));
+  const plan = () => propose().catch((error: unknown) => refuse(error, fail));
   try {
     return await performChange(options.dryRun === true ? { plan, consent: 'implied' } : { plan }, options, terminal);
   } finally {
@@ -59,8 +60,13 @@ function readValidRegionFile(
   return undefined;
 }
 
-function createLinePrinter(event: 'plan' | 'progress' | 'end', report: Report): (says: string) => void {
+function createLinePrinter(event: 'plan' | 'progress', report: Report): (says: string) => void {
   return (says) => report(event, { says }, cleanLine(says, 1000));
+}
+
+function reportSuccess(says: string, report: Report): 0 {
+  report('end', { code: 0, says }, says);
+  return 0;
 }
 
 function describeFailure(error: unknown): string {
@@ -68,14 +74,14 @@ function describeFailure(error: unknown): string {
   return cleanLine(error.message, 1000);
 }
 
-/** A refusal is text on stderr even with --json, where each line has `says`. */
-function refuse(error: unknown, output: Output) {
+/** Unlike the common refusal, this one has `says`, as every JSON line of these commands does. */
+function refuse(error: unknown, fail: Report): Proposal {
   const refused = describeFailure(error);
-  return { refused, print: () => printPlan({ refused }, false, output) };
+  return { refused, print: () => fail('plan', { refused, says: refused }, `${refused}\nNothing was changed.`) };
 }
 
 /** Tests a major upgrade on a copy of a standby's data. The region keeps running. */
-function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, output: Output): Proposal {
+function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, fail: Report): Proposal {
   if (procedure.kind !== 'major upgrade' || procedure.finished.length > 0)
     throw new OperationalError(
       '--dry-run is for a major upgrade that has not started. Raise postgres.version in the region file',
@@ -88,16 +94,16 @@ function proposeDryRun(region: ConnectedRegion, { procedure }: ProcedurePlan, ou
       try {
         await step.run();
       } catch (error) {
-        refuse(error, output).print();
+        const says = describeFailure(error);
+        fail('end', { code: 2, says }, `${says}\nNothing was changed.`);
         return 2;
       }
-      createLinePrinter('end', report)('The new version accepts the data and the settings.');
-      return 0;
+      return reportSuccess('The new version accepts the data and the settings.', report);
     },
   };
 }
 
-function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan): Proposal {
+function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan, fail: Report): Proposal {
   const { procedure, steps, losses, next } = planned;
   const plan = listRemainingSteps(procedure, steps).map(({ says }) => says);
   const subject = `${procedure.kind} of ${region.spec.region}`;
@@ -105,17 +111,17 @@ function proposeSteps(region: ConnectedRegion, planned: ProcedurePlan): Proposal
   return {
     plan,
     summary: `${subject}: ${plan[0] ?? 'no steps remain'}`,
-    // The losses name sizes, which change while clients write.
-    identity: [procedure, plan, losses.length],
+    identity: [procedure, plan, identifyLosses(losses)],
     print: (report) => lines.forEach(createLinePrinter('plan', report)),
     run: async (report) => {
-      await runRemainingSteps(region, planned).catch((error: unknown) => {
-        throw new OperationalError(
-          `${describeFailure(error)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.`,
-        );
-      });
-      createLinePrinter('end', report)(next === undefined ? 'Done.' : `Done. Next: ${next}.`);
-      return 0;
+      try {
+        await runRemainingSteps(region, planned);
+      } catch (error) {
+        const says = `${describeFailure(error)}\nRepair the cause and run the same command again, or add --back. The region may be stopped meanwhile: see cfha status.`;
+        fail('end', { code: 1, says }, says);
+        return 1;
+      }
+      return reportSuccess(next === undefined ? 'Done.' : `Done. Next: ${next}.`, report);
     },
   };
 }

@@ -22,6 +22,24 @@ export function createReporter(json: boolean, { out }: Pick<Output, 'out'>): Rep
   return (event, content, text) => out(`${json ? JSON.stringify({ event, ...content }) : text}\n`);
 }
 
+/** For a failure: its text always goes to stderr, and `--json` adds the event. */
+export function createFailureReporter(json: boolean, { out, err }: Output): Report {
+  return (event, content, text) => {
+    if (json) createReporter(json, { out })(event, content, text);
+    err(`cfha: ${text}\n`);
+  };
+}
+
+/** Returns what must stay the same in warnings about losses: all but the sizes, and the order by size, which change while clients write. */
+export function identifyLosses(losses: readonly string[]): readonly (readonly string[])[] {
+  return losses.map((text) =>
+    text
+      .replaceAll(/\b[\d.]+ (?:bytes|[kMGT]B)\b/g, '')
+      .split(/[,.:] /)
+      .toSorted(),
+  );
+}
+
 /** As text, a refusal goes to stderr. */
 export function printPlan(plan: Plan, json: boolean, { out, err }: Output): void {
   const report = createReporter(json, { out: 'refused' in plan && !json ? err : out });

@@ -6,7 +6,7 @@ import {
   type ChangeTerminal,
   type Proposal,
 } from '../../lib/command/change.ts';
-import type { Report } from '../../lib/command/plan.ts';
+import { identifyLosses, type Report } from '../../lib/command/plan.ts';
 import type { VerificationResult } from '../verification-result.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
@@ -58,8 +58,7 @@ export async function performDrills<Result extends VerificationResult>(
     return {
       plan: drills.map(({ name, breaks, clients }) => `${name}: breaks: ${breaks}; clients wait: ${clients}`),
       warnings: [ready.heading, ...[warning, losses].flat().map((text) => `warning: ${text}`)],
-      // The losses name sizes, which change while clients write.
-      identity: [ready.heading, losses.length],
+      identity: [ready.heading, identifyLosses(losses)],
       summary: `run the drills ${drills.map(({ name }) => name).join(', ')}`,
       run: async () => {
         results.push(await ready.run());

@@ -19,23 +19,27 @@ jest.unstable_mockModule('../../../update/plan.ts', () => ({ planProcedure }));
 jest.unstable_mockModule('../../../update/major.ts', () => ({ createDryRunStep: () => step }));
 const { procedureCommand } = await import('../../../update/command.ts');
 
-/** `primaries`: what each plan finds. The administrator confirms. */
-async function update(options: object, primaries: string[]) {
+const events: unknown[] = [];
+
+/** `primaries`, `losses`: what each plan finds. The administrator confirms. */
+async function update(options: object, primaries: string[], losses = ['1 MB', '2 MB']) {
+  events.length = 0;
   run.mockClear();
   planProcedure.mockImplementation((_region, _request, stamp) => {
     const primary = primaries.shift();
     if (primary === undefined) throw new OperationalError('no primary');
     const procedure = { kind: 'major upgrade', primary, stamp, finished: [], settings: [] };
-    return Promise.resolve({ procedure, steps: [step], losses: [`${primaries.length} MB`] });
+    return Promise.resolve({ procedure, steps: [step], losses: [losses.shift()] });
   });
   const code = await procedureCommand(
     { file: 'region.yaml', plan: false, yes: false, json: true, ...options },
     {
-      out: (line) => expect(Object.keys(JSON.parse(line) as object)).toEqual(['event', 'says']),
+      out: (line) => void events.push(JSON.parse(line)),
       err: () => undefined,
       ask: () => Promise.resolve(true),
     },
   );
+  for (const event of events) expect(event).toMatchObject({ event: expect.any(String), says: expect.any(String) });
   return { code, runs: run.mock.calls.length };
 }
 
@@ -56,4 +60,18 @@ it.each([
 ])('a failed step with %j exits with %d', async (options, code) => {
   run.mockRejectedValueOnce(new OperationalError('no room'));
   expect(await update(options, ['db1'])).toEqual({ code, runs: 1 });
+  expect(events.at(-1)).toEqual({ event: 'end', code, says: expect.stringContaining('no room') });
+});
+
+it('a refusal is an event', async () => {
+  await update({}, []);
+  expect(events).toEqual([{ event: 'plan', refused: 'no primary', says: 'no primary' }]);
+});
+
+it.each([
+  ['lose: a (8 kB), b (1 kB). Keep', 'lose: b (1.5 MB), a (8 kB). Keep', 1],
+  ['lose: a (8 kB). Keep', 'lose: a (8 kB), b (8 kB). Keep', 0],
+  ['from the backup 20260101 (1 GB).', 'from the backup 20260102 (1 GB).', 0],
+])('the consent to "%s" lets "%s" run %d times', async (shown, present, runs) => {
+  expect(await update({}, ['db1', 'db1'], [shown, present])).toMatchObject({ runs });
 });

@@ -16,8 +16,8 @@ const checked: VerificationResult = {
 };
 const flags = { plan: false, yes: false, json: true };
 
-/** `primaries`: what each look finds. */
-async function drill(options: Partial<ChangeOptions>, typed: string, primaries: string[]) {
+/** `looks`: the primary that each look finds, and an unlogged table. */
+async function drill(options: Partial<ChangeOptions>, typed: string, looks: string[]) {
   let out = '';
   const run = jest.fn(() => Promise.resolve(checked));
   const code = await performDrills(
@@ -25,9 +25,9 @@ async function drill(options: Partial<ChangeOptions>, typed: string, primaries: 
       drills: [{ name: 'crash', breaks: 'the primary', clients: 'briefly' }],
       consent: { prompt: '', answer: 'r1' },
       plan: () => {
-        const heading = primaries.shift();
+        const [heading, table = 'a'] = looks.shift()?.split(' ') ?? [];
         if (heading === undefined) throw new OperationalError('no answer');
-        return Promise.resolve({ checked, ready: { heading, losses: [`${primaries.length} MB`], run } });
+        return Promise.resolve({ checked, ready: { heading, losses: [`${table} (${looks.length} MB)`], run } });
       },
       printReport: ({ refused }) => {
         out += refused ?? 'passed';
@@ -49,6 +49,10 @@ it('no drill runs after another name, a failover during the question, or an erro
   expect(await drill({}, 'y', ['db1', 'db1'])).toEqual({ code: 2, out: 'not confirmed', runs: 0 });
   expect(await drill({}, 'r1', ['db1', 'db2'])).toEqual({ code: 2, out: 'not confirmed', runs: 0 });
   expect(await drill({}, 'r1', ['db1'])).toEqual({ code: 2, out: '', runs: 0 });
+});
+
+it('no drill runs if it would empty another table than the plan has named', async () => {
+  expect(await drill({}, 'r1', ['db1 a', 'db1 b'])).toMatchObject({ code: 2, runs: 0 });
 });
 
 it('--plan prints the drills and no report', async () => {

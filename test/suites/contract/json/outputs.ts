@@ -44,7 +44,7 @@ const printed: readonly Output[] = [
     at: /^report\(/,
     after: 'event',
   },
-  { name: 'update', paths: ['update/command.ts'], at: /^report\(/, after: 'text' },
+  { name: 'update', paths: ['update/command.ts'], at: /^(report|fail)\(/, after: 'text' },
   { name: 'day-two', paths: dayTwo, at: /^event\(/, after: 'event' },
   { name: 'update', paths: ['update/command.ts'] },
   { name: 'wal status', paths: ['wal/administration.ts', 'cli/commands/wal.ts'], at: /^JSON\.stringify\(status/ },
