@@ -1,7 +1,7 @@
 // cfha migrate: replace ClusterLabs' resource agent ocf:heartbeat:pgsql by cfha's agent ocf:custom:cfpgsql while PostgreSQL runs. With
 // --back, the command does the reverse.
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
-import { printPlan, type NoSteps } from '../../lib/command/plan.ts';
+import { createFailureReporter, printPlan, type NoSteps } from '../../lib/command/plan.ts';
 import { readResourceState, replaceAgent } from './replacement.ts';
 import {
   describeAgent,
@@ -41,6 +41,10 @@ async function planMigration(options: MigrateOptions, { out, err, stopping }: Te
   const exec = createSpawnExec();
   const target: TargetAgent = back ? 'pgsql' : 'cfpgsql';
   const plan = describeMigrationSteps(target, resource);
+  const fail = (code: 1 | 2, says: string): number => {
+    createFailureReporter(json, { out, err })('end', { code, says: says.split('\n') }, says);
+    return code;
+  };
   const withNotes = (notes: string) => ({
     plan,
     identity: notes,
@@ -53,7 +57,10 @@ async function planMigration(options: MigrateOptions, { out, err, stopping }: Te
   const first = await readResourceState(resource, exec).catch(keepOperationalError);
   // --plan shows the steps on any host and in any state of the cluster, so that they can be read in advance.
   if (first instanceof OperationalError)
-    return { ...withNotes(`note: these steps cannot run now: ${first.message}\n`), run: () => Promise.reject(first) };
+    return {
+      ...withNotes(`note: these steps cannot run now: ${first.message}\n`),
+      run: () => Promise.resolve(fail(1, first.message)),
+    };
   const files = configuration === undefined ? undefined : buildAdoptionCibPaths(configuration);
   const start: MigrationProgress = {
     resource,
@@ -72,7 +79,10 @@ async function planMigration(options: MigrateOptions, { out, err, stopping }: Te
   ];
   return {
     ...withNotes(notes.join('')),
-    run: (report) => replaceAgent({ first, start, files }, { exec, report, err, stopping }),
+    run: (report) =>
+      replaceAgent({ first, start, files }, { exec, report, err, fail, stopping }).catch((error: unknown) =>
+        fail(1, keepOperationalError(error).message),
+      ),
   };
 }
 

@@ -21,7 +21,7 @@ import {
   type AdoptionCibFiles,
   type ResourceState,
 } from '../../lib/pacemaker/cib/migration.ts';
-import type { Output, Terminal } from '../../lib/host/terminal.ts';
+import type { Terminal } from '../../lib/host/terminal.ts';
 
 type Replacement = {
   readonly first: ResourceState;
@@ -29,7 +29,12 @@ type Replacement = {
   readonly files: AdoptionCibFiles | undefined;
 };
 
-type ReplacementIo = Pick<Terminal, 'err' | 'stopping'> & { readonly exec: Exec; readonly report: Report };
+type ReplacementIo = Pick<Terminal, 'err' | 'stopping'> & {
+  readonly exec: Exec;
+  readonly report: Report;
+  /** Prints a failure, and returns its exit code. */
+  readonly fail: (code: 1 | 2, says: string) => number;
+};
 
 const pollIntervalMs = 500;
 const agentReplacementTimeoutMs = 120_000;
@@ -48,7 +53,7 @@ export async function replaceAgent({ first, start, files }: Replacement, io: Rep
     if (step.do === 'finished')
       return reportCompletion(step, `${resource} now has the agent ${describeAgent(running)}`, io);
     if (step.do === 'refused' && !needsRollback(progress))
-      return reportRefusal(step.because, { progress, running, err: io.err });
+      return reportRefusal(step.because, { progress, running, fail: io.fail });
     const says = describeStep(step);
     if (step.do !== 'wait') report('run', { says }, says);
     await performStep(stepArgv(step, resource, files), exec);
@@ -94,12 +99,11 @@ function refuseIfInterruptedOrLate(
 type RefusedMigration = {
   readonly progress: MigrationProgress;
   readonly running: ResourceState;
-  readonly err: Output['err'];
+  readonly fail: ReplacementIo['fail'];
 };
 
-function reportRefusal(because: string, { progress: { done }, running, err }: RefusedMigration): number {
-  err(`cfha: ${because}\n${describeStateAfterRefusal(done.length === 0, running)}\n`);
-  return done.length === 0 ? 2 : 1;
+function reportRefusal(because: string, { progress: { done }, running, fail }: RefusedMigration): number {
+  return fail(done.length === 0 ? 2 : 1, `${because}\n${describeStateAfterRefusal(done.length === 0, running)}`);
 }
 
 function describeStateAfterRefusal(nothingDone: boolean, { agent, maintenance }: ResourceState): string {
