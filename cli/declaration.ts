@@ -33,7 +33,8 @@ export const targetTexts = {
 
 /**
  * The most that a command does, with any of its options. `changes hosts`: only units, certificates, packet filters or cfha itself.
- * `changes data`: also the data, their copies, the roles, or what decides the roles.
+ * `changes data`: also the data, their copies, the roles, or what decides the roles. A command that `reads` may still store its own result:
+ * in a new file, or for `cfha status`.
  */
 type Effect = 'reads' | 'changes hosts' | 'changes data';
 
@@ -83,11 +84,20 @@ export type Family = Description & Readonly<{ group?: Group; commands: readonly 
 type KnownKeys<All> = { [Key in keyof All as string extends Key ? never : Key]: All[Key] };
 type ValuesOf<Declared extends ParametersByName> = KnownKeys<ArgumentsCamelCase<InferredOptionTypes<Declared>>>;
 
+/**
+ * An administrator's command that changes something must declare --plan, --yes and --json. The parser does not add them by itself, because a
+ * command that ignored --plan would be worse than one that refuses it.
+ */
+type ChangeContract<Own> = 'plan' | 'yes' | 'json' extends keyof KnownKeys<Own>
+  ? unknown
+  : Readonly<{ effect: 'reads' } | { group: 'service' | 'internal' }>;
+
 /** Derives the types of the values that `check` and `run` get from the positional arguments and the options. */
 export function declareCommand<const Positionals extends ParametersByName, const Own extends ParametersByName>(
   command: Omit<Description, 'positionals' | 'options'> &
     Readonly<{ positionals?: Positionals; options?: Own }> &
-    Behaviour<NoInfer<ValuesOf<Positionals> & ValuesOf<Own>>>,
+    Behaviour<NoInfer<ValuesOf<Positionals> & ValuesOf<Own>>> &
+    NoInfer<ChangeContract<Own>>,
 ): Command {
   return command;
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, jest } from '@jest/globals';
+import { declareCommand } from '../../../cli/declaration.ts';
 import type { Exec } from '../../../lib/host/processes/exec.ts';
 import * as spawn from '../../../lib/host/processes/spawn.ts';
 import type { openTerminal } from '../../../lib/host/terminal.ts';
@@ -137,4 +138,21 @@ it.each([
 
 it.each(['--back', '--dry-run'])('cfha update --finish excludes %s', (flag) => {
   expect(() => parseCommandLine(createParser('1'), ['update', 'r.yaml', '--finish', flag])).toThrow('exclusive');
+});
+
+it('the compiler refuses a change without --plan, --yes and --json', () => {
+  const { plan, yes, json } = regionChange.options;
+  const wipe = {
+    word: 'wipe',
+    summary: '',
+    group: 'data',
+    target: 'node',
+    effect: 'changes data',
+    run: () => Promise.resolve(0),
+  } as const;
+  // @ts-expect-error -- all three are missing
+  declareCommand(wipe);
+  // @ts-expect-error -- --plan is missing
+  declareCommand({ ...wipe, options: { yes, json } });
+  expect(declareCommand({ ...wipe, options: { plan, yes, json } }).options).toHaveProperty('plan');
 });
