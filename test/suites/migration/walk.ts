@@ -8,6 +8,7 @@ import {
   untilMonitored,
   type AgentName,
 } from '../../harness/migration/words.ts';
+import { expectPlanOnHosts } from '../../harness/region/node-contents.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import type { Step } from '../../harness/suite/chain.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
@@ -22,6 +23,7 @@ export async function beginWalk(stage: Stage): Promise<void> {
 async function migrateTo(stage: Stage, agent: AgentName, ...options: readonly string[]): Promise<void> {
   await expectSameServers(stage, async (primary) => {
     const argv = ['cfha', 'migrate', 'postgresql', '--yes', ...options];
+    await expectPlanOnHosts(stage, /^1\. /m, () => stage.must(primary, [...argv, '--plan']));
     stage.say(await stage.must(primary, argv, { timeoutMs: 900_000 }));
     await untilMonitored(stage, agent);
   });
@@ -30,6 +32,7 @@ async function migrateTo(stage: Stage, agent: AgentName, ...options: readonly st
 async function adoptWithRestart(stage: Stage): Promise<void> {
   const rows = Math.max(...(await Promise.all(stage.nodes.map((node) => rowsOn(stage, node)))));
   expect(rows > 0, 'the region has no rows to compare');
+  await expectPlanOnHosts(stage, /password_auth|cfpgsql/, () => run(stage, 0, ['adopt', '--plan']));
   await run(stage, 0, ['adopt', '--restart']);
   await untilHealthy(stage, 240);
   expect((await agentOf(stage)) === 'ocf:custom:cfpgsql', 'another agent');
@@ -40,7 +43,7 @@ async function adoptWithRestart(stage: Stage): Promise<void> {
 export const walk: readonly Step<Stage>[] = [
   {
     name: 'cfha migrate and --back change the agent, and keep the servers and every row',
-    covers: ['migrate', 'migrate --back'],
+    covers: ['migrate', 'migrate --back', 'migrate --plan'],
     play: async (stage) => {
       await migrateTo(stage, 'ocf:custom:cfpgsql');
       await migrateTo(stage, 'ocf:heartbeat:pgsql', '--back');
@@ -49,7 +52,7 @@ export const walk: readonly Step<Stage>[] = [
   described,
   {
     name: 'cfha adopt keeps every row, and --release restores the former configuration',
-    covers: ['adopt --restart', 'adopt --release'],
+    covers: ['adopt --restart', 'adopt --release', 'adopt --plan'],
     play: async (stage) => {
       const former = await readCib(stage);
       await adoptWithRestart(stage);

@@ -1,6 +1,9 @@
 // The commands that move or stop the primary, on a region with a client or with known rows.
+import { appendFileSync, cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { readPair } from '../../harness/endings/ending.ts';
 import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
+import { expectPlanOnHosts } from '../../harness/region/node-contents.ts';
 import { untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { pcs, sql, stopNode } from '../../harness/region/words.ts';
 import { whileWriting } from '../../harness/region/writing.ts';
@@ -77,9 +80,26 @@ async function promoteOutdatedStandby(stage: Stage): Promise<void> {
   await untilHealthy(stage, 120);
 }
 
+/** One more byte makes the administrator's executable differ from that of the nodes. */
+async function planUpgrade(stage: Stage): Promise<void> {
+  const other = join(stage.region.folder, 'other/cfha');
+  cpSync(stage.cfha, other);
+  appendFileSync(other, '\n');
+  await expectPlanOnHosts(stage, /db2\/executable/, () =>
+    stage.must('admin', [other, 'upgrade', stage.region.path, '--plan', '--yes']),
+  );
+}
+
 const about = { level: 'default', labels: ['data-safety'], from: 'bootstrapped' } as const;
 
 export const commandCases: readonly RegionCase[] = [
+  {
+    ...about,
+    name: 'the plan of cfha upgrade replaces no executable',
+    covers: ['upgrade --plan'],
+    ends: 'as it began',
+    play: planUpgrade,
+  },
   {
     ...about,
     name: 'a switchover, a node in standby, a restart and a pause lose no acknowledged row',

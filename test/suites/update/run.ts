@@ -9,6 +9,7 @@ import {
   withArchive,
 } from '../../harness/region/kinds/jobs.ts';
 import { sqlOn } from '../../harness/region/several.ts';
+import { expectPlanOnHosts } from '../../harness/region/node-contents.ts';
 import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
 import { shell } from '../../harness/region/words.ts';
 import { expectNoLoss } from '../../harness/region/writing.ts';
@@ -116,6 +117,10 @@ async function replaceVolumes(old: Stage): Promise<void> {
     expect(code === 0, output);
     stage.say(output);
   };
+  const plan = (says: RegExp, ...words: readonly string[]) =>
+    expectPlanOnHosts(stage, says, () =>
+      stage.must('admin', [stage.cfha, ...words, stage.region.path, '--plan', '--yes']),
+    );
   const expectNodes = async (state: string, folders: RegExp): Promise<void> => {
     await untilPrimary(stage);
     for (const node of stage.nodes) {
@@ -132,11 +137,13 @@ async function replaceVolumes(old: Stage): Promise<void> {
   await takeBackups(stage);
   const to = await sql('select clock_timestamp()');
   await sql('insert into rows values (2)');
+  await plan(/remaining steps:\n- /, 'backup', 'restore-region', `--to=${to}`);
   await cfha('backup', 'restore-region', `--to=${to}`, '--set=work_mem=9MB');
   await expectNodes('15|1', /wal PG_15_\d+ cfha-former$/);
   await cfha('backup', 'restore-region', '--accept');
   await expectNodes('15|1', /wal PG_15_\d+$/);
   await installVersion(stage, 17);
+  await plan(/upgrade a copy/, 'update');
   await cfha('update', '--set=work_mem=9MB');
   await sql('insert into rows values (4)');
   await expectNodes('17|5', /wal PG_17_\d+ cfha-former$/);
@@ -192,6 +199,8 @@ const cases: readonly RegionCase[] = [
       'backup run',
       'backup restore-region --to',
       'backup restore-region --accept',
+      'backup restore-region --plan',
+      'update --plan',
       'update --back',
       'update --accept',
     ],

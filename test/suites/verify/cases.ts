@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { smallDisk } from '../../harness/endings/disk.ts';
 import { primaryOf } from '../../harness/region/seen.ts';
+import { expectPlanOnHosts } from '../../harness/region/node-contents.ts';
 import { begin, untilHealthy, type Stage } from '../../harness/region/stage.ts';
 import { expectPassed, verify } from '../../harness/region/verify.ts';
 import { pcs, sql } from '../../harness/region/words.ts';
@@ -49,9 +50,11 @@ export const someDrills: readonly Case<Stage>[] = [
   {
     name: 'the drill switchover leaves the region unchanged',
     level: 'default',
-    covers: ['verify --yes'],
+    covers: ['verify --yes', 'verify --plan'],
     play: async (stage) => {
       await healthyPair(stage);
+      const argv = [stage.cfha, 'verify', stage.region.path, '--only', 'switchover', '--plan', '--yes'];
+      await expectPlanOnHosts(stage, /switchover: breaks/, () => stage.must('admin', argv));
       expectPassed(await verify(stage, '--yes', '--only', 'replication,switchover', '--max-gap', '300s'));
     },
   },

@@ -66,7 +66,7 @@ const excluded: readonly (readonly [Name, readonly Name[]])[] = [
 export function readCommandLine(argv: readonly string[]): Request | string {
   const { values } = parseArgs({ args: [...argv], options });
   if (values.help) return usage;
-  if (values.list) return parts.map((part) => `${part.name.padEnd(14)}${part.title}`).join('\n');
+  if (values.list) return parts.map((part) => `${part.name.padEnd(20)}${part.title}`).join('\n');
   const has = (name: Name): boolean => Boolean(values[name]);
   checkCombination(has);
   const names = [...(values.only ?? []), ...(values.matrix ? ['matrix'] : [])].map((name) => findPart(name).name);

@@ -55,7 +55,7 @@ function suite(name: string, title: string, traits: Traits = {}): Part {
 const emulated = { testbed: 'own', fullOnly: true, alone: true, emulated: true } as const;
 
 /** What `--only` still accepts for a part that has another name now. */
-export const formerNames: Readonly<Record<string, string>> = { global: 'sites' };
+export const formerNames: Readonly<Record<string, string>> = { global: 'sites', commands: 'contract-commands' };
 
 export const parts: readonly Part[] = [
   tool('types', 'types (tsc)', [
@@ -76,7 +76,7 @@ export const parts: readonly Part[] = [
   tool('directions', 'folder directions (dependency-cruiser)', ['node_modules/.bin/depcruise', ...sourceFolders]),
   tool('dead', 'dead code (knip)', ['node_modules/.bin/knip']),
   tool('docs-current', 'generated pages are up to date', ['scripts/docs.ts', '--check']),
-  tool('commands', 'the default run plays every command that changes data or roles', [
+  tool('contract-commands', 'the default run plays every change of data or roles, and every plan', [
     'test/tools/run/commands/run.ts',
   ]),
   { ...check('contract', 'commands, outputs and files keep what each release had'), computes: true },

@@ -1,10 +1,11 @@
 import { globSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { buildCommandTree } from '../../../cli/command-tree.ts';
 import { indexSources } from '../../harness/cache/sources.ts';
 import { root } from '../../harness/checkout.ts';
 import { countFile } from '../../suites/unit/report.ts';
 import { findPart, readCommandLine } from '../../tools/run/command-line.ts';
-import { findCoverageProblems } from '../../tools/run/commands/coverage.ts';
+import { findCoverageProblems, findPlanProblems } from '../../tools/run/commands/coverage.ts';
 import { fitsBeside } from '../../tools/run/lanes.ts';
 import { hashPart } from '../../tools/run/part-sources.ts';
 import { parts } from '../../tools/run/parts.ts';
@@ -57,6 +58,22 @@ test('a new command needs a case that every default run plays', () => {
     findCoverageProblems(['wipe'], [{ name: 'a', level, covers: ['wipe'] }]).filter((line) => line.includes('wipe'));
   expect(find('sampled')).toEqual([expect.stringContaining('cfha wipe may change data or roles')]);
   expect(find('default')).toEqual([]);
+});
+
+test('a new change needs its options and a case for its plan, which does not cover the change itself', () => {
+  const wipe = buildCommandTree({
+    word: 'cfha wipe',
+    summary: '',
+    group: 'data',
+    target: 'node',
+    effect: 'changes hosts',
+    options: { plan: {}, yes: {} },
+    run: () => Promise.resolve(0),
+  });
+  const cases = [{ name: 'a', level: 'default', covers: ['wipe --plan'] }] as const;
+  expect(findPlanProblems([wipe], cases)).toEqual(['cfha wipe lacks --json']);
+  expect(findPlanProblems([wipe], [])).toContainEqual(expect.stringContaining('covers cfha wipe --plan'));
+  expect(findCoverageProblems(['wipe'], cases)).toContainEqual(expect.stringContaining('cfha wipe may change'));
 });
 
 test('a unit test that is skipped is counted, and so is a file that fails outside its tests', () => {

@@ -83,7 +83,8 @@ const foreignData: RegionCase = {
 const plans: RegionCase = {
   name: '--plan prints what would be done and changes nothing',
   from: 'bare',
-  level: 'sampled',
+  level: 'default',
+  covers: ['bootstrap --plan'],
   ends: 'as it began',
   play: async (stage) => {
     const plan = async () => {

@@ -67,9 +67,10 @@ async function runBootstrap(pair: Pair, options: readonly string[]) {
 }
 
 /** Runs `cfha sites bootstrap` with these options. Fails with another exit code, or if the output lacks the text. */
-export async function expectRun(pair: Pair, { code, says }: Expected, ...options: readonly string[]): Promise<void> {
+export async function expectRun(pair: Pair, { code, says }: Expected, ...options: readonly string[]): Promise<string> {
   const found = await runBootstrap(pair, options);
   expect(found.code === code && found.output.includes(says), `exit code ${found.code}; expected ${code} and "${says}"`);
+  return found.output;
 }
 
 /** `--check` looks once, and on a slow machine a witness can miss its second for an answer. */

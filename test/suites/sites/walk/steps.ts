@@ -1,5 +1,6 @@
 // Each command that changes the data or the roles of a pair, on two sites and one witness. No step judges a duration.
 import { passfilePath } from '../../../../sites/bootstrap/paths.ts';
+import { expectPlanOnHosts } from '../../../harness/region/node-contents.ts';
 import { archive, home, mirror } from '../../../harness/sites/mirror.ts';
 import { clientPassfile, data, gtm, sites, trust, type Pair, type SiteNode } from '../../../harness/sites/pair.ts';
 import { stopServer } from '../../../harness/sites/tell.ts';
@@ -22,18 +23,13 @@ async function run(pair: Pair, node: string, command: string): Promise<string> {
   return printed;
 }
 
-/** The plan must match `says`, and leave the server, its role and the units as they are. */
-async function expectPlan(pair: Pair, node: string, [command, says]: readonly [string, RegExp]): Promise<void> {
-  const script = `head -1 ${data}/postmaster.pid; ls -di ${data} ${data}/*.signal /etc/systemd/system/cfha*`;
-  const describe = async () => (await pair.on(node, ['sh', '-c', script], slowly)).stdout;
-  const before = await describe();
-  expect(says.test(await run(pair, node, `${command} --plan --yes`)), `the plan of ${command} lacks ${says.source}`);
-  expect((await describe()) === before, `${command} --plan has changed ${node}`);
+function expectPlan(pair: Pair, node: string, [command, says]: readonly [string, RegExp]): Promise<void> {
+  return expectPlanOnHosts(pair, says, () => run(pair, node, `${command} --plan --yes`));
 }
 
-async function untilSucceeds(pair: Pair, node: string, script: string): Promise<void> {
+async function untilSucceeds(pair: Pair, node: string, script: string): Promise<string> {
   const attempt = () => pair.on(node, ['sh', '-c', script], slowly);
-  await untilFits(`${node}: ${script}`, attempt, ({ code }) => code === 0);
+  return (await untilFits(`${node}: ${script}`, attempt, ({ code }) => code === 0)).stdout;
 }
 
 /** A site that finds a later primary stops its server. */
@@ -55,7 +51,7 @@ async function archiveSegment(pair: Pair): Promise<string> {
 
 const bootstrap: Step<Pair> = {
   name: 'bootstrap makes a pair of bare hosts',
-  covers: ['sites bootstrap'],
+  covers: ['sites bootstrap', 'sites bootstrap --plan'],
   play: async (pair) => {
     for (const node of sites) await pair.sh(node, `install -d -o postgres -g postgres -m 700 ${mirror}`);
     writeSitesFile(pair, {
@@ -63,6 +59,7 @@ const bootstrap: Step<Pair> = {
       site_login: 'create',
       archive: { write: archive, read: mirror },
     });
+    await expectPlanOnHosts(pair, /db1: initdb/, () => expectRun(pair, { code: 0, says: 'db1' }, '--plan'));
     await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
     await expectPrimary(pair, 'db1');
   },
@@ -98,12 +95,13 @@ const failback: Step<Pair> = {
 
 const verify: Step<Pair> = {
   name: 'verify plays a switchover and its way back, and leaves nothing behind',
-  covers: ['sites verify --yes'],
+  covers: ['sites verify --yes', 'sites verify --plan'],
   play: async (pair) => {
     await trust(pair, [gtm]);
     await pair.sh(gtm, `umask 077; cat >${clientPassfile}`, { input: await pair.sh('db1', `cat ${passfile}`) });
     const command = `verify --config ${await copyConfigToWitness(pair)}`;
     await untilSucceeds(pair, gtm, `cfha sites ${command} --static`);
+    await expectPlan(pair, gtm, [`${command} --only switchover`, /switchover: breaks/]);
     await run(pair, gtm, `${command} --yes --only switchover --max-gap 600s`);
     await nothingLeft(pair);
     await expectPrimary(pair, 'db1');
@@ -129,7 +127,7 @@ const prune: Step<Pair> = {
 
 const reinstall: Step<Pair> = {
   name: 'remove and install leave the second site a standby',
-  covers: ['sites remove', 'sites install'],
+  covers: ['sites remove', 'sites remove --plan', 'sites install', 'sites install --plan'],
   play: async (pair) => {
     await expectPlan(pair, 'db2', ['remove', /remove .*cfha-global-watch/]);
     await run(pair, 'db2', 'remove --yes');
@@ -142,7 +140,7 @@ const reinstall: Step<Pair> = {
 
 const takeover: Step<Pair> = {
   name: 'the second site replaces an isolated primary, which check-start leaves stopped and rejoin rewinds',
-  covers: ['sites check-start', 'sites rejoin'],
+  covers: ['sites check-start', 'sites rejoin', 'sites rejoin --plan'],
   play: async (pair) => {
     await pair.testbed.net('cut', 'db1');
     await addAbandonedRow(pair, 'db1');
@@ -160,7 +158,7 @@ const takeover: Step<Pair> = {
 
 const failover: Step<Pair> = {
   name: 'failover promotes the first site, and check-access stops the second when it returns as a primary',
-  covers: ['sites failover', 'sites check-access'],
+  covers: ['sites failover', 'sites failover --plan', 'sites check-access'],
   play: async (pair) => {
     await pair.sh('db2', `systemctl stop cfha-global-watch ${pair.service}`);
     await expectPlan(pair, 'db1', ['failover', /The WAL of db1 ends at \w+\//]);
@@ -187,7 +185,7 @@ const clone: Step<Pair> = {
 
 const switchover: Step<Pair> = {
   name: 'switchover promotes the clone, and check-start starts the first site as its standby',
-  covers: ['sites switchover', 'sites check-start'],
+  covers: ['sites switchover', 'sites switchover --plan', 'sites check-start'],
   play: async (pair) => {
     await expectPlan(pair, 'db2', ['switchover', /\d bytes behind/]);
     await run(pair, 'db2', 'switchover --yes');
@@ -200,11 +198,13 @@ const switchover: Step<Pair> = {
 
 const confirmOff: Step<Pair> = {
   name: 'confirm-off promotes the first site after the second has lost its power',
-  covers: ['sites confirm-off'],
+  covers: ['sites confirm-off', 'sites confirm-off --plan'],
   play: async (pair) => {
     await pair.testbed.power('off', 'db2');
     // The command refuses until the lease of db2 has ended.
-    await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --plan --yes');
+    await expectPlanOnHosts(pair, /^1\. /m, () =>
+      untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --plan --yes'),
+    );
     await pair.sh('db1', `test -e ${data}/standby.signal`);
     await untilSucceeds(pair, 'db1', 'cfha sites confirm-off db2 --yes');
     await addRow(pair, 'db1');
@@ -224,6 +224,9 @@ async function prepareMigration(pair: Pair): Promise<void> {
   await run(pair, gtm, 'witness remove --yes');
   await pair.sh(gtm, 'rm /var/lib/cfha/global*');
   const input = await pair.sh('db1', `cfha sites witness file ${addressOf(gtm)}`);
+  await expectPlanOnHosts(pair, /^1\. /m, () =>
+    pair.sh(gtm, 'cfha sites witness install --plan', { ...slowly, input }),
+  );
   await pair.sh(gtm, 'cfha sites witness install', { ...slowly, input });
   for (const node of sites) {
     await pair.sh(node, 'iptables -I INPUT -p tcp --dport 5480 -j ACCEPT');
@@ -233,10 +236,19 @@ async function prepareMigration(pair: Pair): Promise<void> {
 
 const migrate: Step<Pair> = {
   name: 'migrate replaces the reference’s scripts with the vote of a new witness, and --release restores them',
-  covers: ['sites witness remove', 'sites witness install', 'sites migrate', 'sites migrate --release'],
+  covers: [
+    'sites witness remove',
+    'sites witness remove --plan',
+    'sites witness install',
+    'sites witness install --plan',
+    'sites migrate',
+    'sites migrate --plan',
+    'sites migrate --release',
+  ],
   play: async (pair) => {
     await prepareMigration(pair);
     const before = await describeSites(pair);
+    await expectPlan(pair, 'db2', ['migrate --json', /"steps":\[[^\]]/]);
     await run(pair, 'db2', 'migrate --yes');
     for (const node of sites)
       await pair.sh(node, 'systemctl is-active cfha-global-watch; test -L /usr/sbin/pgsql-standby-check-promote');

@@ -1,4 +1,5 @@
-// A command that may change data or roles needs a case on real servers in every default run.
+// A command that may change data or roles needs a case on real servers in every default run, and so does the plan of every change.
+import type { CommandNode } from '../../../../cli/command-tree.ts';
 import type { Entry } from '../../../harness/suite/entry.ts';
 
 /** PostgreSQL or systemd runs these, so a case cannot see their exit code. Each works in every case of the other command. */
@@ -38,4 +39,20 @@ export function findCoverageProblems(commands: readonly string[], cases: readonl
       .filter((command) => !isCovered(runByServers[command] ?? command))
       .map((command) => `cfha ${command} may change data or roles, but no case of the level "default" covers it`),
   ];
+}
+
+/** Services and internal commands need no plan. */
+export function findPlanProblems(nodes: readonly CommandNode[], cases: readonly Entry[]): readonly string[] {
+  const covered = listCovered(cases).map((one) => `cfha ${one}`);
+  return nodes
+    .filter(
+      ({ command }) =>
+        command !== undefined && command.effect !== 'reads' && !['service', 'internal'].includes(command.group),
+    )
+    .flatMap(({ name, options }) => [
+      ...['plan', 'yes', 'json']
+        .filter((flag) => !options.some((one) => one.name === flag))
+        .map((flag) => `${name} lacks --${flag}`),
+      ...(covered.includes(`${name} --plan`) ? [] : [`no case of the level "default" covers ${name} --plan`]),
+    ]);
 }

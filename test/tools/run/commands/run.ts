@@ -1,4 +1,4 @@
-// Fails if a command that changes data or roles has no case on real servers in the default run.
+// Fails if a command that changes data or roles, or the plan of a change, has no case on real servers in the default run.
 import { program } from '../../../../cli/command-list.ts';
 import { listCommands, omitHidden } from '../../../../cli/command-tree.ts';
 import { readCheckout } from '../../../harness/cache/sources.ts';
@@ -6,7 +6,7 @@ import { say } from '../../../harness/suite/case.ts';
 import type { Entry } from '../../../harness/suite/entry.ts';
 import { listCases } from '../part-sources.ts';
 import { parts } from '../parts.ts';
-import { findCoverageProblems } from './coverage.ts';
+import { findCoverageProblems, findPlanProblems } from './coverage.ts';
 
 const sources = readCheckout();
 const problems: string[] = [];
@@ -20,7 +20,7 @@ for (const part of parts) {
 const commands = listCommands(omitHidden(program))
   .filter(({ command }) => command?.effect === 'changes data')
   .map(({ name }) => name.replace(/^cfha /, ''));
-problems.push(...findCoverageProblems(commands, cases));
+problems.push(...findCoverageProblems(commands, cases), ...findPlanProblems(listCommands(program), cases));
 
 problems.forEach(say);
 process.exitCode = problems.length > 0 ? 1 : 0;
