@@ -17,11 +17,12 @@ async function planChanges(world: World): Promise<void> {
   await createLogins(feed);
   await plan('init', /subscription/i);
   await mustFeed(feed, 'init', '--yes');
-  for (const server of world.servers)
-    await sql(server, 'set role cloudforms; create table disks (id bigint primary key)');
   await untilTrue(feed.global, "select bool_and(srsubstate = 'r') from pg_subscription_rel");
   const file = join(world.root, 'change.sql');
   writeFileSync(file, 'alter table t1 add size int');
+  await plan(`apply-ddl ${file}`, /change\.sql in region 10/);
+  for (const server of world.servers)
+    await sql(server, 'set role cloudforms; create table disks (id bigint primary key)');
   await sql(feed.global, 'delete from t2');
   await plan('add-table disks', /"plan".*disks/);
   await plan('drop-table t1', /"plan".*t1/);
@@ -29,7 +30,6 @@ async function planChanges(world: World): Promise<void> {
   await plan('resync t2', /t2/);
   await plan('remove', /"plan","on"/);
   await plan('pause', /"plan","on"/);
-  await plan(`apply-ddl ${file}`, /change\.sql in region 10/);
   await mustFeed(feed, 'pause', '--yes');
   await plan('resume', /"plan","on"/);
   await mustFeed(feed, 'resume', '--yes');
