@@ -67,7 +67,7 @@ export async function measureWrites(
   }
 }
 
-/** Runs a command with `--plan --yes --json`. It must print only JSON, with the text `says`, and write nothing. */
+/** Runs a command with `--plan --yes --json`. The command must print only JSON, with the text `says`, and write nothing. */
 export async function expectOnlyPlan(place: Place, argv: readonly string[], says: RegExp): Promise<void> {
   const { stdout, writes } = await measureWrites(place, [...argv, '--plan', '--yes', '--json']);
   assert(writes.length === 0, `${argv.join(' ')} --plan has written:\n${writes.join('\n')}`);

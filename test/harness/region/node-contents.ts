@@ -49,7 +49,7 @@ export function expectNoChange<T>({ testbed }: Stage, state: State, act: () => P
   return compareContents(testbed, listingScripts[state === 'bare' ? state : 'bootstrapped'], act);
 }
 
-/** `plan` runs a command with --plan. Its output must match `says`, and no host may change. */
+/** `plan` runs a command with --plan. The output must match `says`, and no host may change. */
 export async function expectPlanOnHosts(
   { testbed }: Pick<Stage, 'testbed'>,
   says: RegExp,

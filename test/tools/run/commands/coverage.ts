@@ -1,4 +1,4 @@
-// A command that may change data or roles needs a case on real servers in every default run, and so does the plan of every change.
+// A command that may change data or roles needs a case on real servers in every default run. So does the plan of every change.
 import type { CommandNode } from '../../../../cli/command-tree.ts';
 import type { Entry } from '../../../harness/suite/entry.ts';
 
