@@ -80,8 +80,8 @@ test('every row of a table has as many cells as its head: GitHub hides the other
   expect(unevenRows).toEqual([]);
 });
 
-test('the times in comparison.md are those of performance.md', () => {
-  const compared = listRows('docs/comparison.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
+test('the times in the README are those of performance.md', () => {
+  const compared = listRows('README.md').filter(([, own = '']) => /^[\d.]+ s$/.test(own));
   const measured = listRows('docs/performance.md').map(([work, own, , pgsql]) => [work, own, pgsql]);
   expect(compared.length).toBeGreaterThan(0);
   for (const row of compared) expect(measured).toContainEqual(row);
