@@ -99,7 +99,8 @@ export function formatParametersPage(): string {
   return `${generatedFileNotice}
 # Parameters of ocf:custom:cfpgsql
 
-Names, types and defaults are those of ocf:heartbeat:pgsql. None is required.
+The agent takes the parameters of ocf:heartbeat:pgsql, and adds its own; see also the [deviations](deviations.md). A single server needs
+none. With rep_mode=async or sync, node_list and master_ip are required.
 
 ${formatTable(['name', 'type', 'default', 'meaning'], rows)}
 ## Actions
