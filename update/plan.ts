@@ -10,9 +10,10 @@ import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { findDamagedNodes } from '../operate/observation/job-findings.ts';
 import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { expectMovableConfiguration, findOuterConfig } from './configuration.ts';
+import { describeLogicalReplicationLosses } from './feeds/positions.ts';
 import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
-import { clientArgv, listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
+import { listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
   runDirectoryScripts,
   expectRollbackPossible,
@@ -241,27 +242,6 @@ async function planForward(
     ],
     next: `${restore ? '' : 'run cfha bootstrap REGION.yaml, '}take a full backup and test the application. Then --accept removes the former data, or --back returns to them`,
   };
-}
-
-/** Selects the names of all logical replication slots and subscriptions. */
-const slotsAndSubscriptionsSql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
- union all select 'subscription ' || subname from pg_subscription) names (name)`;
-
-/** Returns a warning that names the logical slots and subscriptions, which lose their positions; no warning if the primary has none. */
-async function describeLogicalReplicationLosses(
-  region: ConnectedRegion,
-  { primary, from }: Procedure,
-): Promise<readonly string[]> {
-  const names = await runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', slotsAndSubscriptionsSql)).catch(
-    (error: unknown) => {
-      // The primary is stopped during some steps, and often before a restore.
-      if (error instanceof OperationalError) return 'any slot or subscription';
-      throw error;
-    },
-  );
-  return names === ''
-    ? []
-    : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
 }
 
 /** Returns the plan for --back, which returns to the data from before an upgrade or restore, or abandons a rolling update. */

@@ -5,7 +5,7 @@ import { findNode, getAttribute, type View } from '../lib/pacemaker/cib/region-v
 import { restoreNodeFilesArgv, saveNodeFilesArgv } from '../lib/postgres/data/node-files.ts';
 import { swapScripts } from '../lib/postgres/data/swap.ts';
 import {
-  listStartAndCloneSteps,
+  listEarlierDataSteps,
   createRegionStartStep,
   createRegionStopStep,
   createStepWhileStopped,
@@ -151,7 +151,7 @@ export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure,
       },
     ),
     ...own.steps,
-    ...listStartAndCloneSteps(region, primary, { ...from, config }),
+    ...listEarlierDataSteps(region, primary, { ...from, config }),
     removeNext,
   ];
 }

@@ -7,6 +7,7 @@ import { confineToDataArgv, listOldDataWords } from '../bootstrap/files/source/u
 import { upgradePrograms } from '../bootstrap/files/source/upgrade/programs.ts';
 import { baseBackupOptions, formatTablespaceMapping } from '../lib/postgres/data/base-backup.ts';
 import { volumeFunctions } from '../lib/postgres/data/volumes.ts';
+import { feedPrograms, savedFeedsName } from './feeds/programs.ts';
 import type { Procedure } from './procedure.ts';
 import {
   clientArgv,
@@ -64,7 +65,7 @@ function parseSettings(settings: readonly string[]): Readonly<Record<string, str
 
 type UpgradeRun = { readonly old: string; readonly next: string; readonly depth: InventoryDepth };
 
-/** Upgrades the directory `old` into the new directory `next`, and starts the result once with the node's configuration files. */
+/** Upgrades the directory `old` and its feeds into the new directory `next`, and starts the result with the node's configuration files. */
 async function upgrade(region: ConnectedRegion, procedure: Procedure, { old, next, depth }: UpgradeRun): Promise<void> {
   const { successor, from, to, config } = procedure;
   const source = { data: old, programs: from.bindir, config: config ?? from.data };
@@ -72,12 +73,16 @@ async function upgrade(region: ConnectedRegion, procedure: Procedure, { old, nex
   await runAsPostgres(region, successor, scriptArgv(upgradeDataScripts.prepare, old, to.bindir, next));
   const limit = scriptArgv(upgradePrograms.originLimit, ...listOldDataWords(source, to.bindir));
   const origins = await runAsPostgres(region, successor, limit);
-  const upgrading = upgradeArgv(source, { bindir: to.bindir, data: inner, depth, settings });
+  const savedFeeds = `${old}/${savedFeedsName}`;
+  const inspection = scriptArgv(feedPrograms.save, to.bindir, savedFeeds);
+  const upgrading = upgradeArgv(source, { bindir: to.bindir, data: inner, depth, settings, inspection });
   await runOn(region, successor, confineToDataArgv('write', upgrading));
   await runAsPostgres(region, successor, ['mv', '-T', '--', inner, next]);
   await copyConfigurationFiles(region, procedure, next);
   const words = listOldDataWords({ data: next, programs: to.bindir, config }, to.bindir);
   await runOn(region, successor, confineToDataArgv('write', scriptArgv(upgradePrograms.settle, ...words, origins)));
+  await runAsPostgres(region, successor, ['mv', '--', savedFeeds, next]);
+  await runOn(region, successor, confineToDataArgv('write', scriptArgv(feedPrograms.restore, ...words)));
 }
 
 /** Upgrades the future primary's data. Clients wait meanwhile, so only the catalogs are compared: the rows stay in the same files. */

@@ -6,7 +6,7 @@ import { parseJson } from '../../lib/json.ts';
 import { getAttribute } from '../../lib/pacemaker/cib/region-view.ts';
 import { volumeFunctions } from '../../lib/postgres/data/volumes.ts';
 import { formatSize } from '../../lib/units/size.ts';
-import { listStartAndCloneSteps } from '../../update/cluster-steps.ts';
+import { listEarlierDataSteps } from '../../update/cluster-steps.ts';
 import type { Restore } from '../../update/plan.ts';
 import { createStep, type Procedure, type Step } from '../../update/procedure.ts';
 import {
@@ -134,7 +134,7 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
         );
     }),
     createDirectorySwapStep(region, procedure),
-    ...listStartAndCloneSteps(region, successor, { ...from, config }),
+    ...listEarlierDataSteps(region, successor, { ...from, config }),
   ];
 }
 

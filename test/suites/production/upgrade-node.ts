@@ -1,13 +1,11 @@
 // A server of the production suite as the only node of a major upgrade. The steps' commands run on this host, without Pacemaker.
-import type { Hosts } from '../../../lib/host/hosts.ts';
-import { localExec } from '../../../lib/host/processes/local.ts';
 import type { Procedure } from '../../../update/procedure.ts';
 import type { ConnectedRegion } from '../../../update/region.ts';
 import { ensureInstallation, type MajorVersion } from '../../harness/postgres/installations.ts';
 import type { Instance } from '../../harness/postgres/instance.ts';
 import type { Stage } from '../../harness/production/stage.ts';
 import { say } from '../../harness/suite/case.ts';
-import { aSpec } from '../../unit/bootstrap/pretend-hosts.ts';
+import { planLocalUpgrade } from '../../harness/postgres/local-upgrade.ts';
 
 /** Returns the stage with the programs of another version. */
 export async function findStage(stage: Stage, major: MajorVersion): Promise<Stage> {
@@ -27,24 +25,6 @@ export async function planNodeUpgrade(
   const { rig } = await findNextStage(stage);
   const upgraded = { ...server, rig, data: `${server.data}-upgraded` };
   stage.servers.push(upgraded);
-  const spec = aSpec();
-  const hosts: Pick<Hosts, 'run'> = { run: (_, command) => localExec(command) };
-  return {
-    upgraded,
-    region: { spec: { ...spec, nodes: spec.nodes.slice(0, 1) }, hosts: hosts as Hosts, report: say },
-    procedure: {
-      kind: 'major upgrade',
-      stamp: 'now',
-      primary: 'db1',
-      successor: 'db1',
-      promotions: '',
-      target: [],
-      settings: [],
-      finished: [],
-      awaitsAccept: false,
-      from: { data: server.data, bindir: server.rig.programs },
-      to: { data: upgraded.data, bindir: rig.programs },
-      ...more,
-    },
-  };
+  const { region, procedure } = planLocalUpgrade(server, upgraded);
+  return { upgraded, region, procedure: { ...procedure, ...more } };
 }

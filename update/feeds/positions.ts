@@ -1,0 +1,53 @@
+// What an upgrade, a restore and --back do to the positions of logical replication.
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import { describeError } from '../../lib/jobs/job.ts';
+import type { Procedure } from '../procedure.ts';
+import {
+  clientArgv,
+  clientScript,
+  runAsPostgres,
+  scriptArgv,
+  type ConnectedRegion,
+  type Installation,
+} from '../region.ts';
+import { feedPrograms } from './programs.ts';
+import { listFeedsSql, markFeedsIncompleteSql } from './sql.ts';
+
+const subscriberArgv = ({ data, bindir }: Installation, sql: string) =>
+  scriptArgv(clientScript, data, ...scriptArgv(feedPrograms.runInSubscriber, bindir, sql));
+
+/**
+ * Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later data have confirmed.
+ * A failure is only reported, because the region has no standby until the next steps have run.
+ */
+export async function markFeedsIncomplete(region: ConnectedRegion, node: string, running: Installation): Promise<void> {
+  await runAsPostgres(region, node, subscriberArgv(running, markFeedsIncompleteSql)).catch((error: unknown) =>
+    region.report(
+      `  The subscriptions were not checked (${describeError(error)}). A global database needs cfha feed repair`,
+    ),
+  );
+}
+
+/** Returns the names of the logical slots and subscriptions that lose their positions. A major upgrade keeps those of the feeds' subscriptions. */
+async function nameLostPositions(region: ConnectedRegion, { kind, primary, from }: Procedure): Promise<string> {
+  const kept = kind === 'restore' ? '' : await runAsPostgres(region, primary, subscriberArgv(from, listFeedsSql));
+  const oids = kept.match(/\d+/g) ?? [];
+  const sql = `select string_agg(name, ', ') from (select 'slot ' || slot_name from pg_replication_slots where slot_type = 'logical'
+ union all select 'subscription ' || subname from pg_subscription where oid <> all ('{${oids.join()}}')) names (name)`;
+  return runAsPostgres(region, primary, clientArgv(from, 'psql', '-XAtc', sql));
+}
+
+/** Returns the plan's warning; none if no position is lost. */
+export async function describeLogicalReplicationLosses(
+  region: ConnectedRegion,
+  procedure: Procedure,
+): Promise<readonly string[]> {
+  const names = await nameLostPositions(region, procedure).catch((error: unknown) => {
+    // The primary is stopped during some steps, and often before a restore.
+    if (error instanceof OperationalError) return 'any slot or subscription';
+    throw error;
+  });
+  return names === ''
+    ? []
+    : [`Logical replication loses its position (${names}). Afterwards compare the rows: cfha feed repair.`];
+}
