@@ -2,6 +2,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
+import type { RegionSpec } from '../file/schema.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { planDropWithoutSlot, planFeedRemoval, planEnableOrDisable } from '../rules/steps/change-steps.ts';
@@ -11,6 +12,7 @@ import { findSchemaDifferences } from '../rules/schema-differences.ts';
 import { computeFeedStatus } from '../rules/stream.ts';
 import { formatRetention } from '../rules/stream-text.ts';
 import { changeFeed, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
+import { formatLostTablesRefusal, hasLostTables } from '../rules/states/lost-tables.ts';
 
 /**
  * Disables the subscriptions, and shows how long the pause can last until the WAL that each region's slot retains exceeds
@@ -29,10 +31,12 @@ export function feedPauseCommand(options: FeedChangeOptions, terminal: Terminal)
   });
 }
 
-/** Enables the subscriptions, unless a schema difference between a region and the global database would stop a feed. */
+/** Enables the subscriptions, unless one would discard changes, or stop at a difference of the schemas. */
 export function feedResumeCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
   return changeFeed(options, terminal, async (file, io) => {
     const facts = await readFeedFacts(file, []);
+    const emptied = file.spec.regions.find((region) => mayDiscardChanges(region, facts));
+    if (emptied !== undefined) return { refused: formatLostTablesRefusal(emptied.number) };
     const fatal = facts.candidates.flatMap(({ number, tables }) =>
       findSchemaDifferences(tables, facts.global.tables)
         .filter(({ isFatal }) => isFatal)
@@ -42,6 +46,14 @@ export function feedResumeCommand(options: FeedChangeOptions, terminal: Terminal
       return { refused: `${fatal.join('\n')}\nBring both databases to the same version of the application first` };
     return proposeSteps(planEnableOrDisableAll(file, facts, true), { file, io });
   });
+}
+
+/** A region that does not answer is assumed to publish tables. */
+function mayDiscardChanges(region: RegionSpec, { global, candidates }: FeedFacts): boolean {
+  const setup = candidates.find(({ number }) => number === region.number)?.setup;
+  if (setup !== undefined) return hasLostTables(setup);
+  const tables = findSubscription(global, getSubscriptionName(region))?.tables;
+  return tables !== undefined && Object.keys(tables).length === 0;
 }
 
 export type RemoveOptions = FeedChangeOptions & {

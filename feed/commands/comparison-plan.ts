@@ -1,6 +1,8 @@
 // Decides whether a feed can be compared or repaired, and whether it needs a new slot first.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
-import type { FeedFacts } from '../look/feed-facts.ts';
+import type { FeedFile } from '../file/feed-file.ts';
+import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import { readStreamFacts } from '../look/stream-facts.ts';
 import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
 import { listComparableTables } from '../rules/comparison.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
@@ -8,6 +10,34 @@ import { findPublication, isSubscribed } from '../rules/desired/setup.ts';
 import { findSubscription } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { describeWrongSource } from '../rules/region-identity.ts';
+import { hasLostTables, lostTablesReason } from '../rules/states/lost-tables.ts';
+
+export type ComparisonFacts = FeedFacts &
+  Readonly<{
+    /** The regions with an initial copy that the global database rejects. */
+    failingCopies: readonly number[];
+    /** The regions whose subscription gets the address of the feed file, by --moved. */
+    moved: readonly number[];
+  }>;
+
+export async function readComparisonFacts(
+  file: FeedFile,
+  { moved }: { readonly moved?: boolean },
+): Promise<ComparisonFacts> {
+  const facts = await readFeedFacts(file, []);
+  const isCopying = facts.global.subscriptions.some(({ tables }) =>
+    Object.values(tables).some((state) => state !== 'r'),
+  );
+  const streams = isCopying ? await readStreamFacts(file) : [];
+  const elsewhere = facts.candidates.filter(({ links }) => links.wanted.address !== links.present.address);
+  return {
+    ...facts,
+    failingCopies: streams
+      .filter(({ subscriber }) => subscriber?.copyFailure?.remedy === 'copy')
+      .map(({ region }) => region),
+    moved: moved === true ? elsewhere.map(({ number }) => number) : [],
+  };
+}
 
 /** Returns why the tables `names` cannot be compared. Throws `OperationalError` if a region was not read. */
 export function findComparisonRefusal(
@@ -23,11 +53,25 @@ export function findComparisonRefusal(
 }
 
 /** Throws `OperationalError` if the region's rows must not be compared. */
-export function planComparison(region: InspectedRegion, facts: FeedFacts, repairsAllTables: boolean) {
-  requirePublishedTables(region);
-  const renewsSlot = needsNewSlot(region, facts, repairsAllTables);
-  requireServerIsFeedSource(region, renewsSlot);
+export function planComparison(region: InspectedRegion, facts: ComparisonFacts, repairsAllTables: boolean) {
+  requirePublishedTables(region, checkForMissingRows(region, facts)?.state === 'lost');
+  requireOwnSlot(region, facts);
+  const hasMoved = facts.moved.includes(region.number);
+  // Only a new subscription ends a failing copy.
+  const needsNewSubscription = hasMoved || facts.failingCopies.includes(region.number);
+  const renewsSlot = needsNewSlot(region, facts, repairsAllTables) || (repairsAllTables && needsNewSubscription);
+  requireServerIsFeedSource(region, renewsSlot && !hasMoved);
   return { renewsSlot };
+}
+
+/** Throws `OperationalError` if this global database was made from a dump, and the original still reads the slot. */
+function requireOwnSlot({ name, number, setup, facts }: InspectedRegion, { global }: FeedFacts): void {
+  const subscription = findSubscription(global, name);
+  if (subscription?.isEnabled !== false || !hasLostTables(setup)) return;
+  if (facts.slots.some((slot) => slot.name === subscription.slot && slot.isActive))
+    throw new OperationalError(
+      `region ${number}: another server reads the slot of ${name}. Stop the former global database, or disable its subscription`,
+    );
 }
 
 /**
@@ -41,7 +85,7 @@ function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boole
   if (wrong !== undefined) throw new OperationalError(`region ${number}: ${wrong}`);
   if (renewsSlot && links.wanted.address !== links.present.address)
     throw new OperationalError(
-      `region ${number}: ${name} connects to ${links.present.address}, but the feed file has ${links.wanted.address}. Use the virtual IP in both`,
+      `region ${number}: ${name} connects to ${links.present.address}, but the feed file has ${links.wanted.address}. Use the virtual IP in both. If the region has moved, add --moved`,
     );
 }
 
@@ -49,13 +93,14 @@ function requireServerIsFeedSource(candidate: InspectedRegion, renewsSlot: boole
  * Throws `OperationalError` if the publication is missing, or a published table is not subscribed. A region that is being restored has no
  * publication yet and empty tables, so a repair would delete its rows in the global database.
  */
-function requirePublishedTables({ number, publication, setup, tables }: InspectedRegion): void {
+function requirePublishedTables({ number, publication, setup, tables }: InspectedRegion, isLost: boolean): void {
   if (findPublication(setup) === undefined)
     throw new OperationalError(
       `region ${number} has no publication ${publication}. Finish restoring the region, or run cfha feed init`,
     );
   const table = setup.subscription && tables.find(({ name }) => !isSubscribed(setup, name))?.name;
-  if (table !== undefined)
+  // A lost feed cannot copy a table, and its new subscription will have all tables.
+  if (table !== undefined && !isLost)
     throw new OperationalError(
       `region ${number}: ${table} is not subscribed. Run cfha feed init --region ${number} first`,
     );
@@ -70,9 +115,10 @@ export function requireWantedRows({ number, setup }: InspectedRegion, names: rea
 
 /** Returns why the global database may lack rows of the region; undefined if no reason is known. */
 export function checkForMissingRows(
-  { name, facts: region }: InspectedRegion,
+  { name, setup, facts: region }: InspectedRegion,
   { global }: FeedFacts,
 ): MissingRowsCause | undefined {
+  if (hasLostTables(setup)) return { state: 'lost', reason: lostTablesReason };
   const subscription = findSubscription(global, name);
   const slot = region.slots.find((one) => one.name === subscription?.slot);
   return findMissingRowsCause({ record: subscription?.record, region, slot, globalTimeline: global.timeline });

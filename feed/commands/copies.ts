@@ -15,6 +15,7 @@ import {
 import { openFeedFile, printUnreadableRegions, type CommandIo, type FeedOptions } from './feed-command.ts';
 import { createReporter } from '../../lib/command/plan.ts';
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
+import { createCopyCheck } from './waiting/feed-checks.ts';
 
 const pollIntervalMs = 1000;
 const reportIntervalMs = 10_000;
@@ -39,6 +40,7 @@ export async function followCopies(options: FeedOptions, terminal: Terminal): Pr
 async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: CommandIo): Promise<0 | 1 | 130> {
   return withSession(buildGlobalLogin(file), async (session) => {
     const start = { progress: await readProgress(session, facts), at: monotonicMs() };
+    const check = createCopyCheck(file);
     let [changed, reported] = [start, start];
     for (;;) {
       const now = { progress: await readProgress(session, facts), at: monotonicMs() };
@@ -46,6 +48,7 @@ async function waitForInitialCopies(file: FeedFile, facts: FeedFacts, io: Comman
       const end = findExitCode(now.progress, now.at - changed.at, io);
       if (end !== undefined || now.at - reported.at >= reportIntervalMs) {
         reportProgress(now.progress, estimateSecondsLeft(now.progress, start.progress, now.at - start.at), io);
+        if (end === undefined) await check(reported.progress, now.progress);
         reported = now;
       }
       if (end !== undefined) return end;

@@ -16,6 +16,8 @@ import { openFeedFile, changeFeed, type CommandIo, type FeedChangeOptions } from
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { formatFeedCommentSql } from '../rules/continuity.ts';
+import type { WaitIo } from './waiting/attended-session.ts';
+import { createCatchUpCheck } from './waiting/feed-checks.ts';
 
 type DdlOptions = Omit<FeedChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
@@ -72,7 +74,7 @@ async function applyDdlToAllDatabases(
   try {
     for (const region of file.spec.regions.filter(({ number }) => !done.includes(number))) {
       if (stopping()) return 130;
-      await applyDdlToRegion(change, region);
+      await applyDdlToRegion(change, region, { err, stopping });
       done.push(region.number);
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
@@ -112,12 +114,12 @@ const maxWaitWithLocksMs = 15_000;
  * Runs the DDL in a region, and commits only after the global database has received all earlier changes. The first wait for the feed holds
  * no locks, and shortens the second wait.
  */
-async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: RegionSpec): Promise<void> {
+async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: RegionSpec, io: WaitIo): Promise<void> {
   const login = buildRegionLogin(file, region);
   const slot = streams.find((one) => one.region === region.number)?.subscriber?.slot ?? '';
   await withSession(login, async (observer) => {
     const feed = { region: observer, slot, number: region.number };
-    await waitForFeedCatchUp(feed);
+    await waitForFeedCatchUp({ ...feed, whileWaiting: createCatchUpCheck(file, region.number, io) });
     await executeStatements(login, sql, async (session) => {
       await waitForFeedCatchUp(feed, maxWaitWithLocksMs);
       await session.query('commit');

@@ -2,12 +2,13 @@
 import type { Output, Terminal } from '../../lib/host/terminal.ts';
 import { formatProblem } from '../../lib/config-file/yaml-file.ts';
 import { buildGlobalLogin, buildRegionLogin, type FeedFacts } from '../look/feed-facts.ts';
-import { withSession, type Login } from '../look/connections.ts';
+import type { Login } from '../look/connections.ts';
 import { readFeedFile, type FeedFile } from '../file/feed-file.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
 import { performChange, type ChangeOptions, type Proposal } from '../../lib/command/change.ts';
 import { createReporter, type Report } from '../../lib/command/plan.ts';
+import { withAttendedSession, type WaitIo } from './waiting/attended-session.ts';
 
 export type FeedOptions = {
   readonly file: string;
@@ -58,7 +59,8 @@ export async function changeFeed(
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return performChange({ plan: () => plan(file, io), stopping: io.stopping }, options, terminal);
+  const code = await performChange({ plan: () => plan(file, io), stopping: io.stopping }, options, terminal);
+  return code === 1 && io.stopping() ? 130 : code;
 }
 
 /** `printFacts` prints what the steps rest on. `nothing`: the text for a plan without steps. */
@@ -95,14 +97,14 @@ export async function performSteps(
     }
     const { on, region, summary } = step;
     report('step', { on, region, summary }, summary);
-    await performStep(file, step);
+    await performStep(file, step, { err, stopping });
   }
   return 0;
 }
 
-async function performStep(file: FeedFile, step: Step): Promise<void> {
+async function performStep(file: FeedFile, step: Step, io: WaitIo): Promise<void> {
   const send = (statements: readonly string[]) =>
-    withSession({ ...findLogin(file, step), timeoutMs: stepTimeoutMs }, async (session) => {
+    withAttendedSession({ ...findLogin(file, step), timeoutMs: stepTimeoutMs }, io, async (session) => {
       for (const statement of statements) await session.query(statement);
     });
   try {

@@ -18,6 +18,7 @@ import { formatFeedStatus } from '../rules/stream-text.ts';
 import { computeFeedStatus } from '../rules/stream.ts';
 import { followCopies } from './copies.ts';
 import { changeFeed, openFeedFile, proposeSteps, type FeedChangeOptions } from './feed-command.ts';
+import { findLostTablesRefusal } from '../rules/states/lost-tables.ts';
 
 export type InitOptions = FeedChangeOptions & {
   /** The regions whose rows cfha is allowed to delete in the global database. */
@@ -30,6 +31,8 @@ export type InitOptions = FeedChangeOptions & {
 export async function feedInitCommand(options: InitOptions, terminal: Terminal): Promise<number> {
   const code = await changeFeed(options, terminal, async (file, io) => {
     const read = await readFeedFacts(file, options.replaceRegions);
+    const refused = findLostTablesRefusal(read.candidates);
+    if (refused !== undefined) return { refused };
     const candidates: InspectedRegion[] = [];
     for (const one of read.candidates) candidates.push(await readTableChange(file, read.global, one));
     const facts = { ...read, candidates };
@@ -55,7 +58,7 @@ async function confirmFeeds(options: InitOptions, terminal: Terminal): Promise<n
   for (let seconds = 0; !terminal.stopping(); seconds++) {
     const feeds = (await readStreamFacts(file)).map(computeFeedStatus).filter(({ state }) => state !== 'streaming');
     const areRunning = feeds.every(({ state }) => state === 'incomplete');
-    if (areRunning || seconds === restartSeconds) {
+    if (areRunning || feeds.some(({ state }) => state === 'lost') || seconds === restartSeconds) {
       terminal.err(feeds.map(formatFeedStatus).join(''));
       return areRunning ? 0 : 1;
     }

@@ -1,18 +1,19 @@
 // cfha feed repair and resync: the plan. Finding the rows takes as long as the repair, so only --plan lists them beforehand.
 import type { Terminal } from '../../lib/host/terminal.ts';
-import { readFeedFacts } from '../look/feed-facts.ts';
-import { findComparisonRefusal, planComparison } from './comparison-plan.ts';
+import { findComparisonRefusal, planComparison, readComparisonFacts } from './comparison-plan.ts';
 import { changeFeed } from './feed-command.ts';
 import { compareFeeds, feedVerifyCommand, repairsAllTables, type VerifyOptions } from './verify.ts';
 
 export async function feedRepairCommand(options: VerifyOptions, terminal: Terminal): Promise<number> {
   const code = await changeFeed(options, terminal, async (file, io) => {
-    const facts = await readFeedFacts(file, []);
+    const facts = await readComparisonFacts(file, options);
     const refused = findComparisonRefusal(options.tables, facts);
     if (refused !== undefined) return { refused };
     const plan = facts.candidates.map((region) => {
       const { renewsSlot } = planComparison(region, facts, repairsAllTables(options));
-      return `${renewsSlot ? 'replace the slot, then ' : ''}${describeRepair(region.number, options)}`;
+      const { wanted, present } = region.links;
+      const move = `connect to ${wanted.address} (a slot at ${present.address} stays), `;
+      return `${facts.moved.includes(region.number) ? move : ''}${renewsSlot ? 'replace the slot, then ' : ''}${describeRepair(region.number, options)}`;
     });
     return { plan, run: () => compareFeeds(file, options, io) };
   });

@@ -2,16 +2,16 @@
 import { monotonicMs } from '../../lib/host/clock.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
 import type { FeedFile } from '../file/feed-file.ts';
-import { withSession, type Login } from '../look/connections.ts';
+import type { Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, readFeedFacts } from '../look/feed-facts.ts';
 import { readAppliedPosition, readNextTransaction, type Transaction } from '../look/next-transaction.ts';
 import { planSkip } from '../rules/steps/change-steps.ts';
 import { findSubscription, type Subscription } from '../rules/facts.ts';
 import type { Step } from '../rules/steps/init-steps.ts';
-import { changeFeed, proposeSteps, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
+import { changeFeed, proposeSteps, type CommandIo, type FeedChangeOptions, type PlanContext } from './feed-command.ts';
 import type { Proposal } from '../../lib/command/change.ts';
+import { withAttendedSession } from './waiting/attended-session.ts';
 
-/* */
 export function feedSkipCommand(options: FeedChangeOptions, terminal: Terminal): Promise<number> {
   return changeFeed(options, terminal, planSkips);
 }
@@ -29,7 +29,7 @@ async function planSkips(file: FeedFile, io: CommandIo): Promise<Proposal> {
     // Only a superuser or a role with the REPLICATION attribute is allowed to read changes from a slot.
     const user = candidate?.facts.may.createLogin === true ? region.user : file.spec.login.user;
     const login = { ...buildRegionLogin(file, region), user };
-    const transaction = await findStoppingTransaction(file, login, subscription);
+    const transaction = await findStoppingTransaction({ file, io }, login, subscription);
     if (transaction === undefined) continue;
     transactions.set(region.number, transaction);
     steps.push(...planSkip(region.number, subscription, transaction.end));
@@ -47,16 +47,18 @@ const pollIntervalMs = 500;
 
 /** Returns the transaction at which the feed is stopped; undefined if the feed is not stopped. `login`: the login at the region. */
 async function findStoppingTransaction(
-  file: FeedFile,
+  { file, io }: PlanContext,
   login: Login,
   { name, slot, isEnabled, publications }: Subscription,
 ): Promise<Transaction | undefined> {
-  return withSession(buildGlobalLogin(file), async (global) => {
+  return withAttendedSession(buildGlobalLogin(file), io, async (global) => {
     const applied = await readAppliedPosition(global, name);
     const place = { slot: slot ?? name, publication: publications[0] ?? '', applied };
-    const transaction = await withSession(login, (session) => readNextTransaction(session, place));
+    const transaction = await withAttendedSession(login, io, (session) => readNextTransaction(session, place));
+    if (transaction === undefined || !isEnabled) return transaction;
+    io.err(`${login.label}: waiting up to ${maxApplyWaitMs / 1000} s for the feed to apply its next transaction\n`);
     const deadline = monotonicMs() + maxApplyWaitMs;
-    while (transaction !== undefined && isEnabled && monotonicMs() < deadline) {
+    while (monotonicMs() < deadline) {
       if ((await readAppliedPosition(global, name)) !== applied) return undefined;
       await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     }

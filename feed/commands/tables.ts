@@ -12,6 +12,7 @@ import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { followCopies } from './copies.ts';
 import { changeFeed, proposeSteps, type FeedChangeOptions, type CommandIo, type PlanContext } from './feed-command.ts';
 import type { Proposal } from '../../lib/command/change.ts';
+import { findLostTablesRefusal } from '../rules/states/lost-tables.ts';
 
 type TableOptions = FeedChangeOptions & { readonly table: string };
 type AddOptions = TableOptions & {
@@ -88,7 +89,7 @@ async function proposeTableChange(
 
 /** Returns why `add-table` or `drop-table` cannot change this table; undefined if the command can continue. */
 function findRefusal({ readErrors, candidates, global }: FeedFacts, table: string): string | undefined {
-  const [problem] = Object.values(readErrors);
+  const problem = Object.values(readErrors)[0] ?? findLostTablesRefusal(candidates);
   if (problem !== undefined) return problem;
   const halted = candidates.find(({ name }) => findSubscription(global, name)?.isEnabled !== true);
   if (halted !== undefined) return `the feed of region ${halted.number} is not running: see cfha feed status`;

@@ -1,5 +1,4 @@
 // cfha feed verify and repair: compare all rows of the regions with the global database, and copy differing rows again.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { monotonicMs } from '../../lib/host/clock.ts';
 import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
@@ -14,13 +13,7 @@ import {
   type ComparedFeed,
 } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
-import {
-  buildGlobalLogin,
-  buildRegionLogin,
-  buildSubscriptionConninfo,
-  readFeedFacts,
-  type FeedFacts,
-} from '../look/feed-facts.ts';
+import { buildGlobalLogin, buildRegionLogin, buildSubscriptionConninfo, readFeedFacts } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
 import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
 import { formatNames, type InspectedRegion } from '../rules/findings/finding.ts';
@@ -34,7 +27,17 @@ import {
 } from './feed-command.ts';
 import { beginRepair, endRepair } from './repair-record.ts';
 import { createReporter } from '../../lib/command/plan.ts';
-import { checkForMissingRows, findComparisonRefusal, planComparison, requireWantedRows } from './comparison-plan.ts';
+import {
+  checkForMissingRows,
+  findComparisonRefusal,
+  planComparison,
+  readComparisonFacts,
+  requireWantedRows,
+  type ComparisonFacts,
+} from './comparison-plan.ts';
+import { replaceAddress } from '../rules/region-identity.ts';
+import { pauseUnlessStopped, withAttendedSession } from './waiting/attended-session.ts';
+import { createCatchUpCheck } from './waiting/feed-checks.ts';
 
 export type VerifyOptions = FeedChangeOptions & {
   /** True if differing rows are copied again. False with `plan`, which lists the rows that a repair would change. */
@@ -45,6 +48,8 @@ export type VerifyOptions = FeedChangeOptions & {
   readonly load: number;
   /** The maximum number of rows that one run deletes in the global database. */
   readonly maxDeletions: number;
+  /** True if a subscription may get the region's address from the feed file. */
+  readonly moved?: boolean;
 };
 
 /**
@@ -58,7 +63,7 @@ export class DeletionLimitError extends OperationalError {}
 
 type ComparisonRun = {
   readonly file: FeedFile;
-  readonly facts: FeedFacts;
+  readonly facts: ComparisonFacts;
   readonly options: VerifyOptions;
   readonly totals: Totals;
   /** Called with the number of rows that a repair is about to delete. Throws `DeletionLimitError` if the total exceeds the limit. */
@@ -73,14 +78,15 @@ export async function feedVerifyCommand(options: VerifyOptions, terminal: Termin
   const file = openFeedFile(options, terminal);
   if (file === undefined) return 2;
   const io = { ...terminal, report: createReporter(options.json, terminal) };
-  return runReportingErrors(terminal, () => compareFeeds(file, options, io));
+  const code = await runReportingErrors(terminal, () => compareFeeds(file, options, io));
+  return io.stopping() ? 130 : code;
 }
 
 /** Compares or repairs the regions of the file, and returns the exit code. Throws `OperationalError` if a server fails. */
 export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: CommandIo): Promise<number> {
   return withSession(buildGlobalLogin(file), async (holder) => {
     for (const { number } of options.repair ? file.spec.regions : []) await takeRepairLock(holder, number);
-    const facts = await readFeedFacts(file, []);
+    const facts = await readComparisonFacts(file, options);
     const refusal = findComparisonRefusal(options.tables, facts);
     if (refusal !== undefined) {
       io.err(`cfha: ${refusal}\n`);
@@ -89,7 +95,9 @@ export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: C
     const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
     const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimitCheck(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
-    const differsFromFile = reportSetupDifferences(facts.candidates, options.tables, io.report);
+    // A new subscription has all published tables.
+    const { candidates } = options.repair ? await readFeedFacts(file, []) : facts;
+    const differsFromFile = reportSetupDifferences(candidates, options.tables, io.report);
     io.report('done', totals, formatTotals(totals, options.repair));
     return io.stopping() ? 130 : selectExitCode(totals, options, differsFromFile);
   });
@@ -137,10 +145,17 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   const { renewsSlot } = planComparison(candidate, facts, repairsAllTables(comparison.options));
   if (comparison.options.repair && !renewsSlot) requireWantedRows(candidate, comparison.options.tables);
   const bounds = { timeoutMs: queryTimeoutMs, maxBytes: limits.feedRows.max };
-  await withSession({ ...buildRegionLogin(file, region), ...bounds }, (source) =>
-    withSession({ ...buildGlobalLogin(file), ...bounds }, async (global) => {
+  await withAttendedSession({ ...buildRegionLogin(file, region), ...bounds }, io, (source) =>
+    withAttendedSession({ ...buildGlobalLogin(file), ...bounds }, io, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
-      const feed = { region: source, global, slot: getSlotName(candidate, facts.global), number: region.number };
+      const whileWaiting = createCatchUpCheck(file, region.number, io);
+      const feed = {
+        region: source,
+        global,
+        slot: getSlotName(candidate, facts.global),
+        number: region.number,
+        whileWaiting,
+      };
       if (renewsSlot && comparison.options.plan) return printSlotRenewalPlan(feed, candidate, comparison);
       if (renewsSlot) await renewSlot(feed, candidate, comparison);
       await (comparison.options.repair ? repairTables : compareTables)(feed, candidate, comparison);
@@ -171,9 +186,8 @@ async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, compari
   const { file, facts, io } = comparison;
   const region = file.spec.regions.find(({ number }) => number === feed.number);
   if (region === undefined) return;
-  const conninfo =
-    (await readSubscriptionConninfo(feed.global, candidate.name)) ??
-    buildSubscriptionConninfo(file, region, facts.global);
+  const wanted = buildSubscriptionConninfo(file, region, facts.global);
+  const conninfo = replaceAddress((await readSubscriptionConninfo(feed.global, candidate.name)) ?? wanted, wanted);
   // Check --max-deletions before the slot is dropped: a repair that would exceed the limit must not stop a feed that still runs.
   if (checkForMissingRows(candidate, facts)?.state !== 'lost')
     createDeletionLimitCheck(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
@@ -229,7 +243,7 @@ async function compareTables(feed: ComparedFeed, candidate: InspectedRegion, com
     if (io.stopping()) return;
     const beganMs = monotonicMs();
     const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
-    await sleep((monotonicMs() - beganMs) * (100 / options.load - 1));
+    await pauseUnlessStopped((monotonicMs() - beganMs) * (100 / options.load - 1), io);
     comparison.beforeDeletion(differences.filter(({ kind }) => kind === 'not in the region').length);
     reportRows(differences, feed.number, comparison);
     if (options.repair)

@@ -70,6 +70,8 @@ export type ComparedFeed = {
   readonly global: Session;
   readonly number: number;
   readonly slot: string;
+  /** Called repeatedly during a wait for the feed. Ends the wait by throwing. */
+  readonly whileWaiting?: (waitedMs: number) => Promise<void>;
 };
 
 const maxComparisonRounds = 10;
@@ -81,16 +83,17 @@ const pollIntervalMs = 100;
  * into the region's WAL, and waits until the slot has passed it.
  */
 export async function waitForFeedCatchUp(
-  { region, slot, number }: Omit<ComparedFeed, 'global'>,
+  { region, slot, number, whileWaiting }: Omit<ComparedFeed, 'global'>,
   limitMs = confirmationTimeoutMs,
 ): Promise<void> {
   const [mark] = await region.query("select pg_logical_emit_message(true, 'cfha feed', 'comparison')::text as lsn");
-  const deadline = monotonicMs() + limitMs;
+  const startMs = monotonicMs();
   const sql = 'select confirmed_flush_lsn >= $2::pg_lsn as done from pg_get_replication_slots() where slot_name = $1';
-  while (monotonicMs() < deadline) {
+  while (monotonicMs() - startMs < limitMs) {
     const [row] = await region.query(sql, [slot, mark?.['lsn']]);
     if (row === undefined) throw new OperationalError(`region ${number} has no slot ${slot}: see cfha feed status`);
     if (row['done'] === true) return;
+    await whileWaiting?.(monotonicMs() - startMs);
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
   }
   throw new OperationalError(

@@ -7,9 +7,10 @@ import { recordOf } from '../../lib/record-schema.ts';
 import { formatTableWithoutChildren } from '../rules/comparison.ts';
 import { findPublication, type FeedSetup, type Selection } from '../rules/desired/setup.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
-import { creationComment, formatPublicationSql, hasNumericId } from '../rules/publication.ts';
+import { formatPublicationSql, hasNumericId } from '../rules/publication.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
+import { creationComment } from '../../meta/feed-marks.ts';
 
 // $1: the role with which the global server logs in, $2: the SQL comment on objects that cfha has created.
 // `createLogin` (cfha can create the role $1) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can

@@ -6,21 +6,30 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { findPendingError } from '../rules/apply-error.ts';
 import { findSchemaDifferences } from '../rules/schema-differences.ts';
-import type { StopCause } from '../rules/stream.ts';
+import type { StopCause } from '../rules/states/stop-cause.ts';
 import { withSession, type Login } from './connections.ts';
 import { readAppliedPosition } from './next-transaction.ts';
 import { parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 
-type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
+export type StoppedFeed = { readonly subscription: string; readonly publication: string; readonly region: Login };
 
-/** Returns why a feed is stopped; undefined if no cause is found. `global`: a superuser's session in the global database. */
-export async function findStopCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
+/** Returns a cause that stops both changes and copies, if there is one. `global`: a superuser's session in the global database. */
+export async function findCommonCause(global: Session, feed: StoppedFeed): Promise<StopCause | undefined> {
   const login = await findLoginFailure(global, feed.subscription);
   if (login !== undefined) return { state: 'stopped', reason: login };
   const schema = await findFatalSchemaDifference(global, feed);
-  if (schema !== undefined) return { state: 'schema', reason: schema };
-  const error = await readPendingError(global, feed.subscription);
-  return error === undefined ? undefined : { state: 'conflict', reason: error };
+  return schema === undefined ? undefined : { state: 'schema', reason: schema };
+}
+
+// The launcher is a worker process too. Running copies do not count, because they will end.
+const freeWorkersSql = `select free > 0 as apply, free > 0 and current_setting('max_sync_workers_per_subscription') <> '0' as copy
+ from (select least(current_setting('max_logical_replication_workers')::int, current_setting('max_worker_processes')::int - 1) - count(*) as free
+  from pg_stat_get_subscription(null) where relid is null) workers`;
+
+/** Returns whether the global server's limits admit one more worker. */
+export async function readFreeWorkers(global: Session): Promise<{ canApply: boolean; canCopy: boolean }> {
+  const [{ apply, copy } = {}] = await global.query(freeWorkersSql);
+  return { canApply: apply === true, canCopy: copy === true };
 }
 
 /**
@@ -80,10 +89,16 @@ const logTailSql = `select 'pg_' || s.oid as origin,
  from pg_subscription s, pg_current_logfile('stderr') file
  where file is not null and subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
-/** Returns the error at which the subscription is stuck, from the end of the global server's log; undefined if the log has none. */
-async function readPendingError(global: Session, subscription: string): Promise<string | undefined> {
+/** Returns the end of the global server's log, and the name of the subscription's origin. Both are empty if the log cannot be read. */
+export async function readLogTail(global: Session, subscription: string): Promise<{ log: string; origin: string }> {
   const [{ log, origin } = {}] = await global.query(logTailSql, [subscription]);
-  if (typeof log !== 'string') return undefined;
-  const applied = await readAppliedPosition(global, subscription);
-  return findPendingError(Buffer.from(log, 'base64').toString(), { origin: String(origin), applied });
+  if (typeof log !== 'string') return { log: '', origin: '' };
+  return { log: Buffer.from(log, 'base64').toString(), origin: String(origin) };
+}
+
+/** Returns the error at which the subscription is stuck; undefined if the log has none. */
+export async function findLoggedConflict(global: Session, subscription: string): Promise<StopCause | undefined> {
+  const { log, origin } = await readLogTail(global, subscription);
+  const reason = findPendingError(log, { origin, applied: await readAppliedPosition(global, subscription) });
+  return reason === undefined ? undefined : { state: 'conflict', reason };
 }

@@ -7,7 +7,7 @@ import { getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import type { Subscription } from '../rules/facts.ts';
-import type { PublisherFacts, StandbyFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
+import type { PublisherFacts, StreamFacts, SubscriberFacts } from '../rules/stream.ts';
 import { withSession } from './connections.ts';
 import { readFeedSetup, type SetupSources } from './desired/setup.ts';
 import { buildGlobalLogin, buildRegionLogin, readConninfos } from './feed-facts.ts';
@@ -20,7 +20,11 @@ import {
   feedRecordSql,
   timelineSql,
 } from './continuity-facts.ts';
-import { findStopCause } from './stop-cause.ts';
+import { findFailures } from './states/failures.ts';
+import { upgradeSetting } from '../../meta/feed-marks.ts';
+import { parseConnectionTarget } from '../rules/region-identity.ts';
+import type { StandbyFacts } from '../rules/states/failover-readiness.ts';
+import { hasLostTables } from '../rules/states/lost-tables.ts';
 
 // $1: the subscription. pg_stat_subscription_stats exists since PostgreSQL 15, and has the columns confl_* since PostgreSQL 18.
 const subscriberFactsSql = (version: number): string => `select json_build_object(
@@ -77,6 +81,7 @@ const publisherFactsSql = (version: number): string => `select json_build_object
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
     extract(epoch from now() - (to_jsonb(s)->>'inactive_since')::timestamptz)))
   from pg_get_replication_slots() s where slot_name = $1),
+ 'upgrade', current_setting('${upgradeSetting}', true),
  'hasCopySlot', exists (select from pg_get_replication_slots() where slot_name ~ '^pg_[0-9]+_sync_'),
  'standbys', (select coalesce(json_agg(json_build_object('name', a.application_name, 'address', host(a.client_addr))), '[]')
   from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a where w.state = 'streaming' and a.client_addr is not null
@@ -88,6 +93,7 @@ const publisherFactsSchema = z.object({
   ...systemAndTimelineShape,
   version: z.number(),
   mayMonitor: z.boolean(),
+  upgrade: optional(z.string()),
   hasCopySlot: z.boolean(),
   walLimitBytes: optional(z.number()),
   walBytesPerSecond: optional(z.number()),
@@ -128,8 +134,15 @@ async function readPublisher(sources: SetupSources, slot: string): Promise<Strea
     const facts = await withSession(login, async (session) => {
       const [row] = await session.query("select current_setting('server_version_num')::int as version");
       const rows = await session.query(publisherFactsSql(Number(row?.['version'])), [slot]);
-      const differences = findSetupDifferences(await readFeedSetup(session, sources));
-      return { ...parseFactsRow(rows, publisherFactsSchema), differences };
+      const setup = await readFeedSetup(session, sources);
+      const { wanted, present } = sources.conninfo;
+      const { address } = parseConnectionTarget(wanted);
+      return {
+        ...parseFactsRow(rows, publisherFactsSchema),
+        differences: findSetupDifferences(setup),
+        hasLostTables: hasLostTables(setup),
+        newAddress: address === parseConnectionTarget(present).address ? undefined : address,
+      };
     });
     const nodes = region.nodes?.map((address) => ({ name: address, address }));
     const read = await Promise.all((nodes ?? facts.standbys).map((node) => readStandby({ file, region, slot }, node)));
@@ -160,15 +173,6 @@ async function readStandby(
   }
 }
 
-/**
- * Returns true if the subscription is enabled and has a slot, but receives no changes. A running apply worker does not prove that changes
- * arrive, because PostgreSQL restarts a failed worker repeatedly.
- */
-function isStopped(subscriber: SubscriberFacts | undefined, publisher: StreamFacts['publisher']): boolean {
-  if (subscriber?.isEnabled !== true || 'readError' in publisher || publisher.slot === undefined) return false;
-  return !subscriber.hasWorker || !publisher.slot.isActive;
-}
-
 /** Returns the state of the feeds of all regions in the feed file. */
 export function readStreamFacts(file: FeedFile): Promise<readonly StreamFacts[]> {
   return withSession(buildGlobalLogin(file), (session) => readStreamsInSession(file, session));
@@ -196,6 +200,13 @@ async function readStream(
   );
   const publication = subscriber?.publications[0] ?? file.spec.publication;
   const feed = { subscription, publication, region: buildRegionLogin(file, region) };
-  const failure = isStopped(subscriber, publisher) ? await findStopCause(session, feed) : undefined;
-  return { region: region.number, subscription, subscriber: subscriber && { ...subscriber, failure }, publisher };
+  return {
+    region: region.number,
+    subscription,
+    subscriber: subscriber && {
+      ...subscriber,
+      ...(await findFailures(session, { ...feed, subscriber, version }, publisher)),
+    },
+    publisher,
+  };
 }

@@ -3,6 +3,7 @@
 // timeline from the time when the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
+import { feedRecordPrefix } from '../../meta/feed-marks.ts';
 
 /** The system identifier and the timeline of a primary. The timeline rises with each promotion. */
 export type SystemAndTimeline = { readonly system: string; readonly timeline: number };
@@ -29,17 +30,15 @@ export type FeedRecord = SystemAndTimeline & {
   readonly cause?: string | undefined;
 };
 
-const recordPrefix = 'cfha feed: ';
-
 /** Returns the `FeedRecord` in a subscription's SQL comment; undefined if the comment contains none. */
 export function parseFeedRecord(comment: string | null): FeedRecord | undefined {
-  if (comment?.startsWith(recordPrefix) !== true) return undefined;
-  const record = parseJson(comment.slice(recordPrefix.length)) as Partial<FeedRecord> | null | undefined;
+  if (comment?.startsWith(feedRecordPrefix) !== true) return undefined;
+  const record = parseJson(comment.slice(feedRecordPrefix.length)) as Partial<FeedRecord> | null | undefined;
   return typeof record?.system === 'string' && typeof record.timeline === 'number' ? (record as FeedRecord) : undefined;
 }
 
 export function formatFeedCommentSql(subscription: string, record: FeedRecord): string {
-  return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(recordPrefix + JSON.stringify(record))}`;
+  return `comment on subscription ${quoteIdentifier(subscription)} is ${quoteLiteral(feedRecordPrefix + JSON.stringify(record))}`;
 }
 
 /** Returns the `FeedRecord` for a feed whose rows are all in the global database now. */
@@ -54,7 +53,8 @@ export function createFeedRecord(
 /** The facts that show whether the global database has missed changes: the values that cfha recorded earlier, and the current values. */
 export type ContinuityFacts = {
   readonly record: FeedRecord | undefined;
-  readonly region: SystemAndTimeline;
+  /** `upgrade`: the value of `upgradeSetting`. */
+  readonly region: SystemAndTimeline & { readonly upgrade?: string | undefined };
   /** `isCopiedToStandbys`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
   readonly slot: { readonly walStatus: string; readonly isCopiedToStandbys: boolean } | undefined;
   readonly globalTimeline: number;
@@ -76,7 +76,7 @@ export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause |
     return {
       state: 'incomplete',
       reason:
-        'a full repair is pending after a skipped transaction, a new slot, a changed publication, apply-ddl or an unfinished repair',
+        'a full repair is pending after a skipped transaction, a new slot, a changed publication, apply-ddl, a return to earlier data or an unfinished repair',
     };
   if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
@@ -106,7 +106,14 @@ export function findAutomaticRepairObstacle(
   isEnabled: boolean,
 ): string | undefined {
   if (record === undefined) return 'the subscription has no record of the region’s system identifier and timeline';
-  if (record.system !== region.system) return 'the system identifier of the region has changed';
-  if (region.timeline < record.timeline) return 'the region is on an earlier timeline than before';
+  const { system, timeline } = record.system === region.system ? region : findPredecessor(region);
+  if (record.system !== system) return 'the system identifier of the region has changed';
+  if (timeline < record.timeline) return 'the region is on an earlier timeline than before';
   return isEnabled || record.timeline === 0 ? undefined : 'the feed is paused';
+}
+
+/** Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a foreign note. */
+function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {
+  const [, successor, system = '', timeline] = /^(\S+) (\S+) (\d+)$/.exec(region.upgrade ?? '') ?? [];
+  return successor === region.system ? { system, timeline: Number(timeline) } : region;
 }

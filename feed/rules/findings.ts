@@ -255,13 +255,18 @@ function findUnknownTables({ facts, excludedByName, filters }: InspectedRegion):
   );
 }
 
-function findConnectionRisks({ name, setup, links: { wanted, present } }: InspectedRegion): readonly FeedProblem[] {
+function findConnectionRisks({
+  name,
+  number,
+  setup,
+  links: { wanted, present },
+}: InspectedRegion): readonly FeedProblem[] {
   return [
     ...unless(
       wanted.address === present.address,
       'ADDRESS',
       `${name} connects to ${present.address}, but the feed file has ${wanted.address}: cfha feed repair will refuse to create a new slot`,
-      `use the virtual IP in both; in the global database: alter subscription ${name} connection '…'`,
+      `use the virtual IP in both; if the feed file is right: cfha feed repair --region ${number} --moved`,
     ),
     ...unless(
       present.isVerified || (wanted.isVerified && 'sslmode' in setup.missingOptions),

@@ -3,9 +3,6 @@ import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import type { Selection, TablePart } from './desired/setup.ts';
 import type { Table } from './facts.ts';
 
-/** The SQL comment on roles and publications that cfha has created. `cfha feed remove` drops only objects with this comment. */
-export const creationComment = 'created by cfha feed';
-
 /** Returns true if the table has an integer column `id`. The ID shows to which region a row belongs. */
 export function hasNumericId({ columns }: Table): boolean {
   return ['bigint', 'integer'].includes(columns['id'] ?? '');

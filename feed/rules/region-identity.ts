@@ -1,6 +1,6 @@
 // Checks that the server in the feed file really is the region's primary. `cfha feed repair` deletes from the global database the region's
 // rows that this server lacks. So with a wrong address, a repair would delete valid rows.
-import { parseConninfoOrEmpty, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
+import { formatConninfo, parseConninfoOrEmpty, type Conninfo } from '../../lib/postgres/client/conninfo.ts';
 import type { RegionConnection } from './facts.ts';
 import type { InspectedRegion } from './findings/finding.ts';
 import { findRegionOfId } from './region-ids.ts';
@@ -18,6 +18,16 @@ export function parseConnectionTarget(conninfo: string): RegionConnection {
   };
   const { host, hostaddr = host, port, dbname, sslmode = '' } = pairs;
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
+}
+
+/** Returns a subscription's connection string with the host, port and database of `wanted`. Its login and its other options stay. */
+export function replaceAddress(present: string, wanted: string): string {
+  if (parseConnectionTarget(present).address === parseConnectionTarget(wanted).address) return present;
+  const isAddress = ([key]: readonly [string, string]): boolean => ['host', 'hostaddr', 'port', 'dbname'].includes(key);
+  const kept = Object.entries(parseConninfoOrEmpty(present)).filter((pair) => !isAddress(pair));
+  return formatConninfo(
+    Object.fromEntries([...Object.entries(parseConninfoOrEmpty(wanted)).filter(isAddress), ...kept]),
+  );
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */

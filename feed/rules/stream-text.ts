@@ -31,7 +31,7 @@ const tableStateTexts = {
   r: 'streams',
 };
 
-function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }: FeedStatus): string {
+export function formatBacklog({ backlogBytes, backlogSeconds, backlogTransactions = 0 }: FeedStatus): string {
   if (backlogBytes === undefined) return 'not known';
   const age = backlogSeconds === undefined ? '' : `, ${backlogSeconds.toFixed(1)} s`;
   return `${formatSize(backlogBytes)}${age}${backlogTransactions === 0 ? '' : `, at most ${backlogTransactions} transactions`}`;

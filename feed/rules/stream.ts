@@ -10,6 +10,9 @@ import {
   type FeedRecord,
   type SystemAndTimeline,
 } from './continuity.ts';
+import { judgeFailoverReadiness, type FailoverReadiness, type StandbyFacts } from './states/failover-readiness.ts';
+import { lostTablesReason } from './states/lost-tables.ts';
+import { addRemedy, type StopCause } from './states/stop-cause.ts';
 
 /** The subscription in the global database. */
 export type SubscriberFacts = {
@@ -23,13 +26,12 @@ export type SubscriberFacts = {
   readonly conflicts: Readonly<Record<string, number>>;
   /** Why the global server cannot receive or apply changes; undefined if it can, or if the reason is not known. */
   readonly failure: StopCause | undefined;
+  /** Why the initial copy of a table fails, while the changes of other tables arrive. */
+  readonly copyFailure?: StopCause | undefined;
   readonly record: FeedRecord | undefined;
   /** The timeline of the global database. */
   readonly timeline: number;
 };
-
-/** `schema`: a global table's definition does not match the region's. `conflict`: applying a change fails. `stopped`: any other cause. */
-export type StopCause = { readonly state: 'stopped' | 'schema' | 'conflict'; readonly reason: string };
 
 /** The state of the region's primary: its slot, how it differs from the feed file, and its standbys. */
 export type PublisherFacts = SystemAndTimeline & {
@@ -37,6 +39,10 @@ export type PublisherFacts = SystemAndTimeline & {
   /** False if cfha's role lacks the privilege to see the standbys and the lag. The role then needs `pg_monitor`. */
   readonly mayMonitor: boolean;
   readonly differences: readonly SetupDifference[];
+  readonly hasLostTables?: boolean;
+  /** The region's address in the feed file, if the subscription connects to another one. */
+  readonly newAddress?: string | undefined;
+  readonly upgrade?: string | undefined;
   readonly slot: PublisherSlot | undefined;
   /** True if the region has a slot for the initial copy of a table. */
   readonly hasCopySlot: boolean;
@@ -67,23 +73,6 @@ export type PublisherSlot = {
   readonly safeBytes: number | undefined;
 };
 
-export type StandbyFacts = {
-  readonly name: string;
-  readonly address: string;
-  /** Why the standby could not be read. */
-  readonly readError?: string | undefined;
-  /** True if the standby has loaded the extension pg_failover_slots, which copies slots to standbys before PostgreSQL 17. */
-  readonly hasFailoverSlotsExtension?: boolean | undefined;
-  /** The slot’s copy on the standby; undefined if it has none. */
-  readonly slot?:
-    | {
-        readonly isSynced: boolean | undefined;
-        readonly isTemporary: boolean;
-        readonly invalidation: string | undefined;
-      }
-    | undefined;
-};
-
 /**
  * `lost`: the feed needs a new slot. `incomplete`: the slot works, but rows may differ. `absent`: there is no subscription. `unknown`: the
  * region cannot be read.
@@ -112,8 +101,6 @@ export type FeedStatus = {
   readonly conflicts: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, TableState>>;
 };
-
-export type FailoverReadiness = { readonly isReady: boolean; readonly reason: string };
 
 /** The state of one region's feed, as read from the global database and from the region. */
 export type StreamFacts = {
@@ -196,22 +183,29 @@ function judgeState({ region, subscription, subscriber, publisher }: StreamFacts
       reason: publisher.readError,
       todo: 'check the region: run cfha status on one of its nodes',
     };
-  const gap = checkForMissingRows(subscriber, publisher);
-  const repair = gap && {
-    state: gap.state,
-    reason: `${gap.reason}: rows may be missing in the global database`,
-    todo: `compare all rows: cfha feed repair --region ${region}`,
-  };
+  const repair = judgeMissingRows(region, subscriber, publisher);
   if (repair?.state === 'lost') return repair;
   return (
     judgeStoppedFeed(region, subscriber, publisher) ??
-    judgeRunningFeed(region, publisher, repair ?? judgeTableStates(subscriber))
+    judgeRunningFeed(region, publisher, judgeTables(region, subscriber, repair))
   );
 }
 
-/** Returns why the global database may lack rows of the region; undefined if no reason is known. */
-const checkForMissingRows = (subscriber: SubscriberFacts, publisher: PublisherFacts): MissingRowsCause | undefined =>
-  findLostCopySlot(subscriber, publisher) ?? findMissingRowsCause(buildContinuityFacts(subscriber, publisher));
+/** Returns why the global database may lack rows of the region, with the remedy; undefined if no reason is known. */
+function judgeMissingRows(region: number, subscriber: SubscriberFacts, publisher: PublisherFacts): Verdict | undefined {
+  const { hasLostTables, newAddress } = publisher;
+  const gap: MissingRowsCause | undefined =
+    hasLostTables === true
+      ? { state: 'lost', reason: lostTablesReason }
+      : (findLostCopySlot(subscriber, publisher) ?? findMissingRowsCause(buildContinuityFacts(subscriber, publisher)));
+  if (gap === undefined) return undefined;
+  const repair = `cfha feed repair --region ${region}`;
+  const todo =
+    gap.state === 'lost' && newAddress !== undefined
+      ? `correct the feed file, unless the region has moved to ${newAddress}: ${repair} --moved`
+      : `compare all rows: ${repair}`;
+  return { state: gap.state, reason: `${gap.reason}: rows may be missing in the global database`, todo };
+}
 
 /**
  * Returns the feed state `lost` if the slot of a table's initial copy was lost in a promotion. A table in the state `f` of
@@ -234,16 +228,22 @@ export function buildContinuityFacts({ record, timeline }: SubscriberFacts, regi
 
 /** Returns why the subscription applies no changes, with the remedy; undefined if it is running. */
 function judgeStoppedFeed(region: number, subscriber: SubscriberFacts, { slot }: PublisherFacts): Verdict | undefined {
-  if (!subscriber.isEnabled)
-    return { state: 'paused', reason: 'the subscription is disabled', todo: `cfha feed resume --region ${region}` };
-  if (subscriber.hasWorker && slot?.isActive === true) return undefined;
-  const cause = subscriber.failure ?? { state: 'stopped', reason: 'the global server receives no changes' };
-  const remedies = {
-    stopped: 'correct the cause; PostgreSQL tries again by itself, and its log has the details',
-    schema: 'alter the global table to match the region’s table; cfha feed check-schema lists all differences',
-    conflict: `correct the row in the global database, or skip the transaction: cfha feed skip --region ${region}`,
+  const { isEnabled, hasWorker, failure } = subscriber;
+  if (!isEnabled) return judgePause(region, failure);
+  if (failure !== undefined) return addRemedy(region, failure);
+  if (hasWorker && slot?.isActive === true) return undefined;
+  return addRemedy(region, { state: 'stopped', reason: 'the global server receives no changes' });
+}
+
+/** With `disable_on_error`, a feed that is only resumed pauses again at the same change. */
+function judgePause(region: number, failure: StopCause | undefined): Verdict {
+  const [reason, todo] = ['the subscription is disabled', `cfha feed resume --region ${region}`];
+  if (failure === undefined) return { state: 'paused', reason, todo };
+  return {
+    state: 'paused',
+    reason: `${reason} after an error: ${failure.reason}`,
+    todo: `${addRemedy(region, failure).todo}; then ${todo}`,
   };
-  return { ...cause, todo: remedies[cause.state] };
 }
 
 function judgeRunningFeed(region: number, { differences }: PublisherFacts, otherwise: Verdict): Verdict {
@@ -251,7 +251,9 @@ function judgeRunningFeed(region: number, { differences }: PublisherFacts, other
   return reason === undefined ? otherwise : { state: 'schema', reason, todo: `cfha feed init --region ${region}` };
 }
 
-function judgeTableStates({ tables }: SubscriberFacts): Verdict {
+function judgeTables(region: number, { tables, copyFailure }: SubscriberFacts, repair: Verdict | undefined): Verdict {
+  if (copyFailure !== undefined) return addRemedy(region, copyFailure);
+  if (repair !== undefined) return repair;
   const copying = Object.values(tables).filter((table) => table !== 'r').length;
   if (copying === 0) return { state: 'streaming' };
   return { state: 'copying', reason: `${copying} of ${Object.keys(tables).length} tables are being copied` };
@@ -260,39 +262,6 @@ function judgeTableStates({ tables }: SubscriberFacts): Verdict {
 function estimateSecondsToLimit({ slot, walBytesPerSecond: rate = 0 }: PublisherFacts): number | undefined {
   const { safeBytes } = slot ?? {};
   return safeBytes === undefined || rate <= 0 ? undefined : Math.max(0, Math.floor(safeBytes / rate));
-}
-
-/** A feed is ready for a failover if each standby of the region has a usable copy of the slot. */
-function judgeFailoverReadiness({ mayMonitor, standbys, slot }: PublisherFacts): FailoverReadiness {
-  if (slot === undefined) return { isReady: false, reason: 'the primary has no slot' };
-  if (!mayMonitor)
-    return {
-      isReady: false,
-      reason: 'not known: the region’s user in the feed file needs pg_monitor to see the standbys',
-    };
-  if (standbys.length === 0) return { isReady: false, reason: 'the region has no standby' };
-  const obstacles = standbys.flatMap((standby) => {
-    const obstacle = findStandbySlotProblem(standby);
-    return obstacle === undefined ? [] : [`${standby.name} (${standby.address}): ${obstacle}`];
-  });
-  return obstacles.length > 0
-    ? { isReady: false, reason: obstacles.join('; ') }
-    : { isReady: true, reason: `the slot is on ${standbys.map(({ name }) => name).join(' and ')}` };
-}
-
-/**
- * Returns why the standby's copy of the slot may not be usable after a promotion; undefined if the copy is usable.
- * https://www.postgresql.org/docs/17/logical-replication-failover.html
- */
-function findStandbySlotProblem({ readError, slot, hasFailoverSlotsExtension }: StandbyFacts): string | undefined {
-  if (readError !== undefined) return `not known: ${readError}`;
-  if (slot === undefined) return 'the standby has no copy of the slot';
-  if (slot.invalidation !== undefined) return `the copy of the slot is invalid: ${slot.invalidation}`;
-  if (slot.isSynced === undefined)
-    return hasFailoverSlotsExtension === true
-      ? undefined
-      : 'the slot is left over from a former primary, and is not synchronised';
-  return slot.isSynced && !slot.isTemporary ? undefined : 'the copy of the slot is not complete yet';
 }
 
 /**

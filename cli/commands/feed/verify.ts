@@ -41,7 +41,7 @@ const repairExitCodes = {
 };
 
 async function runVerifyOrRepair(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
-  const problem = findOptionProblem(options, watch);
+  const problem = findOptionProblem(options, watch) ?? findMoveProblem(options, watch);
   if (problem !== undefined) {
     terminal.err(`cfha: ${problem}\n`);
     return 2;
@@ -61,6 +61,11 @@ function findOptionProblem(
   if (watch !== undefined && (tables.length > 0 || plan))
     return '--watch repairs all tables: remove --table and --plan';
   return findWatchIntervalProblem(watch);
+}
+
+function findMoveProblem({ moved, regions, tables }: VerifyOptions, watch: number | undefined): string | undefined {
+  const isValid = moved !== true || (regions.length > 0 && tables.length === 0 && watch === undefined);
+  return isValid ? undefined : '--moved needs --region, and cannot be combined with --table or --watch';
 }
 
 export const verifyDeclaration = declareCommand({
@@ -100,6 +105,7 @@ export const repairDeclaration = declareCommand({
       describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
     },
     plan: declareSwitch('Print the rows that would be changed, and change nothing'),
+    moved: declareSwitch('The region has moved: give its subscription the host, port and database of the feed file'),
     'max-deletions': maxDeletionsOption,
   },
   examples: [

@@ -4,8 +4,8 @@ import type { Session } from '../../../lib/postgres/client/session.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { migrationsTable } from '../../rules/desired/manageiq.ts';
 import type { FeedSetup } from '../../rules/desired/setup.ts';
-import { creationComment } from '../../rules/publication.ts';
 import { isFeedTableSql, optional, parseFactsRow } from '../table-facts.ts';
+import { creationComment } from '../../../meta/feed-marks.ts';
 
 const manageIqOwnerOidSql = `(select relowner from pg_class where oid = to_regclass('public.${migrationsTable}'))`;
 

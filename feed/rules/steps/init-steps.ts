@@ -6,10 +6,10 @@ import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-sta
 import { formatTableWithoutChildren } from '../comparison.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type InspectedRegion } from '../findings/finding.ts';
-import { creationComment } from '../publication.ts';
 import { formatIdCondition } from '../region-ids.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 import { planPublication } from './publication-steps.ts';
+import { creationComment } from '../../../meta/feed-marks.ts';
 
 /** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {

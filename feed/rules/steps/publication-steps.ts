@@ -11,12 +11,12 @@ import {
 } from '../desired/setup.ts';
 import { formatNames, type InspectedRegion } from '../findings/finding.ts';
 import {
-  creationComment,
   formatPublicationSql,
   formatPublishedTable,
   formatTableName,
   publishWithoutTruncateOption,
 } from '../publication.ts';
+import { creationComment } from '../../../meta/feed-marks.ts';
 
 type RegionStep = Readonly<{ on: 'region'; summary: string; statements: readonly string[] }>;
 

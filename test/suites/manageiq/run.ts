@@ -4,8 +4,10 @@ import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
+import { remedyCases } from './states/remedies.ts';
+import { upgradeCases } from './states/upgrades.ts';
 
 await runSuite({
-  cases: [...migrationCases, ...desiredStateCases],
+  cases: [...migrationCases, ...desiredStateCases, ...remedyCases, ...upgradeCases],
   play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),
 });
