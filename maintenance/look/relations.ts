@@ -26,11 +26,18 @@ const buildTableOptionSql = (name: string): string =>
 // ANALYZE. Using the larger of the two row counts avoids overstating the bloat.
 const rowCountSql = 'greatest(t.reltuples, pg_stat_get_live_tuples(t.oid))';
 
+// Large values are in the table's TOAST table, which has its own statistics and its own lock.
+const toastColumnsSql = `coalesce(case when t.reltoastrelid <> all (${lockedSql}) then pg_relation_size(nullif(t.reltoastrelid, 0)) end, 0)::float8 as "toastBytes",
+ greatest((select reltuples from pg_class where oid = t.reltoastrelid), pg_stat_get_live_tuples(t.reltoastrelid))::float8 as "toastRows",
+ pg_stat_get_dead_tuples(t.reltoastrelid)::float8 as "toastDeadRows"`;
+
 const tablesSql = `select nspname as schema, relname as name, t.oid, coalesce(pg_relation_size(t.oid), 0)::float8 as bytes,
  ${rowCountSql}::float8 as rows, pg_stat_get_dead_tuples(t.oid)::float8 as "deadRows",
  case when coalesce(${buildTableOptionSql('autovacuum_enabled')}::boolean, true)
- then coalesce(${buildTableOptionSql('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share
- from ${userTablesSql} where relname ~ $1 or ${buildFileSizeSql('t.oid')} >= ${minRelationBytes.other}`;
+ then coalesce(${buildTableOptionSql('autovacuum_vacuum_scale_factor')}, current_setting('autovacuum_vacuum_scale_factor'))::float8 end as share,
+ ${toastColumnsSql}
+ from ${userTablesSql}
+ where relname ~ $1 or greatest(${buildFileSizeSql('t.oid')}, ${buildFileSizeSql('t.reltoastrelid')}) >= ${minRelationBytes.other}`;
 
 // The column `estimate` is the expected bytes per row of a new index. A B-tree entry has an 8-byte header, its columns padded to a multiple
 // of 8 bytes, and a 4-byte line pointer. A new index fills 90 % of each page. Indexes of exclusion constraints are omitted, because they
@@ -46,7 +53,10 @@ const indexesSql = `select nspname as schema, c.relname as name, c.oid, t.relnam
 
 /** The columns that the rows of `tablesSql` and `indexesSql` have in common. */
 const relation = { schema: z.string(), name: z.string(), oid: z.number(), bytes: z.number(), rows: z.number() };
-const tableFactsSchema = z.array(z.object({ ...relation, deadRows: z.number(), share: z.number().nullable() }));
+const toast = { toastBytes: z.number(), toastRows: z.number(), toastDeadRows: z.number() };
+const tableFactsSchema = z.array(
+  z.object({ ...relation, ...toast, deadRows: z.number(), share: z.number().nullable() }),
+);
 const indexFactsSchema = z.array(z.object({ ...relation, table: z.string(), estimate: z.number() }));
 
 /**
@@ -65,7 +75,12 @@ export async function measureRelations(
       const tables = tableFactsSchema.parse(await queryInBatches(session, tablesSql, values));
       const indexes = indexFactsSchema.parse(await queryInBatches(session, indexesSql, values));
       found.push({
-        tables: tables.map(({ share, ...table }) => ({ ...table, database, autovacuumShare: share ?? Infinity })),
+        tables: tables.map(({ share, toastBytes, toastRows, toastDeadRows, ...table }) => ({
+          ...table,
+          database,
+          autovacuumShare: share ?? Infinity,
+          toast: { bytes: toastBytes, rows: toastRows, deadRows: toastDeadRows },
+        })),
         indexes: indexes.map(({ estimate, ...index }) => ({
           ...index,
           database,

@@ -13,6 +13,8 @@ export type Relation = {
 
 export type TableFacts = Relation & {
   readonly deadRows: number;
+  /** All are 0 without a TOAST table. */
+  readonly toast: Readonly<Record<'bytes' | 'rows' | 'deadRows', number>>;
   /**
    * The table's effective autovacuum_vacuum_scale_factor: the fraction of dead rows at which autovacuum begins; Infinity if autovacuum is
    * off.
@@ -61,16 +63,29 @@ export const matchesTablePatterns = (table: string, patterns: readonly string[])
 
 export type RelationFacts = { readonly tables: readonly TableFacts[]; readonly indexes: readonly IndexFacts[] };
 
+/** A table and its TOAST table are judged apart, because a few dead rows can hold most of the bytes. One VACUUM cleans both. */
+function planVacuum(facts: TableFacts, limit: Readonly<Record<'deadShare' | 'wastedBytes', number>>): Task[] {
+  const { deadRows, toast, autovacuumShare: _, ...table } = facts;
+  const parts = [
+    { ...table, deadRows, what: 'rows' },
+    { ...toast, what: 'TOAST rows' },
+  ];
+  const bloated = parts.flatMap((part) => {
+    const share = part.deadRows / Math.max(1, part.rows + part.deadRows);
+    const wastedBytes = Math.round(share * part.bytes);
+    const why = `${Math.round(100 * share)} % of its ${part.what} are dead`;
+    return share >= limit.deadShare && wastedBytes >= limit.wastedBytes ? [{ wastedBytes, why }] : [];
+  });
+  if (bloated.length === 0) return [];
+  const wastedBytes = bloated.reduce((sum, part) => sum + part.wastedBytes, 0);
+  const why = bloated.map((part) => part.why).join(', and ');
+  return [{ ...table, bytes: table.bytes + toast.bytes, action: 'vacuum', wastedBytes, why }];
+}
+
 /** Returns the tasks, smallest relation first. So a small, busy table such as a job queue does not wait for hours behind a large table. */
 export function planTasks({ tables, indexes }: RelationFacts, patterns: readonly string[]): readonly Task[] {
   const selectLimits = (table: string) => bloatLimits[matchesTablePatterns(table, patterns) ? 'listed' : 'other'];
-  const vacuums = tables.flatMap(({ deadRows, autovacuumShare: _, ...table }): Task[] => {
-    const [share, limit] = [deadRows / Math.max(1, table.rows + deadRows), selectLimits(table.name)];
-    const wastedBytes = Math.round(share * table.bytes);
-    return share >= limit.deadShare && wastedBytes >= limit.wastedBytes
-      ? [{ ...table, action: 'vacuum', wastedBytes, why: `${Math.round(100 * share)} % of its rows are dead` }]
-      : [];
-  });
+  const vacuums = tables.flatMap((table) => planVacuum(table, selectLimits(table.name)));
   const rebuilds = indexes.flatMap(({ table, freshBytesPerRow, ...index }): Task[] => {
     const [fresh, limit] = [Math.round(emptyIndexBytes + index.rows * freshBytesPerRow), selectLimits(table)];
     const wastedBytes = index.bytes - fresh;
