@@ -29,8 +29,8 @@ def show(name, *options): return run(bindir + "/postgres", "-C", name, "-D", dat
 def normalise(name, value): return show(name, "--config-file=/dev/null", "-c", name + "=" + value)
 `;
 
-// Outside a copy are the files of the node, and not those of the source. Debian's server has `data_directory` in a file below /etc. Without any
-// file, the limits come from pg_control and from the data: replorigin_checkpoint has 16 bytes for each origin of a subscription.
+// Outside a copy are the files of the node, and not those of the source. Debian's server has `data_directory` in a file below /etc. If a file is
+// lost, the limits come from pg_control and from the data: replorigin_checkpoint has 16 bytes for each origin of a subscription.
 const reading = String.raw`def find_main():
     if is_copy: return main if os.path.lexists(main) else None
     fields = must("sh", "-euc", layout, "layout", data).split("\0")
@@ -101,6 +101,9 @@ else:
     if source is None:
         remark("lost settings file", "postgresql.conf")
         for setting in read_limits() + count_slots(): add(*setting)
+    elif lost and rules["isTar"]:
+        too_few = [one for one in count_slots() if not effective.get(one[0], "").isdigit() or int(effective[one[0]]) < int(one[1])]
+        for setting in read_limits() + too_few: add(*setting)
 `;
 
 // postgresql.auto.conf is read after cfha.conf. So that file keeps a limit that is above cfha's default, which the data may need.

@@ -21,12 +21,15 @@ export function carrySettingsArgv({ spec, layout }: Pick<RegionContext, 'spec' |
   const own = parseConfigText(formatServerSettings({ ...spec, postgres: { ...spec.postgres, settings: {} } }, layout));
   const isOwn = (name: string): boolean => own.some((line) => line.name === name);
   const reserved = Object.keys(reservedSettings).filter((name) => isCopy || isOwn(name) || !keptInPlace.test(name));
+  // A socket that is closed to other users, as on a ManageIQ appliance, would keep `cfha serve` out. pg_hba.conf guards the socket.
+  const socketLimits = source.backup === undefined ? ['unix_socket_group', 'unix_socket_permissions'] : [];
   const rules = {
     isCopy,
+    isTar: source.tar !== undefined,
     paths,
     version: layout.version,
     role: source.clone?.user,
-    reserved: [...reserved, ...paths, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],
+    reserved: [...reserved, ...paths, ...socketLimits, ...['ssl', 'ssl_cert_file', 'ssl_key_file'].filter(isOwn)],
     chosen: Object.keys(settings),
     defaults: Object.fromEntries(own.map(({ name, value }) => [name, value])),
   };
