@@ -7,6 +7,8 @@ import { findOwnExecutable } from '../../lib/host/processes/own-executable.ts';
 import { selectUsableHosts, buildContextFromSurveys } from '../preflight/usable-hosts.ts';
 import { surveyNodes } from '../look/preflight-scripts.ts';
 import { separateOffers } from '../defaults/offers.ts';
+import { formatMessage } from '../messages/messages.ts';
+import { listOwnerNotes } from '../preflight/findings/databases.ts';
 import type { RegionFile } from '../region-file/region-file.ts';
 import type { UnreachedGoal } from './run-result.ts';
 import { listGoals } from '../plan/plan.ts';
@@ -39,7 +41,10 @@ export async function findDrift(
     if ('lost' in seen) return { drift: undefined };
     const goals = listGoals(context).filter(({ id }) => given.executable !== undefined || id !== 'nodes/executable');
     const { drift, offers } = separateOffers(context, goals, seen.facts);
-    return { drift: listLines(drift), offers: listLines(offers) };
+    const rights = listOwnerNotes(context, seen.facts)
+      .map(formatMessage)
+      .map(({ says, todo }) => `database/present: ${says}. ${todo}`);
+    return { drift: listLines(drift), offers: [...listLines(offers), ...rights] };
   } catch (error) {
     if (error instanceof OperationalError) return { drift: undefined };
     throw error;

@@ -3,6 +3,7 @@ import { selinuxTypes } from '../../lib/postgres/selinux.ts';
 import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { findLabelType, listLabelledFolders } from '../files/selinux.ts';
 import { formatLogReopening } from '../files/server-log.ts';
+import { formatServerSettings } from '../files/server-settings.ts';
 import { listCorosyncTimeouts } from '../inventory/corosync-timeouts.ts';
 import { fenceDirectoryDropInPath } from '../inventory/paths.ts';
 import type { HostFacts } from '../look/facts.ts';
@@ -42,11 +43,23 @@ const labelMoreThanData: ChangedDefault = ({ labels }, { spec, layout }) => {
   return { labels: Object.fromEntries(Object.entries(labels).filter(([name]) => known.includes(name))) };
 };
 
+/** Of `manageiqSizes`, the preset had only max_worker_processes. That was one of `postgres.settings`, and followed wal_level. */
+const sizeLikeAppliance: ChangedDefault = (host, { spec, layout, serverFiles }) => {
+  const { application, ...postgres } = spec.postgres;
+  if (application !== 'manageiq') return {};
+  const { max_worker_processes: workers = '10', ...others } = postgres.settings;
+  const position = Object.keys(others).indexOf('wal_level') + 1;
+  const settings = Object.fromEntries(Object.entries(others).toSpliced(position, 0, ['max_worker_processes', workers]));
+  return renewFiles(host, serverFiles, () =>
+    formatServerSettings({ ...spec, postgres: { ...postgres, settings } }, layout),
+  );
+};
+
 export const release100: EarlierRelease = {
   hasBuilt: ({ hosts }, { spec }) =>
     spec.pair === undefined
       ? Object.values(hosts).every(({ files }) => files[fenceDirectoryDropInPath] === undefined)
       : Object.values(hosts).some(lacksGrant),
   unknownGoals: ['cluster/fence-directory', 'cluster/link-timers', 'backup/taken'],
-  changedDefaults: [grantArchiveStatus, raiseConsensus, signalLogger, labelMoreThanData],
+  changedDefaults: [grantArchiveStatus, raiseConsensus, signalLogger, labelMoreThanData, sizeLikeAppliance],
 };

@@ -7,6 +7,7 @@ import { backupTimerInstallAttribute, buildJobAttributeName } from '../../meta/j
 import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
+import { manageiqTables } from '../region-file/manageiq.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
@@ -64,20 +65,6 @@ const formatTimer = (job: string, calendar: string): string =>
     Timer: { OnCalendar: calendar },
     Install: startWithTimers,
   });
-
-/**
- * ManageIQ's tables that need regular reindexing or vacuuming. ManageIQ's own maintenance script reindexed the first three entries of this
- * list every hour. ManageIQ's purge jobs delete many rows from the other tables.
- */
-const manageiqTables = [
-  'miq_queue',
-  'miq_workers',
-  'metrics_*',
-  'miq_servers',
-  'miq_tasks',
-  'sessions',
-  'vim_performance_states',
-];
 
 function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayout): JobSettings {
   const { backup, maintenance, scan, postgres } = spec;

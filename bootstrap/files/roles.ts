@@ -24,6 +24,23 @@ export function listRoles({ postgres: { replication, database, roles } }: Region
   ];
 }
 
+/** Returns the key `superuser` of the owner of the application's database. */
+export function findOwnerSuperuserKey({ postgres: { database, roles } }: RegionSpec): boolean | undefined {
+  return roles.find(({ name }) => name === database.owner)?.superuser;
+}
+
+/**
+ * Returns the region file with which the first instance gets its roles. ManageIQ's replication code needs a superuser. The preset grants
+ * that only where all roles are new: the owner in a running region, a backup or a source gains it by an explicit key alone.
+ */
+export function addNewOwnerRights(spec: RegionSpec): RegionSpec {
+  const { application, source, database } = spec.postgres;
+  const bringsRoles = source !== undefined && source.dump_file === undefined;
+  if (application !== 'manageiq' || bringsRoles) return spec;
+  const roles = spec.postgres.roles.map((role) => (role.name === database.owner ? { superuser: true, ...role } : role));
+  return { ...spec, postgres: { ...spec.postgres, roles } };
+}
+
 /** Returns the application's database and `postgres.databases`. */
 export function listDatabases({ postgres: { database, databases } }: RegionSpec): WantedDatabase[] {
   const { name, owner, extensions } = database;
@@ -41,7 +58,7 @@ export const publicPasswords: ReadonlyMap<string, string> = new Map([
   ['__proto__', '[object Object]'],
 ]);
 
-const rolePrivileges = ['createdb', 'createrole', 'replication'] as const;
+const rolePrivileges = ['superuser', 'createdb', 'createrole', 'replication'] as const;
 
 /**
  * Returns how a PostgreSQL role differs from its definition in the region file. `found`: the role's present attributes on the server, such

@@ -3,6 +3,7 @@ import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
+import { manageiqSizes } from '../region-file/manageiq.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { formatLogReopening, formatLogShippingSettings } from './server-log.ts';
 import { formatTlsSettings } from './tls.ts';
@@ -24,6 +25,7 @@ export function formatServerSettings(spec: RegionSpec, layout: Pick<NodeLayout, 
 
 /** Returns the lines that cfha itself writes into cfha.conf, before `postgres.settings` is applied. */
 function formatBaseSettings(spec: RegionSpec, layout: Pick<NodeLayout, 'home'>): string {
+  const sizes = spec.postgres.application === 'manageiq' ? manageiqSizes : '';
   return `${formatRegionMarkerLine(spec)}
 # Written by cfha bootstrap: change postgres.settings of the region file, not this file.
 listen_addresses = '*'
@@ -48,7 +50,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */

@@ -114,7 +114,7 @@ SELECT json_build_object(
             WHERE rolname IN (${roles})),
   'attributes', (SELECT json_object_agg(rolname, array_remove(ARRAY[CASE WHEN rolcanlogin THEN 'login' END,
                    CASE WHEN rolcreatedb THEN 'createdb' END, CASE WHEN rolcreaterole THEN 'createrole' END,
-                   CASE WHEN rolreplication THEN 'replication' END,
+                   CASE WHEN rolreplication THEN 'replication' END, CASE WHEN rolsuper THEN 'superuser' END,
                    CASE WHEN NOT has_function_privilege(a.oid, 'pg_ls_archive_statusdir()', 'execute') THEN 'no archive status' END, 'connections ' || rolconnlimit], NULL)
                    || ARRAY(SELECT 'member of ' || pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = a.oid))
                  FROM pg_authid a WHERE rolname IN (${roles})),

@@ -284,7 +284,7 @@ export const preflightErrors = {
   ],
   SOURCE_EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
     `extensions of the source are not installed: ${r.extensions}`,
-    'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib). If no package exists, run DROP EXTENSION in the source.',
+    'Install their packages on all nodes (Debian: postgresql-VERSION-NAME; EL: postgresqlVERSION-contrib). If no package exists, run DROP EXTENSION in the source. A region needs no repmgr.',
   ],
   SOURCE_LOCALE_MISSING: (r: HostDetails & { locale: string }): MessageText => [
     `the locale ${r.locale} of the source does not exist, so its databases cannot be used on this node`,
@@ -551,6 +551,14 @@ export const preflightNotes = {
   PROCESSORS_FEW: (_: HostDetails): MessageText => [
     'this host has one processor: under load the cluster’s monitors wait for it, and can time out',
     'Give the machine at least two processors.',
+  ],
+  MANAGEIQ_OWNER: (r: { role: string }): MessageText => [
+    `the role ${r.role} is not a superuser, so ManageIQ turns its replication code off: its migrations can stop a feed`,
+    'If this database is part of a feed, set superuser: true for the role in postgres.roles. Otherwise set superuser: false.',
+  ],
+  MANAGEIQ_VERSION: (r: { version: string; last: string }): MessageText => [
+    `ManageIQ calls PostgreSQL ${r.version} incompatible, and prints that at each connection`,
+    `For a new region, set postgres.version to ${r.last} or lower, unless your release of ManageIQ accepts more.`,
   ],
   MEMORY_TIGHT: (r: HostDetails & { peak: string; found: string }): MessageText => [
     `with all connections busy PostgreSQL can use ${r.peak}, but this host has ${r.found} of memory: the kernel may kill a server process`,

@@ -14,7 +14,7 @@ import {
 } from './findings/cluster.ts';
 import { listReplacementFindings } from './findings/replacement.ts';
 import { listSbdFindings } from './findings/fencing/sbd.ts';
-import { listDatabaseFindings } from './findings/databases.ts';
+import { listApplicationNotes, listDatabaseFindings } from './findings/databases.ts';
 import { listDataFindings, listSpaceFindings } from './findings/data.ts';
 import { listNameAndAddressFindings, listPortFindings, listProbeFindings } from './findings/network.ts';
 import { isRegionCluster } from '../plan/goals/cluster.ts';
@@ -70,6 +70,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     }),
     ...listReplacementFindings(context, facts),
     ...listAdoptionFindings(context, facts, isBuilt),
+    ...listApplicationNotes(context, facts),
     ...listManualAccessNotes(context, facts),
     ...listStandbySiteFindings(facts),
     ...(isBuilt ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),

@@ -1,6 +1,7 @@
 // Adds the region-file keys that an application needs: `postgres.application: manageiq`.
 import { isNetwork } from '../../lib/host/network/address.ts';
 import { toList, toMapping, toText, type UntypedMapping } from './consistency/untyped-values.ts';
+import { manageiqSettings } from './manageiq.ts';
 
 /** Returns the region file with the keys added that the application in `postgres.application` needs. Existing keys stay as they are. */
 export function addApplicationKeys(file: unknown): unknown {
@@ -9,35 +10,18 @@ export function addApplicationKeys(file: unknown): unknown {
   return postgres['application'] === 'manageiq' ? { ...top, postgres: addManageiqKeys(postgres) } : file;
 }
 
-/**
- * Settings from the ManageIQ appliance's 01_miq_overrides.conf (https://github.com/ManageIQ/manageiq-appliance). docs/bootstrap.md lists
- * the appliance's settings that cfha does not use.
- */
-const manageiqSettings = {
-  // Each worker process of each ManageIQ appliance has its own database sessions.
-  max_connections: 1000,
-  tcp_keepalives_idle: 3,
-  deadlock_timeout: '5s',
-  // ManageIQ copies the tables of each region to one central (global) database by logical replication.
-  wal_level: 'logical',
-  max_worker_processes: 10,
-  wal_buffers: '16MB',
-  // ManageIQ's queue and metrics tables change all the time.
-  autovacuum_naptime: '5min',
-  autovacuum_vacuum_scale_factor: 0.05,
-  autovacuum_vacuum_threshold: 500,
-  autovacuum_analyze_threshold: 500,
-  log_autovacuum_min_duration: 0,
-  log_min_duration_statement: '5s',
-  log_lock_waits: 'on',
-} as const;
+/** Returns `postgres` for `cfha init --preset manageiq`. The owner's rights are explicit keys, so that a reader of the file sees them. */
+export function spellOutManageiqKeys(postgres: UntypedMapping): UntypedMapping {
+  const roles = [{ name: toMapping(postgres['database'])['owner'], superuser: true }];
+  return addManageiqKeys({ ...postgres, application: 'manageiq', roles });
+}
 
 /**
  * Adds ManageIQ's settings, and lets the database owner create databases and connect to the database `postgres`. ManageIQ's set-up needs
  * both rights to drop and create its database.
  * https://github.com/ManageIQ/manageiq/blob/master/lib/tasks/evm_dba.rake
  */
-export function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
+function addManageiqKeys(postgres: UntypedMapping): UntypedMapping {
   const owner = toText(toMapping(postgres['database'])['owner']);
   if (owner === undefined) return postgres;
   const networks = toList(postgres['clients']).filter((one) => isNetwork(String(one)));
@@ -74,5 +58,5 @@ function mapOptionalList(list: unknown, change: (list: readonly unknown[]) => un
 function allowCreatedb(roles: readonly unknown[], owner: string): readonly unknown[] {
   const isOwner = (role: unknown) => toMapping(role)['name'] === owner;
   if (!roles.some(isOwner)) return [...roles, { name: owner, createdb: true }];
-  return roles.map((role) => (isOwner(role) ? { createdb: true, ...toMapping(role) } : role));
+  return roles.map((role) => (isOwner(role) ? { name: owner, createdb: true, ...toMapping(role) } : role));
 }

@@ -60,7 +60,7 @@ export const maintenanceSchema = mapping({
       [0, 200],
     ).default([]),
     'tables whose rows change all the time; they get stricter limits for bloat',
-    'none; with `application: manageiq`, ManageIQ’s tables for its queue, workers and metrics',
+    'none; with `application: manageiq`, the tables that ManageIQ itself reindexes and vacuums',
   ),
   max_lag_mb: key(
     megabytes([1, 1_000_000]).default(lagLimits.maintenance / megabyte),

@@ -1,10 +1,11 @@
 // Findings about databases that bootstrap cannot correct: missing packages of extensions, an encoding or locale that differs from the
-// region file.
+// region file, and what ManageIQ needs.
 import { getOwn } from '../../../lib/own-property.ts';
-import { listDatabases } from '../../files/roles.ts';
+import { findOwnerSuperuserKey, listDatabases } from '../../files/roles.ts';
 import type { RegionContext } from '../../context.ts';
-import type { HostFacts } from '../../look/facts.ts';
+import type { Facts, HostFacts } from '../../look/facts.ts';
 import type { Message } from '../../messages/messages.ts';
+import { lastManageiqVersion } from '../../region-file/manageiq.ts';
 import { isSameLocale } from './hosts.ts';
 
 export function listDatabaseFindings({ spec }: RegionContext, host: string, found: HostFacts): Message[] {
@@ -13,6 +14,22 @@ export function listDatabaseFindings({ spec }: RegionContext, host: string, foun
     ...(missing.length === 0 ? [] : [{ code: 'EXTENSION_MISSING', host, extensions: missing.join(', ') } as const]),
     ...findEncodingOrLocaleMismatches(spec, found).map((one) => ({ code: 'DATABASE_DIFFERS', host, ...one }) as const),
   ];
+}
+
+export function listApplicationNotes(context: RegionContext, facts: Facts): Message[] {
+  const { spec, layout } = context;
+  const notes = listOwnerNotes(context, facts);
+  if (spec.postgres.application !== 'manageiq' || layout.version <= lastManageiqVersion) return notes;
+  return [...notes, { code: 'MANAGEIQ_VERSION', version: String(layout.version), last: String(lastManageiqVersion) }];
+}
+
+/** Returns a note if ManageIQ's owner is no superuser, until the region file decides about that. */
+export function listOwnerNotes({ spec }: RegionContext, { hosts }: Facts): Message[] {
+  const { application, database } = spec.postgres;
+  if (application !== 'manageiq' || findOwnerSuperuserKey(spec) !== undefined) return [];
+  const lacksRight = ({ server }: HostFacts): boolean =>
+    server.state === 'primary' && getOwn(server.attributes, database.owner)?.includes('superuser') === false;
+  return Object.values(hosts).some(lacksRight) ? [{ code: 'MANAGEIQ_OWNER', role: database.owner }] : [];
 }
 
 /**

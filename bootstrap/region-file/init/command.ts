@@ -6,7 +6,7 @@ import { buildRegionFile, questions } from './questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
 import { deriveRegionFile } from './running-cluster.ts';
-import { addManageiqKeys } from '../application-keys.ts';
+import { spellOutManageiqKeys } from '../application-keys.ts';
 import { formatJsonSchema } from '../json-schema.ts';
 import { quoted } from '../../../lib/host/processes/shell.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
@@ -40,7 +40,7 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
     return 2;
   }
   const plain = { ...buildRegionFile(answers), ...selectSshKeys(options) };
-  const file = options.preset === undefined ? plain : { ...plain, postgres: addManageiqKeys(plain.postgres) };
+  const file = options.preset === undefined ? plain : { ...plain, postgres: spellOutManageiqKeys(plain.postgres) };
   const wrong = findFileProblems(answers, file);
   for (const what of wrong) terminal.err(`cfha: ${what}\n`);
   if (wrong.length > 0) return 2;

@@ -147,7 +147,7 @@ export const postgresSchema = mapping({
   ),
   application: key(
     oneOf(['manageiq']).optional(),
-    'preset for an application: with `manageiq` the owner may create databases and connect to `postgres` ([ManageIQ](bootstrap.md#manageiq))',
+    'preset for an application: `manageiq` has the appliance’s settings, and makes the owner in a new region a superuser ([ManageIQ](bootstrap.md#manageiq))',
     'no preset',
   ),
   clients: key(

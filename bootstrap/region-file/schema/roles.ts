@@ -22,6 +22,11 @@ export const rolesSchema = valueList(
       'the role has no password',
     ),
     login: key(trueOrFalse.default(true), 'whether the role may log in', 'true'),
+    superuser: key(
+      trueOrFalse.optional(),
+      'whether the role is a superuser, who can [run programs on the nodes](threat-model.md#what-is-not-defended)',
+      `${omittedPrivilegeText}, except [ManageIQ’s owner](bootstrap.md#manageiq)`,
+    ),
     createdb: key(trueOrFalse.optional(), 'whether the role may create databases', omittedPrivilegeText),
     createrole: key(trueOrFalse.optional(), 'whether the role may create roles', omittedPrivilegeText),
     replication: key(

@@ -261,6 +261,9 @@ export const ofTls = ['ACCESS_CLEAR_TEXT'] as const;
 /** Findings of PostgreSQL's own test: provoked in test/suites/inputs/postgres-files/. */
 export const ofConfiguration = ['CONFIGURATION_REFUSED', 'CONFIGURATION_UNTESTED'] as const;
 
+/** Notes about `postgres.application`: provoked in test/suites/manageiq/appliance/preset.ts. */
+export const ofApplication = ['MANAGEIQ_OWNER', 'MANAGEIQ_VERSION'] as const;
+
 /** Findings about a planned change: provoked in test/suites/outages/cases/planned-changes.ts. */
 export const ofPlannedChanges = ['UNLOGGED_EMPTIED'] as const;
 

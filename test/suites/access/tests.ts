@@ -84,7 +84,7 @@ async function rolesAndDatabases(server: Server): Promise<void> {
 } // prettier-ignore
 
 async function manageiq(server: Server): Promise<void> {
-  const context = await create(server, { application: 'manageiq' });
+  const context = await create(server, { application: 'manageiq', roles: [{ name: 'cloudforms', superuser: false }] });
   for (const [database, sql] of setUp)
     await asClient(server, { role: 'cloudforms', password: 'owner-secret', database }, sql);
   expectEqual(await drift(context), [], 'after the set-up');
@@ -98,7 +98,7 @@ async function rootAsOwner(server: Server): Promise<void> {
   for (const [name, sql] of setUp) await asClient(server, { ...owner, database: name }, sql);
   expectEqual([await drift(context), await reach(context)], [[], []], 'after the set-up');
   const rights = await asClient(server, { ...owner, database: database.name }, 'SHOW is_superuser');
-  expectEqual(rights, 'off\n', 'root is a superuser');
+  expectEqual(rights, 'on\n', 'root is a superuser');
   const psql = [`${server.bindir}/psql`, '-Xw', '-h', server.root, '-p', String(server.port)] as const;
   const { stderr } = await localExec({ argv: [...psql, '-U', 'root', '-d', database.name, '-c', 'SELECT 1'] });
   expectEqual(/pg_hba.conf|password/.test(stderr), true, `a local login without a password is refused: ${stderr}`);

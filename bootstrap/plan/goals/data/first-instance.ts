@@ -17,7 +17,7 @@ import {
   startServerArgv,
   stopServerArgv,
 } from './standby-data.ts';
-import { formatRolesAndDatabasesSql } from '../../../files/roles.ts';
+import { addNewOwnerRights, findOwnerSuperuserKey, formatRolesAndDatabasesSql } from '../../../files/roles.ts';
 import { findSourceLocation } from '../../../region-file/schema.ts';
 import { analyzeArgv } from '../../../files/source/clients.ts';
 import { restoreFileArgv } from '../../../files/source/dump-file.ts';
@@ -125,6 +125,10 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     // The WAL of restored data stays queued, so that the region's archive gets no gap.
     ...(spec.postgres.source?.backup === undefined ? ['archive_mode=off'] : ['archive_mode=on', 'archive_command=']),
     `port=${spec.postgres.port}`,
+    // In place, cfha.conf is written only after this start.
+    ...Object.entries(spec.postgres.settings)
+      .filter(([name]) => name.endsWith('_preload_libraries') && spec.postgres.source?.in_place === true)
+      .map(([name, value]) => `${name}=${value}`),
     // A restore would wait for the disk at each object. All files are flushed before the rename.
     ...(spec.postgres.source?.dump === undefined ? [] : ['fsync=off']),
     // No commit waits for a standby of the source, and no subscription or job of an extension changes the copy.
@@ -143,7 +147,7 @@ function listDatabaseCommands(context: RegionContext, folder: string): Command[]
     ...before,
     {
       ...buildFirstNodeCommand(context, 'create roles and databases', runSqlArgv(context, socket)),
-      input: formatRolesAndDatabasesSql(spec, verifiers),
+      input: formatRolesAndDatabasesSql(addNewOwnerRights(spec), verifiers),
     },
     ...after,
     buildFirstNodeCommand(context, 'stop the new instance', stopServerArgv(context, folder)),
@@ -168,7 +172,8 @@ function listSourceCommands(context: RegionContext, data: string): SourceCommand
   if (source === undefined) return { before: [], after: [] };
   if (source.dump !== undefined) return { before: [...buildCopyCommands(context).load, analyze], after: [] };
   if (source.dump_file !== undefined) {
-    const restored = { file: source.dump_file, database: database.name, owner: database.owner };
+    const staysSuperuser = findOwnerSuperuserKey(addNewOwnerRights(spec)) === true;
+    const restored = { file: source.dump_file, database: database.name, owner: database.owner, staysSuperuser };
     return {
       before: [],
       after: [

@@ -65,6 +65,6 @@ describe('application: manageiq', () => {
     expect(await initCommand(options, terminal)).toBe(0);
     const { postgres } = parse(lines.join('')) as { postgres: object };
     expect(postgres).toMatchObject({ roles: [{ name: 'cloudforms', createdb: true }], access: [{ database: 'postgres', role: 'cloudforms' }] });
-    expect(postgres).not.toHaveProperty('application');
+    expect(postgres).toMatchObject({ application: 'manageiq', roles: [{ superuser: true }] });
   }); // prettier-ignore
 });
