@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { excludePresets } from './exclude-presets.ts';
-import { feedSchema, type FeedSpec, type RegionSpec } from './schema.ts';
+import { feedSchema, type FeedSpec, type RegionSpec, type ServerSpec } from './schema.ts';
 
 export type FeedFile = {
   readonly spec: FeedSpec;
@@ -13,7 +13,18 @@ export type FeedFile = {
 };
 
 export function parseFeedSpec(text: string): { spec: FeedSpec } | { problems: readonly Problem[] } {
-  return parseConfigText(text, feedSchema, findDuplicateRegions);
+  return parseConfigText(text, feedSchema, (spec) => [
+    ...findDuplicateRegions(spec),
+    ...findTlsConflict(spec.global, 'global'),
+    ...spec.regions.flatMap((region, index) => findTlsConflict(region, `regions[${index}]`)),
+  ]);
+}
+
+function findTlsConflict({ ca, sslmode }: ServerSpec, path: string): readonly Problem[] {
+  if (sslmode === undefined || sslmode.startsWith('verify-') === (ca !== undefined)) return [];
+  const expected =
+    ca === undefined ? 'disable, prefer or require, unless ca is set' : 'verify-ca or verify-full, because ca is set';
+  return [{ path: `${path}.sslmode`, given: `"${sslmode}"`, expected }];
 }
 
 function findDuplicateRegions({ regions }: FeedSpec): readonly Problem[] {

@@ -11,6 +11,7 @@ import {
   valueList,
   valueMap,
 } from '../../lib/config-file/values.ts';
+import { sslModes } from '../rules/desired/tls.ts';
 import { idsPerRegion, maxRegion } from '../rules/region-ids.ts';
 import { excludePresetNames } from './exclude-presets.ts';
 
@@ -27,7 +28,21 @@ const serverKeys = {
   port: key(integer(1, 65535).default(5432), 'port of PostgreSQL', '5432'),
   database: key(objectName.default('vmdb_production'), 'name of the database', 'vmdb_production'),
   user: key(objectName, 'role with which cfha logs in'),
-  ca: key(absolutePath.optional(), 'certificate of the CA that has signed the server’s certificate', 'no TLS'),
+  ca: key(
+    absolutePath.optional(),
+    'certificate of the CA that has signed the server’s certificate',
+    'the certificate is not verified',
+  ),
+  sslmode: key(
+    oneOf(sslModes).optional(),
+    'use of TLS, as in libpq; verify-ca accepts a certificate of `ca` for any host name',
+    'verify-full with `ca`, otherwise prefer',
+  ),
+  password_auth: key(
+    oneOf(['scram-sha-256', 'md5']).optional(),
+    'weakest method by which the server may ask for a password',
+    'scram-sha-256',
+  ),
 };
 
 const tableSelectionKeys = {

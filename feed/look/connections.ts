@@ -8,6 +8,7 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import { findPassword } from '../../lib/postgres/client/passfile.ts';
 import { openSession, type ConnectionTarget, type Session } from '../../lib/postgres/client/session.ts';
 import type { ServerSpec } from '../file/schema.ts';
+import { selectSslMode } from '../rules/desired/tls.ts';
 
 const defaultTimeoutMs = 30_000;
 const connectTimeoutMs = 5000;
@@ -37,6 +38,25 @@ export function findServerPassword(
   return hosts.map((name) => findPassword(passwords, { host: name, port: String(port), database, user })).find(Boolean);
 }
 
+function buildProtection(
+  server: ServerSpec,
+): Pick<ConnectionTarget, 'ca' | 'prefersTls' | 'requiresTlsOfAnyHost' | 'passwords'> {
+  const { ca, password_auth: passwords = 'scram-sha-256' } = server;
+  const mode = selectSslMode(server);
+  return {
+    passwords,
+    ca: ca === undefined ? undefined : requireCa(ca, readSmallFile(ca)),
+    prefersTls: mode === 'prefer',
+    requiresTlsOfAnyHost: mode === 'require' || mode === 'verify-ca',
+  };
+}
+
+function describeFailure(error: unknown): string {
+  const { message } = describeSessionFailure(error);
+  const isForOtherHost = error instanceof Error && 'code' in error && error.code === 'ERR_TLS_CERT_ALTNAME_INVALID';
+  return isForOtherHost ? `${message}. If ca is the server’s own certificate, set sslmode: verify-ca` : message;
+}
+
 async function buildConnectionTarget({
   server,
   passwords,
@@ -44,7 +64,7 @@ async function buildConnectionTarget({
   timeoutMs = defaultTimeoutMs,
   maxBytes,
 }: Login): Promise<ConnectionTarget> {
-  const { host, port, database, ca } = server;
+  const { host, port, database } = server;
   const local = host.startsWith('/') ? await findUser(user, createSpawnExec()) : undefined;
   return {
     host,
@@ -57,7 +77,7 @@ async function buildConnectionTarget({
     keepsAlive: true,
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
-    ca: ca === undefined ? undefined : requireCa(ca, readSmallFile(ca)),
+    ...buildProtection(server),
     // Peer authentication needs the operating system user that has the same name as the role.
     as: local ?? getOwnIdentity(),
   };
@@ -75,7 +95,7 @@ export async function withSession<T>(login: Login, work: (session: Session) => P
   } catch (error) {
     if (error instanceof OperationalError) throw error;
     const { host, port } = login.server;
-    throw new OperationalError(`${login.label} (${host} port ${port}): ${describeSessionFailure(error).message}`);
+    throw new OperationalError(`${login.label} (${host} port ${port}): ${describeFailure(error)}`);
   } finally {
     session?.end();
   }

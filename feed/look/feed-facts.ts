@@ -7,6 +7,7 @@ import { createVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { getRowFilters, getSubscriptionName, type FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
 import { failoverDetectionOptions } from '../rules/desired/connection.ts';
+import { selectSslMode } from '../rules/desired/tls.ts';
 import { findPublication, isSubscribed, namePresentPublication } from '../rules/desired/setup.ts';
 import { findSubscription, type GlobalFacts, type InitialCopyFacts, type Table } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
@@ -50,16 +51,18 @@ export function buildSubscriptionConninfo(
 ): string {
   const { user, passfile } = spec.login;
   const password = findServerPassword(passwords, region, user) ?? '';
-  const { host, port, database: dbname, ca } = region;
+  const { host, port, database: dbname, ca, password_auth: method = 'scram-sha-256' } = region;
+  const sslmode = selectSslMode(region);
   return formatConninfo({
     host,
     port: String(port),
     dbname,
     user,
     ...(passfile === undefined ? { password } : { passfile }),
-    ...(ca === undefined ? {} : { sslmode: 'verify-full', sslrootcert: ca }),
-    // libpq has require_auth since PostgreSQL 16. md5 stays allowed, because a role that ManageIQ has created may have an md5 password.
-    ...(version >= 160_000 ? addRequireAuth({}, 'md5') : {}),
+    ...(sslmode === 'prefer' ? {} : { sslmode }),
+    ...(ca === undefined ? {} : { sslrootcert: ca }),
+    // libpq has require_auth since PostgreSQL 16.
+    ...(version >= 160_000 ? addRequireAuth({}, method) : {}),
     ...failoverDetectionOptions,
   });
 }

@@ -42,7 +42,7 @@ const standbyModeSql = `case when exists (select from pg_stat_replication where 
 const globalFactsSql = `select json_build_object(
  'version', current_setting('server_version_num')::int, 'inRecovery', pg_is_in_recovery(), 'timeline', ${timelineSql},
  'isSuperuser', (select rolsuper from pg_roles where rolname = current_user), 'manageIq', ${manageIqOwnerSql},
- 'maxWorkers', current_setting('max_logical_replication_workers')::int,
+ 'maxWorkers', least(current_setting('max_logical_replication_workers')::int, current_setting('max_worker_processes')::int - 1),
  'maxOrigins', coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int,
  'standbys', ${standbyModeSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${uniqueIndexesWithoutIdSql})::text as facts`;
 

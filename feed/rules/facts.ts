@@ -74,7 +74,7 @@ export type GlobalFacts = {
   readonly version: number;
   readonly inRecovery: boolean;
   readonly isSuperuser: boolean;
-  /** `max_logical_replication_workers`. */
+  /** `max_logical_replication_workers`, or what `max_worker_processes` leaves beside their launcher. */
   readonly maxWorkers: number;
   /** The maximum number of replication origins. Each subscription needs one. */
   readonly maxOrigins: number;
