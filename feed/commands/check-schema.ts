@@ -6,7 +6,7 @@ import { openFeedFile, printUnreadableRegions, reportSetupDifferences, type Feed
 import { createReporter } from '../../lib/command/plan.ts';
 
 /**
- * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid; 3: a difference stops a
+ * Returns the exit code. 0: no difference stops a feed; 1: a server cannot be read; 2: the feed file is invalid. 3: a difference stops a
  * feed, or a feed sends other rows than its file selects.
  */
 export async function feedCheckSchemaCommand(options: FeedOptions, terminal: Output): Promise<number> {

@@ -11,7 +11,7 @@ import { waitForFeedCatchUp } from '../look/comparison.ts';
 import { withSession, type Login } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
-import { computeFeedStatus, type StreamFacts } from '../rules/stream.ts';
+import { computePublishedStatus, type StreamFacts } from '../rules/stream.ts';
 import { openFeedFile, changeFeed, type CommandIo, type FeedChangeOptions } from './feed-command.ts';
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
@@ -33,7 +33,7 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
   return changeFeed({ ...options, regions: [] }, terminal, async (file, io) => {
     if ('problem' in read) return { refused: `${options.sql} ${read.problem}` };
     const streams = (await readStreamFacts(file)).filter(({ region }) => !options.done.includes(region));
-    const halted = streams.map(computeFeedStatus).find(({ state }) => state !== 'streaming');
+    const halted = streams.map(computePublishedStatus).find(({ state }) => state !== 'streaming');
     if (halted !== undefined)
       return { refused: `the feed of region ${halted.region} is in the state ${halted.state}: see cfha feed status` };
     const places = [...streams.map(({ region }) => `region ${region}`), 'the global database'];

@@ -185,9 +185,16 @@ function findLoginProblems({ facts, login, hasPassword }: InspectedRegion): read
  * Returns the problems of an existing subscription's slot. A missing or invalidated slot needs `cfha feed repair`. A new slot alone would
  * start at a later LSN, and rows would be missing without any error.
  */
-function findSlotProblems({ facts, name, number }: InspectedRegion, existing: Subscription): readonly FeedProblem[] {
+function findSlotProblems(
+  { facts, name, setup, number }: InspectedRegion,
+  existing: Subscription,
+): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
-  const again = `create the slot again and compare all rows: cfha feed repair --region ${number}`;
+  // A repair refuses a region without its publication.
+  const again =
+    findPublication(setup) === undefined
+      ? `finish restoring the region; if its publication is gone for good: cfha feed remove --region ${number}, then cfha feed init --replace-region ${number}`
+      : `create the slot again and compare all rows: cfha feed repair --region ${number}`;
   return [
     ...unless(
       slot !== undefined,

@@ -127,6 +127,14 @@ export function computeFeedStatus(facts: StreamFacts): FeedStatus {
   };
 }
 
+/** Returns the status of the tables that are published now, whatever the feed file selects. */
+export function computePublishedStatus(facts: StreamFacts): FeedStatus {
+  const { publisher } = facts;
+  if ('readError' in publisher) return computeFeedStatus(facts);
+  const differences = publisher.differences.filter(({ kind }) => !['unpublished', 'excluded', 'filter'].includes(kind));
+  return computeFeedStatus({ ...facts, publisher: { ...publisher, differences } });
+}
+
 type PublisherStatus = Pick<
   FeedStatus,
   | 'backlogBytes'
@@ -246,8 +254,10 @@ function judgePause(region: number, failure: StopCause | undefined): Verdict {
   };
 }
 
+/** A table that is not published yet must not hide the state `incomplete`, which starts the automatic repair. */
 function judgeRunningFeed(region: number, { differences }: PublisherFacts, otherwise: Verdict): Verdict {
-  const reason = differences.find(({ isFatal }) => isFatal)?.text;
+  const urgent = differences.filter(({ kind }) => otherwise.state !== 'incomplete' || kind !== 'unpublished');
+  const reason = urgent.find(({ isFatal }) => isFatal)?.text;
   return reason === undefined ? otherwise : { state: 'schema', reason, todo: `cfha feed init --region ${region}` };
 }
 

@@ -37,7 +37,7 @@ function listStaleTables(setup: FeedSetup): readonly string[] {
 const countChanges = ({ cause = '' }: FeedRecord): number => Number(/ change (\d+)/.exec(cause)?.[1] ?? 0);
 
 /**
- * Records that the feed needs a repair: before the change in case of an interruption, and after it in case a repair has run in between. A
+ * Records that the feed needs a repair. The record before the change covers an interruption, the one after it a repair in between. A
  * slot cannot pass WAL from a time without its publication, so in that case the record asks for a new slot.
  */
 function planRepairRecord(region: InspectedRegion, global: GlobalFacts, when: 'before' | 'after'): StepWithoutRegion[] {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import {
   computeFeedStatus,
+  computePublishedStatus,
   selectExitCode,
   type PublisherFacts,
   type StreamFacts,
@@ -118,3 +119,11 @@ it('the line in the log has the form of CloudForms', () =>
   expect(formatReplicationStatus({ written: 100, confirmed: 99 }, { written: 106, confirmed: 106 })).toBe(
     'Replication Status: Current Backlog=[0], Added=[6], Deleted=[7]',
   ));
+
+it('an unpublished table holds up neither apply-ddl nor the automatic repair', () => {
+  const differences = [{ kind: 'unpublished', tables: ['disks'], isFatal: true, text: 'disks' }] as const;
+  const differing = { ...facts, publisher: { ...publisher, differences } };
+  const record = { system: '7001', timeline: 3, isCompared: false };
+  expect(computePublishedStatus(differing).state).toBe('streaming');
+  expect(computeFeedStatus({ ...differing, subscriber: { ...subscriber, record } }).state).toBe('incomplete');
+});

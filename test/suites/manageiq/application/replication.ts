@@ -1,4 +1,4 @@
-// A stand-in for ManageIQ's replication code. It follows lib/extensions/ar_migration.rb, lib/tasks/evm_dbsync.rake,
+// A stand-in for ManageIQ's replication code, after lib/extensions/ar_migration.rb, lib/tasks/evm_dbsync.rake,
 // lib/miq_pglogical.rb and app/models/pglogical_subscription.rb of ManageIQ/manageiq ef8c0702e3.
 import { passwords } from '../../../harness/feed/servers.ts';
 import { port, readValue, sql, untilTrue } from '../../../harness/postgres/instance.ts';
@@ -43,7 +43,7 @@ async function runMigration(database: Database, migration: Migration, replicates
   await runAsOwner(database, statements.join(';'));
 }
 
-/** Waits for the region's record of a migration, and restarts the subscription every second. Its name tells the region. */
+/** Waits for the region's record of a migration, and restarts the subscription every second. The name tells the region. */
 async function waitForRegion(global: Database, subscription: string, version: string): Promise<void> {
   const region = Number.parseInt(subscription.split('_')[1] ?? '') || 0;
   const hasArrived = async (): Promise<boolean> => {
