@@ -10,6 +10,7 @@ import { port, promote, sql, start, stop, untilTrue, type Instance } from '../..
 import type { Case } from '../../harness/suite/case.ts';
 import { expect, waitUntil } from '../../harness/waiting.ts';
 import { readValue } from './cases.ts';
+import { pausedRegionCase } from './paused-region.ts';
 import { createLogins, startFeed, type Feed } from './servers.ts';
 
 async function startStreaming(world: World): Promise<Feed & { readonly first: Instance; readonly second: Instance }> {
@@ -179,6 +180,7 @@ async function preserveGlobalColumns(world: World): Promise<void> {
 }
 
 export const changeCases: readonly Case<World>[] = [
+  pausedRegionCase,
   { level: 'sampled', name: 'a wrong address in the file, and row security, delete no row', play: refuseWrongSources },
   {
     level: 'full',
