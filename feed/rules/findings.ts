@@ -17,8 +17,21 @@ import {
 } from './findings/finding.ts';
 import { collectTableProblems } from './findings/tables.ts';
 
+/** Each subscription keeps a worker and an origin. Without one more of each, the copy of a table never starts. */
+function findWorkerShortage({ maxWorkers, maxOrigins }: GlobalFacts, regions: number): readonly FeedProblem[] {
+  const needed = regions + 1;
+  return unless(
+    maxWorkers >= needed && maxOrigins >= needed,
+    'WORKERS',
+    `${regions} regions need ${needed} workers and replication origins; the server has ${maxWorkers} and ${maxOrigins}`,
+    `set max_logical_replication_workers and max_replication_slots to at least ${needed + 2}, max_worker_processes to more, and restart the server`,
+  );
+}
+
 export function findGlobalProblems(facts: GlobalFacts, regions: number): readonly Finding[] {
   const at = (level: Finding['level']) => createFindingConverter(level, 'global');
+  const workers = findWorkerShortage(facts, regions);
+  const needsCopy = facts.subscriptions.length < regions;
   const errors = [
     ...unless(
       !facts.inRecovery,
@@ -33,16 +46,11 @@ export function findGlobalProblems(facts: GlobalFacts, regions: number): readonl
       'the role is not a superuser, and only a superuser can subscribe with a password file',
       'correct global.user; on the server itself, use the socket directory as global.host and postgres as global.user',
     ),
+    ...(needsCopy ? workers : []),
   ];
-  const needed = regions + 1;
   const warnings = [
     ...findOwnerProblem(facts.manageIq),
-    ...unless(
-      facts.maxWorkers >= needed && facts.maxOrigins >= needed,
-      'WORKERS',
-      `${regions} regions need ${needed} workers and replication origins; the server has ${facts.maxWorkers} and ${facts.maxOrigins}`,
-      `set max_logical_replication_workers and max_replication_slots to at least ${needed + 2}, and restart the server`,
-    ),
+    ...(needsCopy ? [] : workers),
     ...unless(
       facts.standbys !== 'asynchronous',
       'STANDBYS',
@@ -279,7 +287,7 @@ function findConnectionRisks({
       present.isVerified || (wanted.isVerified && 'sslmode' in setup.missingOptions),
       'TLS',
       'the global server does not verify the certificate of the region, and may receive the rows in clear text',
-      'set ca for the region in the feed file; if the subscription connects by a URI, add sslmode=verify-full and sslrootcert to that',
+      'set ca for the region in the feed file, for an appliance with sslmode: verify-ca; if the subscription connects by a URI, add sslmode=verify-full and sslrootcert to that',
     ),
   ];
 }

@@ -75,7 +75,7 @@ describe('the checks before a feed is created', () => {
     expect(found.map(({ level, code }) => `${level} ${code}`)).toEqual([
       'error NOT_PRIMARY',
       'error RIGHTS',
-      'warning WORKERS',
+      'error WORKERS',
       'warning STANDBYS',
     ]);
   });
