@@ -2,12 +2,23 @@
 import { makeWorld, stopWorld } from '../../harness/feed/servers.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { connectionCases } from './appliance/connection.ts';
+import { presetCases } from './appliance/preset.ts';
+import { sourceCases } from './appliance/sources.ts';
 import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
 import { remedyCases } from './states/remedies.ts';
 import { upgradeCases } from './states/upgrades.ts';
 
 await runSuite({
-  cases: [...migrationCases, ...desiredStateCases, ...remedyCases, ...upgradeCases],
+  cases: [
+    ...migrationCases,
+    ...desiredStateCases,
+    ...connectionCases,
+    ...presetCases,
+    ...sourceCases,
+    ...remedyCases,
+    ...upgradeCases,
+  ],
   play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),
 });
