@@ -29,6 +29,7 @@ import { listTlsFiles } from './files/tls.ts';
 import type { Certificates } from './certificates/certificate.ts';
 import { usesTls, type RegionSpec } from './region-file/schema.ts';
 import { listMonitoringFiles } from './files/monitoring.ts';
+import { listFeedServiceFiles } from './files/feed-service.ts';
 import { listJobFiles, listPoolerFiles, listWatcherFiles } from './files/jobs.ts';
 import { formatPassfileLine } from '../lib/postgres/client/passfile.ts';
 
@@ -159,6 +160,7 @@ export function buildRegionContext({ certificates = {}, ...given }: RegionContex
     jobFiles: [
       ...listJobFiles(spec, layout, given.executable.sha256),
       ...listWatcherFiles(spec, given.executable.sha256),
+      ...listFeedServiceFiles(spec, passwords.feed, given.executable.sha256),
       ...listPoolerFiles(spec, passwords.poolers),
     ].map(withSizeAndHash),
     firewallFiles: listFirewallFiles(spec),

@@ -237,6 +237,14 @@ export const statusWarnings = {
     'no subscriber reads a logical slot of the primary',
     'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',
   ],
+  FEED_REPAIR_STOPPED: [
+    'the repair service of a node does not run, or hangs, so a failover may stop a feed',
+    'Read `journalctl -u cfha-feed` on that node, then run `systemctl restart cfha-feed` there.',
+  ],
+  FEED_REPAIR_FAILING: [
+    'the repair service of a node cannot check or repair a feed, so the global database may lack rows',
+    'Remove the cause that `cfha status` names. After a change of the feed file or its passwords, run `cfha bootstrap REGION.yaml`.',
+  ],
   DISK_NEARLY_FULL: [
     'a disk that PostgreSQL or the cluster needs has less than 10 % of free space or inodes',
     'Free space or enlarge the disk; never delete files in `pg_wal`.',

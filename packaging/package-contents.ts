@@ -130,6 +130,7 @@ if systemctl --quiet is-enabled cfha-global-gate.service cfha-global-keeper.serv
   echo 'cfha: this host belongs to a pair of sites. First run: cfha sites remove, or cfha sites witness remove' >&2
   exit 1
 fi
-# Without the executable, systemd would restart the watcher without end. cfha bootstrap enables it again.
+# Without the executable, systemd would restart these services without end. cfha bootstrap enables them again.
 if systemctl --quiet is-enabled cfha-watcher.service 2>/dev/null; then systemctl disable --now cfha-watcher.service || true; fi
+if systemctl --quiet is-enabled cfha-feed.service 2>/dev/null; then systemctl disable --now cfha-feed.service || true; fi
 `;

@@ -4,7 +4,7 @@
 const features = {
   agent: [],
   backup: ['update', 'wal'],
-  bootstrap: [],
+  bootstrap: ['feed'],
   clients: ['bootstrap'],
   feed: [],
   health: [],

@@ -3,6 +3,7 @@
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
+import { feedServiceFiles, feedServiceName } from '../../meta/feed-service.ts';
 import { backupTimerInstallAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
@@ -28,6 +29,7 @@ export const jobs = [
   { key: 'maintenance', unit: 'cfha-maintenance.service', attributes: [] },
   { key: 'scan', unit: 'cfha-scan.timer', attributes: [buildJobAttributeName('scanrun')] },
   { key: 'watcher', unit: `${watcherName}.service`, attributes: [] },
+  { key: 'feed', unit: `${feedServiceName}.service`, attributes: [] },
 ] as const;
 
 export function isJobWanted(spec: RegionSpec, { key }: (typeof jobs)[number]): boolean {
@@ -42,6 +44,8 @@ export const jobFilePaths = [
   ...new Set(jobs.flatMap(({ key, unit }) => [unit, `cfha-${key}.service`].map(unitFilePath))),
   poolersFile,
   jobSettingsFile,
+  feedServiceFiles.feed,
+  feedServiceFiles.passwords,
 ];
 
 // KillMode=mixed: systemd sends SIGTERM only to cfha, so that cfha can stop its child processes cleanly.
@@ -99,7 +103,7 @@ const buildRootOwnedFile = (path: string, content: string, description: string) 
 export function listJobFiles(spec: RegionSpec, layout: NodeLayout, executableHash: string) {
   const calendars = { backup: 'hourly', scan: `${spec.scan?.hour ?? 0}:00` };
   const units = jobs
-    .flatMap((job) => (job.key !== 'watcher' && isJobWanted(spec, job) ? [job] : []))
+    .flatMap((job) => (job.key !== 'watcher' && job.key !== 'feed' && isJobWanted(spec, job) ? [job] : []))
     .flatMap(({ key, unit }) => [
       buildRootOwnedFile(unitFilePath(`cfha-${key}.service`), jobServiceTexts[key], `the ${key} service`),
       ...(key === 'maintenance'

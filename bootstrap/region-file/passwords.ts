@@ -15,6 +15,8 @@ import {
 import { findDroppedCharacter, isVerifier } from '../../lib/postgres/sql/password-verifier.ts';
 import { describeCharacter } from '../../lib/host/files/saved-text.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
+import { listPossiblePasswords } from '../../lib/postgres/client/passfile.ts';
+import type { FeedCopy } from './feed-copy.ts';
 
 export type Passwords = {
   /** Passwords of the fence devices, by the name of the device. */
@@ -31,11 +33,14 @@ export type Passwords = {
   readonly poolers: string;
   /** Passwords of the rules in `postgres.access`, in their order; empty for a rule without one. */
   readonly access?: readonly string[];
+  /** The feed file of the key `feed`, with its passwords. */
+  readonly feed?: FeedCopy;
 };
 
 /** Returns all non-empty passwords of the region file. */
-export function listPasswords({ fencing, roles, access = [], ...others }: Passwords): string[] {
-  return [...Object.values(fencing), ...Object.values(roles), ...access, ...Object.values(others)].filter(
+export function listPasswords({ fencing, roles, access = [], feed, ...others }: Passwords): string[] {
+  const ofFeed = listPossiblePasswords(feed?.passwords ?? '');
+  return [...Object.values(fencing), ...Object.values(roles), ...access, ...ofFeed, ...Object.values(others)].filter(
     (one) => one !== '',
   );
 }

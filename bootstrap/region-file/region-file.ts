@@ -3,6 +3,7 @@ import type * as z from 'zod';
 import { parseYaml, listSchemaProblems, type ParsedYaml, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { addApplicationKeys } from './application-keys.ts';
 import { findConsistencyProblems } from './consistency.ts';
+import { readFeedCopy } from './feed-copy.ts';
 import { secretInput, type SecretInput } from '../../lib/host/secret-input.ts';
 import { readSecrets, type Passwords } from './passwords.ts';
 import { regionFileSchema, type RegionFileSpec, type RegionSpec } from './schema.ts';
@@ -56,11 +57,18 @@ export function completeRegionFile<S extends RegionSpec>(
   // `findConsistencyProblems` runs even if a key is invalid, so that all problems are reported at once.
   const problems = [...found, ...findConsistencyProblems(parsed.value), ...named.problems];
   if (!result.success || problems.length > 0) return { problems: parsed.placed(problems) };
+  const copy = readFeedCopy(result.data, folder);
+  if ('problems' in copy) return { problems: parsed.placed(copy.problems) };
   const passwords = named.passwords();
   if ('problem' in passwords) return { problems: parsed.placed([passwords.problem]) };
   const locateKey = (path: string) => {
     const [placed] = parsed.placed([{ path, given: '', expected: '' }]);
     return `line ${String(placed?.at?.line)}, column ${String(placed?.at?.column)}`;
   };
-  return { spec: result.data, passwords, certificates: readCertificates(result.data, folder), locateKey };
+  return {
+    spec: result.data,
+    passwords: { ...passwords, ...copy },
+    certificates: readCertificates(result.data, folder),
+    locateKey,
+  };
 }

@@ -7,6 +7,7 @@ import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/w
 import { acceptableCodes } from '../messages/messages.ts';
 import { isHostNameOrDomain } from './schema/access.ts';
 import { agentSchema } from './schema/agent.ts';
+import { feedServiceSchema } from './schema/feed.ts';
 import { fencingSchema } from './schema/fencing.ts';
 import {
   address,
@@ -207,6 +208,7 @@ export const regionFileSchema = mapping({
     'a daily search for corruption on each standby ([damage](maintenance.md#damage-on-a-standby))',
     'no search for corruption',
   ),
+  feed: key(feedServiceSchema.optional(), 'the [repair service](feed.md#the-repair-service) of a feed', 'none'),
   poolers: key(
     poolersSchema.optional(),
     'instances of PgBouncer that a switchover pauses ([clients](clients.md#a-switchover-without-errors))',

@@ -90,6 +90,22 @@ groups:
           summary: "{{ $labels.region }} {{ $labels.instance }}: no subscriber reads a logical slot of the primary"
           description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_STOPPED"
           runbook: docs/messages.md#FEED_STOPPED
+      - alert: CfhaFeedRepairStopped
+        expr: "cfha_feed_repair_running == 0"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the repair service of a node does not run, or hangs"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_REPAIR_STOPPED"
+          runbook: docs/messages.md#FEED_REPAIR_STOPPED
+      - alert: CfhaFeedRepairFailing
+        expr: "cfha_feed_repair_failing == 1"
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.region }} {{ $labels.instance }}: the repair service of a node cannot check or repair a feed"
+          description: "Run cfha status on a node of the region. The remedy: cfha explain FEED_REPAIR_FAILING"
+          runbook: docs/messages.md#FEED_REPAIR_FAILING
       - alert: CfhaBackupOld
         expr: "cfha_backup_failed{step=\"backup\"} == 1 or time() - cfha_backup_success_timestamp_seconds{step=\"backup\"} > 129600"
         for: 15s

@@ -6,11 +6,14 @@ import { replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { runReportingErrors, type Output } from '../../lib/host/terminal.ts';
 import { limits } from '../../lib/limits.ts';
+import { withSession } from '../look/connections.ts';
+import { buildGlobalLogin } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { formatBacklogPage } from '../picture/page.ts';
 import { addSamples, parseSamples } from '../picture/samples.ts';
-import { computeFeedStatus, selectExitCode, type StreamFacts } from '../rules/stream.ts';
+import { computeFeedStatus, selectExitCode, type FeedStatus, type StreamFacts } from '../rules/stream.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';
+import { countRepairServices } from '../service/locks.ts';
 import { openFeedFile, type FeedOptions } from './feed-command.ts';
 import { createLogFormatter, repeatWork } from './watch.ts';
 
@@ -28,16 +31,34 @@ export async function feedStatusCommand(options: StatusOptions, output: Output):
   const file = openFeedFile(options, output);
   if (file === undefined) return 2;
   const { watch, html, json } = options;
-  const format =
-    watch === undefined ? (stream: StreamFacts) => formatFeedStatus(computeFeedStatus(stream)) : createLogFormatter();
+  const formatLogLine = createLogFormatter();
   const report = async (): Promise<number> => {
     const streams = await readStreamFacts(file);
-    const feeds = streams.map(computeFeedStatus);
-    output.out(json ? `${JSON.stringify({ feeds })}\n` : streams.map(format).join(''));
+    const services = await withSession(buildGlobalLogin(file), countRepairServices);
+    const feeds = streams.map((stream) => ({
+      ...computeFeedStatus(stream),
+      repairServices: services.get(stream.region) ?? 0,
+    }));
+    const texts =
+      watch === undefined
+        ? feeds.map((feed) => formatFeedStatus(feed) + formatRepairLine(feed))
+        : streams.map(formatLogLine);
+    output.out(json ? `${JSON.stringify({ feeds })}\n` : texts.join(''));
     if (html !== undefined) updateBacklogPage(resolve(html), streams);
     return selectExitCode(feeds);
   };
   return watch === undefined ? runReportingErrors(output, report) : repeatWork(report, watch, output);
+}
+
+/** A feed whose slot survives a failover needs no repair service. */
+function formatRepairLine({
+  repairServices: count,
+  failover,
+}: FeedStatus & { readonly repairServices: number }): string {
+  if (count > 0) return `  repair:    automatic, by ${count === 1 ? 'one service' : `one of ${count} services`}\n`;
+  return failover.isReady
+    ? ''
+    : '  repair:    no repair service works for this feed; the key feed of a region file installs one\n';
 }
 
 /** Adds the current backlog to the HTML page. Throws `OperationalError` if the file is not such a page, or cannot be written. */

@@ -118,6 +118,22 @@ const metricAlerts: Readonly<Record<string, AlertDeclaration>> = {
     says: 'no subscriber reads a logical slot of the primary',
     drill: 'cfha feed pause',
   },
+  CfhaFeedRepairStopped: {
+    code: 'FEED_REPAIR_STOPPED',
+    severity: 'warning',
+    seconds: 15,
+    when: 'cfha_feed_repair_running == 0',
+    says: 'the repair service of a node does not run, or hangs',
+    drill: 'systemctl stop cfha-feed',
+  },
+  CfhaFeedRepairFailing: {
+    code: 'FEED_REPAIR_FAILING',
+    severity: 'warning',
+    seconds: 15,
+    when: 'cfha_feed_repair_failing == 1',
+    says: 'the repair service of a node cannot check or repair a feed',
+    drill: 'stop the global database',
+  },
   CfhaBackupOld: {
     code: 'BACKUP_OLD',
     severity: 'warning',

@@ -247,6 +247,16 @@ export const metrics = {
     label: 'step',
     read: ({ record }) => listSamples(selectRegion(record)?.backups, 'step', ({ job, failed }) => [job, failed]),
   },
+  cfha_feed_repair_running: {
+    type: 'gauge',
+    help: '1 if the repair service of this node runs, 0 if it is stopped or hangs; no series without the service, or in the first minute of a fault',
+    read: createRegionReader(({ feedService }) => feedService && feedService !== 'stopped'),
+  },
+  cfha_feed_repair_failing: {
+    type: 'gauge',
+    help: '1 if the repair service of this node cannot check or repair a feed',
+    read: createRegionReader(({ feedService }) => feedService && feedService === 'failing'),
+  },
   cfha_disks_nearly_full: {
     type: 'gauge',
     help: 'Number of disks of this node that a failover needs, and that are nearly full or full; no series if not measured',

@@ -96,6 +96,21 @@ export function buildSiteReaderSandbox(runtimeDirectory: string): string {
   ]);
 }
 
+/**
+ * Returns the directives for a service that only opens SQL sessions. The service changes its user for peer authentication, and reads CA
+ * files, which may be in a directory of PostgreSQL's user.
+ */
+export function buildDatabaseClientSandbox(runtimeDirectory: string): string {
+  return joinLines([
+    'CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_DAC_READ_SEARCH',
+    'ProtectSystem=strict',
+    'ProtectHome=read-only',
+    `RuntimeDirectory=${runtimeDirectory}`,
+    'RuntimeDirectoryMode=0700',
+    ...commonDirectives,
+  ]);
+}
+
 const watcherPathDirectives = [
   // ProtectSystem is not `strict`, because the storage guard flushes the data directory and each tablespace, wherever they are.
   'ProtectSystem=full',

@@ -64,6 +64,8 @@ export type RegionRecord = {
   readonly rejoins: readonly { readonly node: string; readonly doneBytes: number; readonly totalBytes: number }[];
   /** How many disks of this node are nearly full or full; missing if they were not measured. */
   readonly disksNearlyFull?: number | undefined;
+  /** The state of this node's repair service; missing if it has none, or the state is not measured. */
+  readonly feedService?: 'working' | 'stopped' | 'failing' | undefined;
   /** How many PostgreSQL settings from the region file are overridden by another file on this node; null if the number is unknown. */
   readonly drift: number | null;
   /** The result of the last periodic test of the fence devices; null if there is none. */

@@ -1,5 +1,6 @@
 // Everything that a node measures about itself for the other nodes.
 import { createDisksMeasurer } from '../readiness/disks/measurer.ts';
+import { createFeedServiceMeasurer } from '../readiness/feed-service.ts';
 import { createFailureMeasurer } from '../readiness/last-failure.ts';
 import { createPacketLossMeasurer } from '../readiness/packet-loss.ts';
 import { placementMeasurer } from '../readiness/placement.ts';
@@ -25,5 +26,6 @@ export function createMeasurers(): readonly Measurer[] {
     createBacklogMeasurer(),
     createDeviceTester(),
     agentErrorMeasurer,
+    createFeedServiceMeasurer(),
   ];
 }

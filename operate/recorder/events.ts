@@ -69,6 +69,8 @@ const regionWideWarningCodes = [
   'BACKUP_DAMAGED',
   'RESTORE_UNPROVEN',
   'SCAN_FAILED',
+  'FEED_REPAIR_STOPPED',
+  'FEED_REPAIR_FAILING',
 ];
 
 /** The codes of the problems that only the affected node can detect. That node sends their events itself. */

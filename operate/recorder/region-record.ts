@@ -24,6 +24,7 @@ export function buildRegionRecord(state: RegionState): Required<RegionRecord> {
     drift: own.drift?.length ?? null,
     fenceProof: own.fenceProof ?? null,
     disksNearlyFull: own.shortDisks,
+    feedService: own.feedService,
     switchover: state.switchover,
     backups: status.backups,
     rejoins: status.rejoins,

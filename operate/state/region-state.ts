@@ -3,6 +3,7 @@ import { findNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import type { RegionRecord } from '../../lib/pacemaker/status-record.ts';
 import { countShortDisks, findDiskProblems, findDiskWarnings } from '../readiness/disks/problems.ts';
+import { readFeedService } from '../readiness/feed-service.ts';
 import { readAgentParameters } from '../status/agent-parameters.ts';
 import { findBlockingFencings } from '../status/fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from '../status/fencing/problems.ts';
@@ -24,6 +25,7 @@ export function buildRegionState(view: View, facts: FactsOutsideCib) {
       certificateExpiry,
       drift,
       fenceProof,
+      feedService: readFeedService(findNode(view, node), facts)?.state,
       shortDisks: countShortDisks(findNode(view, node), facts),
     },
     disks: { problems: findDiskProblems(view, facts), warnings: findDiskWarnings(view, facts) },

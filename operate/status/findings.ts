@@ -2,6 +2,7 @@
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
+import { findFeedServiceWarnings } from '../readiness/feed-service.ts';
 import { findLossyNetworks } from '../readiness/packet-loss.ts';
 import { findUnsavedCibs } from '../readiness/saved-cib.ts';
 import { findRulesMissingOnPrimary } from '../readiness/server/client-rules.ts';
@@ -67,6 +68,7 @@ const warningFinders: readonly Finder<Warning>[] = [
   findRulesMissingOnPrimary,
   (view, { now }) => findBackupWarnings(view, now),
   findFailedScans,
+  findFeedServiceWarnings,
   findFencingWarnings,
 ];
 

@@ -5,6 +5,7 @@ import type { View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { PlatformFacts } from './platform-facts.ts';
 import type { ConfigurationVerdict } from '../../bootstrap/files/configuration-test.ts';
+import type { FeedServiceVerdict } from '../../operate/readiness/feed-service-verdict.ts';
 
 export type PrimitiveOperation = Values & { readonly name: string };
 
@@ -136,6 +137,8 @@ export type NodeFacts = {
   readonly container: string | undefined;
   /** The user that runs cfha-serve.service; undefined if that unit is not enabled. */
   readonly healthUser: string | undefined;
+  /** Missing if the node has no repair service. */
+  readonly feedService?: FeedServiceVerdict | undefined;
   /**
    * The mode of cfha-watcher.service. That service shortens failovers. `report-only`: the service neither kills a frozen primary nor
    * fences. Undefined if the service does not run.

@@ -5,6 +5,7 @@ import { OperationalError, type Result } from '../../lib/host/processes/exec.ts'
 import { getOwn } from '../../lib/own-property.ts';
 import type { NodeFacts, ServerFacts, ReplicationSlotFacts, ConnectionTest } from './facts.ts';
 import { parsePlatform } from './platform-facts.ts';
+import { judgeFeedService, parseFeedServiceState } from '../../operate/readiness/feed-service-verdict.ts';
 
 export type ClockReading = Pick<NodeFacts, 'clockMs' | 'clockErrorMs'>;
 
@@ -49,6 +50,7 @@ export function parseNodeFacts(node: string, result: Result, clock: ClockReading
     disks: answer.rows('disk').map(([what = '', free, all]) => ({ what, freeBytes: Number(free), bytes: Number(all) })),
     restored: undefined,
     container: parseContainer(answer),
+    feedService: parseFeedService(answer.one('feed-state'), answer.one('feed-age')),
     healthUser: answer.one('health-user'),
     watcher: (['full', 'report-only'] as const).find((mode) => mode === answer.one('watcher')),
     platform: parsePlatform(answer),
@@ -113,4 +115,10 @@ function parseServerFacts(json: string | undefined): ServerFacts | undefined {
     databaseBytes: bytes,
     systemId: system,
   };
+}
+
+function parseFeedService(state: string | undefined, ageSeconds: string | undefined): NodeFacts['feedService'] {
+  return ageSeconds === undefined
+    ? undefined
+    : judgeFeedService(parseFeedServiceState(state), Number(ageSeconds) * 1000);
 }

@@ -22,6 +22,7 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { calculatePowerQuerySeconds, formatPowerQueries } from './scripts/power-script.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
+import { feedServiceFiles } from '../../meta/feed-service.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 
@@ -79,6 +80,10 @@ echo "synchronised $(timedatectl show -p NTPSynchronized --value 2>/dev/null)"
 [ "$(systemctl show -p UnitFileState --value cfha-serve.service 2>/dev/null)" = enabled ] && echo "health-user $(systemctl show -p User --value cfha-serve.service)"
 if systemctl is-active --quiet ${watcherName} 2>/dev/null; then
   case $(systemctl show -p ExecStart ${watcherName}) in *--report-only*) echo 'watcher report-only' ;; *) echo 'watcher full' ;; esac
+fi
+if [ -e ${feedServiceFiles.feed} ]; then
+  echo "feed-age $(($(date +%s) - $(stat -c %Y ${feedServiceFiles.state} 2>/dev/null || echo 0)))"
+  sed 's/^/feed-state /' ${feedServiceFiles.state} 2>/dev/null
 fi
 systemctl is-active --quiet sbd.service 2>/dev/null && echo 'sbd yes'
 echo "container $(systemd-detect-virt -c 2>/dev/null)"

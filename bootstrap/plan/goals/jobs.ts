@@ -1,4 +1,4 @@
-// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan) and the pooler list of the region file.
+// The goal that each node has exactly the background jobs (watcher, backup, maintenance, scan, feed) and the pooler list of the region file.
 import { writeAttributeArgv } from '../../../lib/pacemaker/attributes.ts';
 import { backupTimerInstallAttribute } from '../../../meta/job-results.ts';
 import type { RegionContext } from '../../context.ts';
@@ -11,9 +11,10 @@ import { getOwn } from '../../../lib/own-property.ts';
 
 export function buildJobsInstalledGoal(context: RegionContext): Goal {
   const all = listNodeNames(context);
+  const feed = context.spec.feed === undefined ? '' : ', feed';
   return {
     id: 'nodes/jobs',
-    title: 'watcher, backup, maintenance, scan and poolers match the region file on all nodes',
+    title: `watcher, backup, maintenance, scan${feed} and poolers match the region file on all nodes`,
     lacks: (facts) => listProblemsOnNodes(all, facts, (host) => listJobDifferences(context, host)),
     commands: (facts) => all.flatMap((on) => listJobUpdateCommands(context, getHostFacts(facts, on), on)),
   };

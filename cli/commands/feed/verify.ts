@@ -1,9 +1,10 @@
 // cfha feed verify, repair, resync and check-schema
+import type { RepairWatchOptions } from '../../../feed/commands/repair-watch.ts';
 import type { VerifyOptions } from '../../../feed/commands/verify.ts';
 import type { Terminal } from '../../../lib/host/terminal.ts';
 import { declareCommand } from '../../declaration.ts';
 import { feedChange, feedFilePositional, feedOptions, findWatchIntervalProblem } from './options.ts';
-import { declareDuration, declareSwitch } from '../../options/values.ts';
+import { declareDuration, declareSwitch, declareText } from '../../options/values.ts';
 
 const tableOption = {
   type: 'string',
@@ -40,7 +41,7 @@ const repairExitCodes = {
   130: 'interrupted; run the same command again to continue',
 };
 
-async function runVerifyOrRepair(options: VerifyOptions, terminal: Terminal, watch?: number): Promise<number> {
+async function runVerifyOrRepair(options: RepairWatchOptions, terminal: Terminal, watch?: number): Promise<number> {
   const problem = findOptionProblem(options, watch) ?? findMoveProblem(options, watch);
   if (problem !== undefined) {
     terminal.err(`cfha: ${problem}\n`);
@@ -103,6 +104,10 @@ export const repairDeclaration = declareCommand({
     watch: {
       ...declareDuration('watch', 'seconds'),
       describe: 'Check the feeds at this interval in seconds, and repair each feed that is lost or incomplete',
+    },
+    'state-file': {
+      ...declareText('File that --watch keeps replacing with its state, for cfha status'),
+      implies: 'watch',
     },
     plan: declareSwitch('Print the rows that would be changed, and change nothing'),
     moved: declareSwitch('The region has moved: give its subscription the host, port and database of the feed file'),

@@ -9,8 +9,9 @@ import { changeCases } from './changes.ts';
 import { failoverCases } from './failover.ts';
 import { largeCase } from './large.ts';
 import { oddTableCase } from './odd-tables.ts';
+import { repairServiceCases } from './repair-service.ts';
 
 await runSuite({
-  cases: [...cases, ...changeCases, planCase, ...failoverCases, oddTableCase, largeCase],
+  cases: [...cases, ...changeCases, planCase, ...failoverCases, ...repairServiceCases, oddTableCase, largeCase],
   play: onServers({ prefix: '/var/tmp/cff-', packages: stracePackage, jobs: 2, open: makeWorld, close: stopWorld }),
 });

@@ -48,6 +48,8 @@ const states: Readonly<Record<string, Findings>> = {
     db2,
   ],
   CfhaFeedStopped: [{ ...db1, state: { ...primaryState, slots: [{ ...slot, active: false, backlogBytes: 8 }] } }, db2],
+  CfhaFeedRepairStopped: [{ ...db1, ...inRegion({ feedService: 'stopped' }) }, db2],
+  CfhaFeedRepairFailing: [{ ...db1, ...inRegion({ feedService: 'failing' }) }, db2],
   CfhaBackupOld: [
     { ...db1, ...inRegion({ backups: [{ job: 'backup', succeeded_at: -2 * 86_400, failed: false }] }) },
     db2,

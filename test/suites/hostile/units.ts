@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { formatFeedService } from '../../../bootstrap/files/feed-service.ts';
 import { jobServiceTexts } from '../../../bootstrap/files/jobs.ts';
 import { pruneServiceFile, formatPruneService } from '../../../bootstrap/files/wal-archive.ts';
 import { formatWatcherService } from '../../../bootstrap/files/watcher.ts';
@@ -21,6 +22,7 @@ const units: readonly Unit[] = [
   { path: siteStatusUnitFile, text: buildSiteStatusUnit(executable) },
   { path: pruneServiceFile, text: formatPruneService('/var/lib/pgsql/archive') },
   { path: 'cfha-watcher.service', text: formatWatcherService({ failover: 'normal', resource: 'postgresql' }, '') },
+  { path: 'cfha-feed.service', text: formatFeedService(undefined, '') },
   ...Object.entries(jobServiceTexts).map(([job, text]) => ({ path: `cfha-${job}.service`, text })),
   ...listPossibleHostFiles({ cfha: executable, service: 'postgresql' }).filter(({ path }) => path.endsWith('.service')),
 ];

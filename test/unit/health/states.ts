@@ -81,7 +81,7 @@ export function findingWith(state: HealthState | undefined, more: Partial<Health
 export const regionRecord: RegionRecord = {
   name: 'region1', node: 'db1', port: 5432, writable: true, lossBytes: 0, problems: [], todo: null,
   quorate: true, maintenance: false, certificateExpiry: null, switchover: null,
-  rejoins: [], drift: 0, disksNearlyFull: 0, fenceProof: null, status: null,
+  rejoins: [], drift: 0, disksNearlyFull: 0, feedService: 'working', fenceProof: null, status: null,
   fencing: { enabled: true, devices: [{ id: 'fence-db1', failed: false }], last: null },
   nodes: [
     { name: 'db1', address: '10.0.0.11', online: true, role: 'primary', sync: null, failures: 0, rejoining: false },

@@ -1,6 +1,6 @@
 // Checks of the region’s current state. The region must be healthy before a drill.
 import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
-import { passIf, failIfProblems, type Check } from '../check.ts';
+import { passCheck, passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
 import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
 
@@ -134,6 +134,22 @@ export const statusChecks: readonly Check[] = [
             `the virtual IP is on ${view.vip.on ?? 'no node'}`,
           ),
     remedy: 'run pcs status; see the checks VIP_COLOCATION and VIP_AFTER_PROMOTE',
+  },
+  {
+    code: 'FEED_REPAIR',
+    severity: 'warning',
+    asks: 'nodes',
+    says: 'the feed’s repair service works on each node that has one',
+    source: 'docs/feed.md, "The repair service"',
+    judge: ({ nodes }) => {
+      const services = nodes.flatMap(({ node, feedService }) => (feedService ? { node, ...feedService } : []));
+      if (services.length === 0) return passCheck('no node has a repair service');
+      return passIf(
+        services.every(({ state }) => state === 'working'),
+        services.map(({ node, says }) => `${node}: cfha-feed ${says}`).join('; '),
+      );
+    },
+    remedy: 'read journalctl -u cfha-feed on that node, remove the cause, then run systemctl restart cfha-feed',
   },
   {
     code: 'WORDS_LEFT_OVER',

@@ -63,7 +63,7 @@ const printed: readonly Output[] = [
   { name: 'maintenance', paths: ['maintenance/commands.ts'], ...job },
   { name: 'scan', paths: ['maintenance/scan/', 'maintenance/scan.ts'], ...job },
   { name: 'feed', paths: ['lib/command/plan.ts', 'feed/commands/feed-command.ts'] },
-  { name: 'feed', paths: ['feed/commands/'], at: /^(\w+\.)*report\(/, after: 'event' },
+  { name: 'feed', paths: ['feed/commands/', 'feed/service/'], at: /^(\w+\.)*report\(/, after: 'event' },
   { name: 'feed status', paths: ['feed/commands/status.ts'] },
   {
     name: 'sites status',

@@ -8,6 +8,7 @@ import { withTestbed } from '../../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../../harness/suite/suite.ts';
 import { expect } from '../../../harness/waiting.ts';
 import { events } from './events.ts';
+import { serviceCase } from './service.ts';
 import {
   callFeed,
   createTables,
@@ -67,4 +68,4 @@ const cases = Object.entries({ 15: 'bookworm', 17: 'trixie' }).map(([major, suit
     }),
 }));
 
-await runSuite({ cases, play: playHere });
+await runSuite({ cases: [serviceCase, ...cases], play: playHere });

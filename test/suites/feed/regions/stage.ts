@@ -23,7 +23,7 @@ export type FeedStage = Readonly<{
   running: ChildProcess[];
 }>;
 
-function extendRegionFile(text: string, password: string, carriesSlots: boolean): string {
+export function extendRegionFile(text: string, password: string, carriesSlots: boolean): string {
   const keys = `  settings: { wal_level: logical, max_logical_replication_workers: 10, max_sync_workers_per_subscription: 4, max_worker_processes: 16, max_replication_slots: 20 }
   roles:
     - { name: cfha_feed, replication: true, password: { file: ${password} } }
@@ -84,7 +84,11 @@ export async function createTables(region: NumberedRegion): Promise<void> {
 }
 
 /** Returns a command of PostgreSQL's that logs in at a virtual IP as the application. */
-export const asApplication = ({ path }: FeedStage, { vip }: OwnRegion, argv: readonly string[]): readonly string[] => [
+export const asApplication = (
+  { path }: Pick<FeedStage, 'path'>,
+  { vip }: OwnRegion,
+  argv: readonly string[],
+): readonly string[] => [
   ...argv,
   `host=${vip} user=cloudforms dbname=vmdb_production passfile=${path('feed.pgpass')} connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1`,
 ];

@@ -115,6 +115,7 @@ const onNodes: Readonly<Record<string, readonly NodeFacts[]>> = {
   SETTINGS_OUTRANKED: both({ outranking: ['primary_conninfo in /data/postgresql.auto.conf line 3'] }),
   SETTINGS_RUNNING: both({ pendingRestart: ['shared_buffers'] }),
   CONFIGURATION_LOADS: two({}, { configuration: { state: 'refused', because: 'could not load pg_hba.conf' } }),
+  FEED_REPAIR: two({}, { feedService: { state: 'stopped', says: 'hangs' } }),
   HEALTH_ROLE: two({}, { healthUser: 'postgres' }),
   PASSWORD_METHODS: both({ passwords: { roles: ['app'], lines: [] } }),
   SAME_DATA: two({ server: aServer({ timeline: 2 }) }),
