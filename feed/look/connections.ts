@@ -13,6 +13,14 @@ import { selectSslMode } from '../rules/desired/tls.ts';
 const defaultTimeoutMs = 30_000;
 const connectTimeoutMs = 5000;
 
+/** If the host that runs cfha loses power, the server ends the session within a minute, and so frees its locks for the next repair. */
+const lostClientSettings = {
+  tcp_keepalives_idle: '20',
+  tcp_keepalives_interval: '5',
+  tcp_keepalives_count: '6',
+  tcp_user_timeout: '50000',
+};
+
 /** Everything that cfha needs to open a session on one server. */
 export type Login = {
   readonly server: ServerSpec;
@@ -75,6 +83,7 @@ async function buildConnectionTarget({
     maxBytes,
     connectMs: connectTimeoutMs,
     keepsAlive: true,
+    settings: lostClientSettings,
     application: 'cfha feed',
     password: findServerPassword(passwords, server, user),
     ...buildProtection(server),

@@ -16,7 +16,6 @@ const formatHoldersSql = (key: number): string => `select pid, objid from pg_loc
 
 /** Returns false if another service has the turn, or an administrator repairs the region. The turn ends with the session. */
 export async function takeTurn(global: Session, region: number): Promise<boolean> {
-  await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_user_timeout = 50000');
   const [row] = await global.query(
     `select pg_try_advisory_lock(${turnKey}, $1::int) and not exists (${formatHoldersSql(repairLockKey)} and objid = $1::int) as taken`,
     [region],
