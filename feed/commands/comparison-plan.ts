@@ -4,10 +4,10 @@ import type { FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
-import { listComparableTables } from '../rules/comparison.ts';
+import { listWithPartitions } from '../rules/desired/selection.ts';
 import { findSetupDifferences } from '../rules/desired/differences.ts';
 import { findPublication, isSubscribed } from '../rules/desired/setup.ts';
-import { findSubscription } from '../rules/facts.ts';
+import { findSubscription, type Table } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { describeWrongSource } from '../rules/region-identity.ts';
 import { hasLostTables, lostTablesReason } from '../rules/states/lost-tables.ts';
@@ -39,17 +39,22 @@ export async function readComparisonFacts(
   };
 }
 
+/** Returns the published tables with these names, and their partitions. No name selects all. */
+export function selectTables({ tables, setup }: InspectedRegion, names: readonly string[]): readonly Table[] {
+  const chosen = names.flatMap((name) => listWithPartitions(setup, name));
+  return tables.filter(({ name }) => names.length === 0 || chosen.includes(name));
+}
+
 /** Returns why the tables `names` cannot be compared. Throws `OperationalError` if a region was not read. */
 export function findComparisonRefusal(
   names: readonly string[],
-  { candidates, global, readErrors }: FeedFacts,
+  { candidates, readErrors }: FeedFacts,
 ): string | undefined {
   const [problem] = Object.values(readErrors);
   if (problem !== undefined) throw new OperationalError(problem);
-  const known = candidates.flatMap(({ tables }) => listComparableTables(tables, global.tables)).map(({ name }) => name);
-  const unknown = names.filter((name) => !known.includes(name));
+  const unknown = names.filter((name) => candidates.every((region) => selectTables(region, [name]).length === 0));
   if (unknown.length === 0) return undefined;
-  return `${unknown.join(', ')}: no region publishes a table with this name and a numeric column id`;
+  return `${unknown.join(', ')}: no region publishes a table with this name`;
 }
 
 /** Throws `OperationalError` if the region's rows must not be compared. */

@@ -18,6 +18,7 @@ import { readGlobalFacts } from '../look/global-facts.ts';
 import { formatFeedCommentSql } from '../rules/continuity.ts';
 import type { WaitIo } from './waiting/attended-session.ts';
 import { createCatchUpCheck } from './waiting/feed-checks.ts';
+import { formatSequencePlacementSql, noteSequencesSql } from '../rules/rows/sequences.ts';
 
 type DdlOptions = Omit<FeedChangeOptions, 'regions'> & {
   /** The path of the file with the statements. */
@@ -79,6 +80,7 @@ async function applyDdlToAllDatabases(
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
     await executeStatements(buildGlobalLogin(file), sql, async (session) => {
+      await session.query(formatSequencePlacementSql(undefined));
       if (mayComputeColumnValues(sql)) await markFeedsIncomplete(session, file);
       await session.query('commit');
     });
@@ -121,6 +123,7 @@ async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: Regio
     const feed = { region: observer, slot, number: region.number };
     await waitForFeedCatchUp({ ...feed, whileWaiting: createCatchUpCheck(file, region.number, io) });
     await executeStatements(login, sql, async (session) => {
+      await session.query(formatSequencePlacementSql(region.number));
       await waitForFeedCatchUp(feed, maxWaitWithLocksMs);
       await session.query('commit');
     });
@@ -166,6 +169,7 @@ function executeStatements(login: Login, sql: string, end: (session: Session) =>
   return withSession({ ...login, timeoutMs: 3_600_000 }, async (session) => {
     await session.query('begin');
     await session.query("select from set_config('cfha.ddl', $1, true)", [sql]);
+    await session.query(noteSequencesSql);
     await session.query(executeDdlSql);
     return end(session);
   });

@@ -8,7 +8,7 @@ import { waitForFeedCatchUp, type ComparedFeed } from '../look/comparison.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { createFeedRecord, formatFeedCommentSql, type FeedRecord } from '../rules/continuity.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts } from '../rules/facts.ts';
-import type { InspectedRegion } from '../rules/findings/finding.ts';
+import { formatNames, type InspectedRegion } from '../rules/findings/finding.ts';
 
 /** Records in the subscription's SQL comment that rows may differ. Returns the former record; undefined if the subscription has none. */
 export async function beginRepair(
@@ -16,12 +16,17 @@ export async function beginRepair(
   { name }: InspectedRegion,
 ): Promise<FeedRecord | undefined> {
   const record = findSubscription(await readGlobalFacts(global), name)?.record;
-  if (record !== undefined) await global.query(formatFeedCommentSql(name, { ...record, isCompared: false }));
+  if (record !== undefined)
+    await global.query(formatFeedCommentSql(name, { ...record, isCompared: false, unrepaired: undefined }));
   return record;
 }
 
-/** `record`: the result of `beginRepair`. `coversAllTables`: all tables were compared. */
-type RepairState = { readonly record: FeedRecord | undefined; readonly coversAllTables: boolean };
+/** `record`: the result of `beginRepair`. `coversAllTables`: the repair has tried all tables. `unrepaired`: those that it could not complete. */
+type RepairState = {
+  readonly record: FeedRecord | undefined;
+  readonly coversAllTables: boolean;
+  readonly unrepaired?: readonly string[];
+};
 
 /**
  * Records in the subscription's SQL comment that the global database has all rows of the region. After a repair of only some tables,
@@ -37,7 +42,7 @@ export async function endRepair(feed: ComparedFeed, region: InspectedRegion, bef
     throw new OperationalError(
       `region ${feed.number}: cfha feed skip, apply-ddl or init ran during the repair. Run the same command again`,
     );
-  const next = before.coversAllTables ? createCompleteRecord(region, global) : before.record;
+  const next = before.coversAllTables ? noteUnrepaired(createCompleteRecord(region, global), before) : before.record;
   if (next !== undefined) await feed.global.query(formatFeedCommentSql(name, next));
 }
 
@@ -48,4 +53,8 @@ export async function endRepair(feed: ComparedFeed, region: InspectedRegion, bef
 function createCompleteRecord({ name, facts }: InspectedRegion, global: GlobalFacts): FeedRecord {
   const isEarly = confirmsBeforeStandbys(findSubscription(global, name)?.synchronousCommit ?? 'off');
   return createFeedRecord(facts, isEarly ? { ...global, standbys: 'asynchronous' } : global);
+}
+
+function noteUnrepaired(record: FeedRecord, { unrepaired = [] }: RepairState): FeedRecord {
+  return unrepaired.length === 0 ? record : { ...record, isCompared: false, unrepaired: formatNames(unrepaired) };
 }

@@ -5,18 +5,13 @@ import { runReportingErrors, type Terminal } from '../../lib/host/terminal.ts';
 import { limits } from '../../lib/limits.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import type { RegionSpec } from '../file/schema.ts';
-import {
-  compareTable,
-  comparisonSettingsSql,
-  takeRepairLock,
-  replaceRows,
-  type ComparedFeed,
-} from '../look/comparison.ts';
+import { comparisonSettingsSql, takeRepairLock, type ComparedFeed } from '../look/comparison.ts';
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin, buildRegionLogin, buildSubscriptionConninfo, readFeedFacts } from '../look/feed-facts.ts';
 import { readSubscriptionConninfo } from '../look/global-facts.ts';
-import { listExtraRows, listPublishedTables, type PublishedTable } from '../look/published-tables.ts';
-import { formatNames, type InspectedRegion } from '../rules/findings/finding.ts';
+import { findExtraRows } from '../look/rows/differences.ts';
+import { listPublishedTables } from '../look/rows/published-tables.ts';
+import type { InspectedRegion } from '../rules/findings/finding.ts';
 import { getSlotName, planSlotCreation, planSlotRemoval } from '../rules/steps/slot-renewal.ts';
 import {
   openFeedFile,
@@ -33,11 +28,15 @@ import {
   planComparison,
   readComparisonFacts,
   requireWantedRows,
+  selectTables,
   type ComparisonFacts,
 } from './comparison-plan.ts';
 import { replaceAddress } from '../rules/region-identity.ts';
 import { pauseUnlessStopped, withAttendedSession } from './waiting/attended-session.ts';
 import { createCatchUpCheck } from './waiting/feed-checks.ts';
+import { createBatchTableSql } from './rows/batches.ts';
+import { replaceRows } from './rows/replacement.ts';
+import { runTable, surveyTable, type Survey, type TableRun, type Totals } from './rows/table-run.ts';
 
 export type VerifyOptions = FeedChangeOptions & {
   /** True if differing rows are copied again. False with `plan`, which lists the rows that a repair would change. */
@@ -52,23 +51,13 @@ export type VerifyOptions = FeedChangeOptions & {
   readonly moved?: boolean;
 };
 
-/**
- * The counts of one run. `busyBlocks`: ID ranges whose rows kept changing, and could not be compared. `foreignIds`: rows that were not
- * copied, because their ID lies in the range of another region.
- */
-type Totals = { tables: number; differences: number; busyBlocks: number; foreignIds: number };
-
 /** Thrown when a repair stops because it would delete more than `maxDeletions` rows. */
 export class DeletionLimitError extends OperationalError {}
 
-type ComparisonRun = {
+type ComparisonRun = Omit<TableRun, 'feed' | 'options'> & {
   readonly file: FeedFile;
   readonly facts: ComparisonFacts;
   readonly options: VerifyOptions;
-  readonly totals: Totals;
-  /** Called with the number of rows that a repair is about to delete. Throws `DeletionLimitError` if the total exceeds the limit. */
-  readonly beforeDeletion: (rows: number) => void;
-  readonly io: CommandIo;
 };
 
 /**
@@ -92,7 +81,7 @@ export async function compareFeeds(file: FeedFile, options: VerifyOptions, io: C
       io.err(`cfha: ${refusal}\n`);
       return 2;
     }
-    const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0 };
+    const totals: Totals = { tables: 0, differences: 0, busyBlocks: 0, foreignIds: 0, omittedTables: 0 };
     const comparison = { file, facts, options, totals, io, beforeDeletion: createDeletionLimitCheck(options) };
     for (const region of file.spec.regions) await compareRegion(comparison, region);
     // A new subscription has all published tables.
@@ -115,24 +104,27 @@ function createDeletionLimitCheck({ repair, maxDeletions }: VerifyOptions): Comp
 }
 
 function selectExitCode(
-  { differences, busyBlocks, foreignIds }: Totals,
+  { differences, busyBlocks, foreignIds, omittedTables }: Totals,
   { repair, plan }: VerifyOptions,
   differsFromFile: boolean,
 ): 0 | 1 | 3 {
-  if (busyBlocks + foreignIds > 0) return 1;
+  if (busyBlocks + foreignIds + omittedTables > 0) return 1;
   if (plan) return 0;
   if (repair) return differsFromFile ? 1 : 0;
   return differences > 0 || differsFromFile ? 3 : 0;
 }
 
-function formatTotals({ tables, differences, busyBlocks, foreignIds }: Totals, repair: boolean): string {
+function formatTotals({ tables, differences, busyBlocks, foreignIds, omittedTables }: Totals, repair: boolean): string {
   const busy =
     busyBlocks === 0
       ? ''
-      : `; ${busyBlocks} ID ranges kept changing and could not be compared: run the same command again`;
+      : `; ${busyBlocks} groups of rows kept changing and could not be compared: run the same command again`;
   const foreign =
-    foreignIds === 0 ? '' : `; ${foreignIds} rows have an ID of another region, and were not copied: change their IDs`;
-  return `${tables} tables compared, ${differences - foreignIds} rows ${repair ? 'repaired' : 'differ'}${busy}${foreign}`;
+    foreignIds === 0
+      ? ''
+      : `; ${foreignIds} rows have an ID of another region or do not meet region_rows, and were not copied: change these rows`;
+  const omitted = omittedTables === 0 ? '' : `; ${omittedTables} tables may still differ`;
+  return `${tables} tables compared, ${differences - foreignIds} rows ${repair ? 'repaired' : 'differ'}${busy}${foreign}${omitted}`;
 }
 
 /** The time limit of a query that reads a whole table. */
@@ -148,6 +140,7 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   await withAttendedSession({ ...buildRegionLogin(file, region), ...bounds }, io, (source) =>
     withAttendedSession({ ...buildGlobalLogin(file), ...bounds }, io, async (global) => {
       for (const session of [source, global]) await session.query(comparisonSettingsSql);
+      if (comparison.options.repair) await global.query(createBatchTableSql);
       const whileWaiting = createCatchUpCheck(file, region.number, io);
       const feed = {
         region: source,
@@ -165,14 +158,14 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
 
 async function repairTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
   const record = await beginRepair(feed, candidate);
-  await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
+  const unrepaired = await compareTables(feed, candidate, comparison).catch(async (error: unknown) => {
     // --max-deletions stops a repair before the deletion, so the stop itself causes no difference. `endRepair` therefore restores the
     // subscription's SQL comment, in which `beginRepair` has recorded that rows may differ.
     if (error instanceof DeletionLimitError) await endRepair(feed, candidate, { record, coversAllTables: false });
     throw error;
   });
   if (!comparison.io.stopping())
-    await endRepair(feed, candidate, { record, coversAllTables: repairsAllTables(comparison.options) });
+    await endRepair(feed, candidate, { record, unrepaired, coversAllTables: repairsAllTables(comparison.options) });
 }
 
 export const repairsAllTables = ({ repair, plan, tables }: VerifyOptions): boolean =>
@@ -190,19 +183,32 @@ async function renewSlot(feed: ComparedFeed, candidate: InspectedRegion, compari
   const conninfo = replaceAddress((await readSubscriptionConninfo(feed.global, candidate.name)) ?? wanted, wanted);
   // Check --max-deletions before the slot is dropped: a repair that would exceed the limit must not stop a feed that still runs.
   if (checkForMissingRows(candidate, facts)?.state !== 'lost')
-    createDeletionLimitCheck(comparison.options)(countRows(await listExtraRows(feed, candidate, facts)));
+    createDeletionLimitCheck(comparison.options)(
+      countDeletions(await surveyExtraRows({ ...comparison, feed }, candidate, { isQuiet: true })),
+    );
   if ((await performSteps(file, [planSlotRemoval(candidate, facts.global, conninfo)], io)) !== 0) return;
-  const extras = await listExtraRows(feed, candidate, facts);
-  comparison.beforeDeletion(countRows(extras));
-  for (const { table, filter, ids, rows } of extras) {
-    await replaceRows(feed, table, { ids, filter });
-    reportRows(rows, feed.number, comparison);
+  const extras = await surveyExtraRows({ ...comparison, feed }, candidate, { isQuiet: false });
+  comparison.beforeDeletion(countDeletions(extras));
+  for (const survey of extras) {
+    const rejection = await replaceRows(feed, survey, io.stopping);
+    if (rejection !== undefined) throw new OperationalError(`global: ${survey.pair.name}: ${rejection}`);
   }
   await performSteps(file, [planSlotCreation(candidate, facts.global, conninfo)], io);
 }
 
-const countRows = (tables: readonly { readonly ids: readonly string[] }[]): number =>
-  tables.reduce((sum, { ids }) => sum + ids.length, 0);
+async function surveyExtraRows(
+  run: ComparisonRun & TableRun,
+  candidate: InspectedRegion,
+  { isQuiet }: Readonly<{ isQuiet: boolean }>,
+): Promise<readonly Survey[]> {
+  const surveys: Survey[] = [];
+  for (const table of await listPublishedTables(run.feed, candidate, run.facts.global))
+    if (!('obstacle' in table)) surveys.push(await surveyTable(run, table, { find: findExtraRows, isQuiet }));
+  return surveys;
+}
+
+const countDeletions = (surveys: readonly Survey[]): number =>
+  surveys.reduce((sum, { deletions }) => sum + deletions, 0);
 
 /** Prints the rows that `renewSlot` would delete. Missing and changed rows are not printed, because finding them needs a running feed. */
 async function printSlotRenewalPlan(
@@ -210,65 +216,34 @@ async function printSlotRenewalPlan(
   candidate: InspectedRegion,
   comparison: ComparisonRun,
 ): Promise<void> {
-  const extras = await listExtraRows(feed, candidate, comparison.facts);
-  for (const { rows } of extras) reportRows(rows, feed.number, comparison);
+  const extras = await surveyExtraRows({ ...comparison, feed }, candidate, { isQuiet: false });
   comparison.totals.tables += extras.length;
   const text = `region ${feed.number}: a repair deletes these rows, creates a new slot, and then finds missing and different rows`;
   comparison.io.report('renewal', { region: feed.number }, text);
 }
 
-type DifferentRow = { readonly table: string; readonly id: string; readonly kind: string };
-
-/** The maximum number of rows that the text output lists for one table. The JSON output lists all rows. */
-const maxPrintedRows = 20;
-
-function reportRows(rows: readonly DifferentRow[], region: number, { options, totals, io }: ComparisonRun): void {
-  const { json } = options;
-  for (const row of json ? rows : rows.slice(0, maxPrintedRows))
-    io.report('difference', { region, ...row }, `region ${region}: ${row.table} ${row.id}: ${row.kind}`);
-  if (!json && rows.length > maxPrintedRows)
-    io.report('more', {}, `region ${region}: ${rows[0]?.table ?? ''}: ${rows.length - maxPrintedRows} more rows`);
-  totals.differences += rows.length;
-}
-
 const reportIntervalMs = 10_000;
 
-async function compareTables(feed: ComparedFeed, candidate: InspectedRegion, comparison: ComparisonRun): Promise<void> {
-  const { facts, options, totals, io } = comparison;
-  const published = await listPublishedTables(feed, candidate, facts);
-  const tables = published.filter(({ table }) => options.tables.length === 0 || options.tables.includes(table.name));
-  if (options.tables.length === 0) reportOmittedTables(candidate, published, io);
+/** Returns the tables that could not be compared, or in which a repair has left a difference. */
+async function compareTables(
+  feed: ComparedFeed,
+  candidate: InspectedRegion,
+  comparison: ComparisonRun,
+): Promise<readonly string[]> {
+  const { facts, options, io } = comparison;
+  const chosen = { ...candidate, tables: selectTables(candidate, options.tables) };
+  const tables = await listPublishedTables(feed, chosen, facts.global);
+  const left: string[] = [];
   let reportedAt = monotonicMs();
-  for (const [index, { table, filter, unpublished }] of tables.entries()) {
-    if (io.stopping()) return;
+  for (const [index, table] of tables.entries()) {
+    if (io.stopping()) break;
     const beganMs = monotonicMs();
-    const { differences, busyBlocks, open } = await compareTable(feed, table, filter);
+    if (!(await runTable({ ...comparison, feed }, table))) left.push(table.name);
     await pauseUnlessStopped((monotonicMs() - beganMs) * (100 / options.load - 1), io);
-    comparison.beforeDeletion(differences.filter(({ kind }) => kind === 'not in the region').length);
-    reportRows(differences, feed.number, comparison);
-    if (options.repair)
-      totals.foreignIds += await replaceRows(feed, table, {
-        ids: [...differences.map(({ id }) => id), ...open],
-        filter,
-        unpublished,
-      });
-    else totals.busyBlocks += busyBlocks;
-    totals.tables += 1;
     if (monotonicMs() - reportedAt < reportIntervalMs) continue;
     reportedAt = monotonicMs();
     const text = `region ${feed.number}: ${index + 1} of ${tables.length} tables compared`;
     io.report('progress', { region: feed.number, tables: index + 1 }, text);
   }
-}
-
-function reportOmittedTables(candidate: InspectedRegion, published: readonly PublishedTable[], io: CommandIo): void {
-  const left = candidate.tables
-    .map(({ name }) => name)
-    .filter((name) => !published.some(({ table }) => table.name === name));
-  if (left.length > 0)
-    io.report(
-      'omitted',
-      { region: candidate.number, tables: left },
-      `region ${candidate.number}: not compared, because they lack a numeric column id or a global table: ${formatNames(left)}`,
-    );
+  return left;
 }

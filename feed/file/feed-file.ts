@@ -4,12 +4,15 @@ import { dirname } from 'node:path';
 import { parseConfigText, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { readPrivateFile, readSmallFile, resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { excludePresets } from './exclude-presets.ts';
+import type { RowClaim } from '../rules/facts.ts';
 import { feedSchema, type FeedSpec, type RegionSpec, type ServerSpec } from './schema.ts';
 
 export type FeedFile = {
   readonly spec: FeedSpec;
   /** The text of the password file. */
   readonly passwords: string;
+  /** Covers all regions of the file, even if a command has narrowed `spec` to some of them. */
+  readonly claims: readonly RowClaim[];
 };
 
 export function parseFeedSpec(text: string): { spec: FeedSpec } | { problems: readonly Problem[] } {
@@ -83,7 +86,12 @@ export function readFeedFile(file: string): FeedFile | { problems: readonly Prob
   if ('problems' in parsed) return parsed;
   const { passfile } = parsed.spec;
   const passwords = readPrivateFile(resolveConfiguredPath(dirname(file), passfile));
-  if ('text' in passwords) return { spec: parsed.spec, passwords: passwords.text };
+  if ('text' in passwords)
+    return { spec: parsed.spec, passwords: passwords.text, claims: parsed.spec.regions.map(describeClaim) };
   const expected = passwords.expected ?? 'a password file with lines of the form HOST:PORT:DATABASE:ROLE:PASSWORD';
   return { problems: [{ path: 'passfile', given: `"${passfile}", which ${passwords.problem}`, expected }] };
+}
+
+function describeClaim(region: RegionSpec): RowClaim {
+  return { number: region.number, subscription: getSubscriptionName(region), conditions: region.region_rows };
 }

@@ -45,6 +45,12 @@ const serverKeys = {
   ),
 };
 
+const conditionsByTable = valueMap(
+  tableName,
+  text('an SQL condition', /\S/),
+  'a mapping from tables to SQL conditions',
+).default({});
+
 const tableSelectionKeys = {
   exclude_presets: key(
     valueList(oneOf(excludePresetNames), 'a list of presets', [0, 10]).default([]),
@@ -57,7 +63,7 @@ const tableSelectionKeys = {
     'none',
   ),
   row_filters: key(
-    valueMap(tableName, text('an SQL condition', /\S/), 'a mapping from tables to SQL conditions').default({}),
+    conditionsByTable,
     'SQL condition that a table’s rows must meet to be replicated; PostgreSQL 15 and later',
     'all rows',
   ),
@@ -67,6 +73,11 @@ const region = mapping({
   number: key(integer(0, maxRegion), `number of the region: its IDs start at this number × ${idsPerRegion}`),
   ...serverKeys,
   ...tableSelectionKeys,
+  region_rows: key(
+    conditionsByTable,
+    'SQL condition for the rows of a global table that are this region’s',
+    'the rows whose `id` is in the region’s range',
+  ),
   nodes: key(
     valueList(host, 'a list of addresses', [1, 10]).optional(),
     'addresses of all nodes of the region, where cfha looks for copies of the slot',

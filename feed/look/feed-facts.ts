@@ -9,12 +9,11 @@ import type { RegionSpec } from '../file/schema.ts';
 import { failoverDetectionOptions } from '../rules/desired/connection.ts';
 import { selectSslMode } from '../rules/desired/tls.ts';
 import { findPublication, isSubscribed, namePresentPublication } from '../rules/desired/setup.ts';
-import { findSubscription, type GlobalFacts, type InitialCopyFacts, type Table } from '../rules/facts.ts';
+import { findSubscription, type GlobalFacts, type InitialCopyFacts } from '../rules/facts.ts';
 import type { InspectedRegion } from '../rules/findings/finding.ts';
 import type { LoginSecrets } from '../rules/steps/init-steps.ts';
-import { hasNumericId } from '../rules/publication.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
-import { formatIdCondition } from '../rules/region-ids.ts';
+import { findOwnRows } from '../rules/rows/ownership.ts';
 import { findServerPassword, withSession, type Login } from './connections.ts';
 import { readFeedSetup, type SetupSources } from './desired/setup.ts';
 import { findOccupiedTables, readGlobalFacts, readSubscriptionConninfo, tryLogin } from './global-facts.ts';
@@ -145,6 +144,7 @@ function describeRegion(
     hasPassword:
       spec.login.passfile !== undefined || findServerPassword(passwords, region, spec.login.user) !== undefined,
     filters: getRowFilters(spec, region),
+    claims: file.claims,
     excludedByName: [...spec.exclude_tables, ...region.exclude_tables],
     links: { wanted: parseConnectionTarget(wanted), present: parseConnectionTarget(present) },
     mayReplace: replaced.includes(region.number),
@@ -158,25 +158,28 @@ export function readTableChange(
   global: GlobalFacts,
   region: InspectedRegion,
 ): Promise<InspectedRegion> {
-  const { facts, setup, number } = region;
+  const { facts, setup } = region;
   const tables = facts.tables.filter(({ name }) => setup.wanted.tables.has(name));
-  const copied = global.tables.filter(({ name }) => setup.wanted.tables.has(name) && !isSubscribed(setup, name));
   return withSession(buildGlobalLogin(file), async (session) => {
     const loginFailure = global.isSuperuser ? await tryWantedLogin(session, region, { file, global }) : undefined;
-    const merge = { ...(await readOccupiedTables(session, copied, number)), loginFailure };
+    const merge = { ...(await readOccupiedTables(session, region, global)), loginFailure };
     return { ...region, tables, publication: setup.wanted.name, merge };
   });
 }
 
 async function readOccupiedTables(
   session: Session,
-  tables: readonly Table[],
-  region: number,
+  region: InspectedRegion,
+  global: GlobalFacts,
 ): Promise<Omit<InitialCopyFacts, 'loginFailure'>> {
-  const withoutId = tables.filter((table) => !hasNumericId(table));
+  const copied = global.tables
+    .filter(({ name }) => region.setup.wanted.tables.has(name) && !isSubscribed(region.setup, name))
+    .map((table) => ({ table, condition: findOwnRows(region, table, global) }));
+  const claimed = copied.filter(({ condition }) => condition !== undefined);
+  const unclaimed = copied.filter(({ condition }) => condition === undefined);
   return {
-    occupied: await findOccupiedTables(session, tables.filter(hasNumericId), formatIdCondition(region)),
-    unclear: await findOccupiedTables(session, withoutId),
+    occupied: await findOccupiedTables(session, claimed),
+    unclear: await findOccupiedTables(session, unclaimed),
   };
 }
 

@@ -5,11 +5,12 @@ import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../lib/postgres/sql/secret-statements.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { formatTableWithoutChildren } from '../rules/comparison.ts';
+import { formatTableWithoutChildren } from '../rules/publication.ts';
 import type { GlobalFacts, Table } from '../rules/facts.ts';
 import { manageIqOwnerSchema, manageIqOwnerSql } from './desired/catalog.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
+import { collidingIndexesSql } from './rows/unique-indexes.ts';
 
 /**
  * Selects the subscriptions of this database, without their connection strings. `subfailover` exists from PostgreSQL 17 on, so the query
@@ -21,11 +22,6 @@ const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', su
   'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
-
-const uniqueIndexesWithoutIdSql = `(select coalesce(json_object_agg(name, indexes), '{}') from (
- select c.relname as name, json_agg(x.relname) as indexes from pg_index i join pg_class c on c.oid = i.indrelid join pg_class x on x.oid = i.indexrelid
- where c.relnamespace = 'public'::regnamespace and i.indisunique and not exists (select from pg_attribute a
-  where a.attrelid = c.oid and a.attname = 'id' and a.attnum = any (i.indkey)) group by c.relname) u)`;
 
 /**
  * Selects `GlobalFacts.standbys`. The result is `asynchronous` if even one standby of the global database is asynchronous, for example a
@@ -44,7 +40,7 @@ const globalFactsSql = `select json_build_object(
  'isSuperuser', (select rolsuper from pg_roles where rolname = current_user), 'manageIq', ${manageIqOwnerSql},
  'maxWorkers', least(current_setting('max_logical_replication_workers')::int, current_setting('max_worker_processes')::int - 1),
  'maxOrigins', coalesce(current_setting('max_active_replication_origins', true), current_setting('max_replication_slots'))::int,
- 'standbys', ${standbyModeSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${uniqueIndexesWithoutIdSql})::text as facts`;
+ 'standbys', ${standbyModeSql}, 'tables', ${tablesSql}, 'subscriptions', ${subscriptionsSql}, 'uniqueWithoutId', ${collidingIndexesSql})::text as facts`;
 
 const subscriptionFactsSchema = z.object({
   name: z.string(),
@@ -75,15 +71,14 @@ export async function readGlobalFacts(session: Session): Promise<GlobalFacts> {
   return parseFactsRow(await session.query(globalFactsSql), globalFactsSchema);
 }
 
-/** Returns the tables that have at least one row that meets the SQL `condition`. */
+/** Returns the tables that have at least one row that meets their SQL `condition`. */
 export async function findOccupiedTables(
   session: Session,
-  tables: readonly Table[],
-  condition = 'true',
+  tables: readonly Readonly<{ table: Table; condition: string | undefined }>[],
 ): Promise<readonly string[]> {
   if (tables.length === 0) return [];
   const rows = tables.map(
-    (table) =>
+    ({ table, condition = 'true' }) =>
       `(select ${quoteLiteral(table.name)} as name from ${formatTableWithoutChildren(table)} where ${condition} limit 1)`,
   );
   return (await session.query(rows.join(' union all '))).map(({ name }) => String(name));

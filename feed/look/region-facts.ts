@@ -4,13 +4,13 @@ import { describeSessionFailure } from '../../lib/postgres/client/failure.ts';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
 import { recordOf } from '../../lib/record-schema.ts';
-import { formatTableWithoutChildren } from '../rules/comparison.ts';
 import { findPublication, type FeedSetup, type Selection } from '../rules/desired/setup.ts';
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
-import { formatPublicationSql, hasNumericId } from '../rules/publication.ts';
+import { formatPublicationSql, hasNumericId, formatTableWithoutChildren } from '../rules/publication.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
 import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
 import { creationComment } from '../../meta/feed-marks.ts';
+import { idSequencesSql } from '../rules/rows/sequences.ts';
 
 // $1: the role with which the global server logs in, $2: the SQL comment on objects that cfha has created.
 // `createLogin` (cfha can create the role $1) is true only for a superuser, for two reasons. Before PostgreSQL 16, only a superuser can
@@ -55,6 +55,7 @@ export async function readRegionFacts(session: Session, setup: FeedSetup, login:
   return {
     ...facts,
     ids: await readIdRanges(session, covered.filter(hasNumericId)),
+    sequences: await readSequences(session),
     rejection: facts.may.publish ? await tryRowFilters(session, covered.filter(hasNewFilter), wanted) : undefined,
   };
 }
@@ -81,6 +82,15 @@ async function readIdRanges(session: Session, tables: readonly Table[]): Promise
       least === null || greatest === null ? undefined : [least, greatest],
     ]),
   );
+}
+
+async function readSequences(session: Session): Promise<RegionFacts['sequences']> {
+  const [row] =
+    await session.query(`select string_agg(format('select %L as name, last_value::text from %s', relname, name), ' union all ') as query
+ from (${idSequencesSql}) ids join pg_class on oid = owner`);
+  if (typeof row?.['query'] !== 'string') return {};
+  const sql = `select json_object_agg(name, last_value)::text as facts from (${row['query']}) sequences`;
+  return parseFactsRow(await session.query(sql), recordOf(idSchema.unwrap()));
 }
 
 /**

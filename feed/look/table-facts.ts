@@ -11,11 +11,23 @@ export const optional = <T extends z.ZodType>(type: T) => type.nullable().transf
 /** The condition that the relation `c` is a table that a feed can cover. PostgreSQL never replicates an unlogged table. */
 export const isFeedTableSql = `c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and c.relpersistence = 'p'`;
 
+/** Selects the key columns of the index `i` of the table `c` that meets the condition; null if there is none. */
+const formatIndexColumns = (condition: string): string => `(select json_agg(a.attname order by k.place)
+ from pg_index i, unnest(i.indkey[0:i.indnkeyatts - 1]) with ordinality k (number, place), pg_attribute a
+ where i.indrelid = c.oid and (${condition}) and a.attrelid = c.oid and a.attnum = k.number)`;
+
+// A deferrable primary key is no replica identity.
+const identityIndexSql = formatIndexColumns(
+  "case c.relreplident when 'd' then i.indisprimary and i.indimmediate when 'i' then i.indisreplident end",
+);
+
+const keySql = `coalesce(${identityIndexSql}, ${formatIndexColumns('i.indisprimary')}, (select json_agg(a.attname) from pg_attribute a
+ where a.attrelid = c.oid and a.attname = 'id' and a.attnotnull and a.atttypid in ('int4'::regtype, 'int8'::regtype)), '[]')`;
+
 /** Selects a JSON array of tables, with both the partitioned tables and their partitions. */
 export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'name', c.relname, 'isParent', c.relkind = 'r' and c.relhassubclass, 'isOwned', pg_has_role(c.relowner, 'USAGE'), 'bytes', pg_table_size(c.oid),
- 'hasIdentity', case c.relreplident when 'f' then true when 'n' then false when 'i' then true
-  else exists (select from pg_index i where i.indrelid = c.oid and i.indisprimary) end,
+ 'identity', case c.relreplident when 'f' then '"full"' else coalesce(${identityIndexSql}, '[]') end, 'key', ${keySql},
  'columns', (select coalesce(json_object_agg(a.attname, format_type(a.atttypid, a.atttypmod)), '{}') from pg_attribute a
   where a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped and a.attgenerated = ''),
  'required', (select coalesce(json_agg(a.attname), '[]') from pg_attribute a
@@ -28,7 +40,8 @@ export const tableFactsSchema = z.object({
   isParent: z.boolean(),
   isOwned: z.boolean(),
   bytes: z.number(),
-  hasIdentity: z.boolean(),
+  identity: z.array(z.string()).or(z.literal('full')),
+  key: z.array(z.string()),
   columns: recordOf(z.string()),
   required: z.array(z.string()),
 });

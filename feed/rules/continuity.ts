@@ -28,6 +28,8 @@ export type FeedRecord = SystemAndTimeline & {
    * that run may have missed the new differences, and so must not set `isCompared` to true.
    */
   readonly cause?: string | undefined;
+  /** The tables that the last repair of all tables could not complete, as a text for the status. */
+  readonly unrepaired?: string | undefined;
 };
 
 /** Returns the `FeedRecord` in a subscription's SQL comment; undefined if the comment contains none. */
@@ -72,6 +74,7 @@ export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause |
   if (lost !== undefined) return { state: 'lost', reason: lost };
   const { record, globalTimeline } = facts;
   if (record === undefined) return undefined;
+  if (record.unrepaired !== undefined) return { state: 'incomplete', reason: describeUnrepaired(record.unrepaired) };
   if (!record.isCompared)
     return {
       state: 'incomplete',
@@ -101,19 +104,28 @@ export const isPromotedSince = (record: FeedRecord | undefined, region: SystemAn
  * Returns why only an administrator is allowed to start the repair; undefined if `cfha feed repair --watch` can start it. A repair deletes
  * the rows that the region lacks, so it starts automatically only if the region is evidently the same database as before.
  */
-export function findAutomaticRepairObstacle(
-  { record, region }: ContinuityFacts,
-  isEnabled: boolean,
-): string | undefined {
+export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: boolean): string | undefined {
+  const { record, region } = facts;
   if (record === undefined) return 'the subscription has no record of the region’s system identifier and timeline';
   const { system, timeline } = record.system === region.system ? region : findPredecessor(region);
   if (record.system !== system) return 'the system identifier of the region has changed';
   if (timeline < record.timeline) return 'the region is on an earlier timeline than before';
-  return isEnabled || record.timeline === 0 ? undefined : 'the feed is paused';
+  return isEnabled || record.timeline === 0 ? findFutileRepair(facts) : 'the feed is paused';
 }
 
 /** Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a foreign note. */
 function findPredecessor(region: ContinuityFacts['region']): SystemAndTimeline {
   const [, successor, system = '', timeline] = /^(\S+) (\S+) (\d+)$/.exec(region.upgrade ?? '') ?? [];
   return successor === region.system ? { system, timeline: Number(timeline) } : region;
+}
+
+const describeUnrepaired = (tables: string): string =>
+  `the last repair could not complete ${tables}; cfha feed repair prints what to change`;
+
+/** Returns why another repair would read all rows in vain: the last one left some tables, and nothing has happened since. */
+function findFutileRepair(facts: ContinuityFacts): string | undefined {
+  const { record } = facts;
+  if (record?.unrepaired === undefined || record.cause !== undefined) return undefined;
+  const newer = findMissingRowsCause({ ...facts, record: { ...record, unrepaired: undefined, isCompared: true } });
+  return newer === undefined ? describeUnrepaired(record.unrepaired) : undefined;
 }

@@ -8,8 +8,10 @@ export type Table = {
   readonly columns: Readonly<Record<string, string>>;
   /** The NOT NULL columns that have no default. */
   readonly required: readonly string[];
-  /** True if the table has a primary key or another replica identity. A subscriber needs one to find the row of an UPDATE or a DELETE. */
-  readonly hasIdentity: boolean;
+  /** The replica identity: the columns by which an UPDATE or a DELETE names its row. Empty if the table has none. */
+  readonly identity: readonly string[] | 'full';
+  /** The columns of the replica identity's index, or else of the primary key, or else a numeric `id` that is never null. */
+  readonly key: readonly string[];
   /** True if the role with which cfha logs in has the rights of the table's owner. */
   readonly isOwned: boolean;
   /** True if other tables inherit from this table. Each child table is published separately. */
@@ -48,6 +50,8 @@ export type RegionFacts = SystemAndTimeline & {
   readonly slots: readonly Slot[];
   /** The ID ranges of the tables that have a column `id`. */
   readonly ids: Readonly<Record<string, IdRange>>;
+  /** The last or first value of the sequence that fills `id`, by table. */
+  readonly sequences: Readonly<Record<string, bigint>>;
   /** The error with which PostgreSQL rejects the row filters of the publication; undefined if there is no error. */
   readonly rejection: string | undefined;
 };
@@ -84,7 +88,7 @@ export type GlobalFacts = {
   readonly subscriptions: readonly Subscription[];
   /** Undefined if the database is not ManageIQ's. */
   readonly manageIq: ManageIqOwner | undefined;
-  /** Unique indexes without the column `id`, by table. Rows of two regions conflict if they have the same key in such an index. */
+  /** Unique indexes without an ID or a random column, by table. Rows of two regions conflict if they have the same key in such an index. */
   readonly uniqueWithoutId: Readonly<Record<string, readonly string[]>>;
 };
 
@@ -102,10 +106,13 @@ export type RegionConnection = { readonly address: string; readonly isVerified: 
 
 /** The possible obstacles to a region's initial copy into the global database: existing rows, or a failing login. */
 export type InitialCopyFacts = {
-  /** The global tables that already have rows with IDs of this region. */
+  /** The global tables that already have rows of this region. */
   readonly occupied: readonly string[];
-  /** The global tables that have rows but no numeric column `id`. The region of those rows is unknown. */
+  /** The global tables that have rows whose region is unknown. */
   readonly unclear: readonly string[];
   /** Why the global server cannot log in at the region; undefined if the login succeeds or was not tested. */
   readonly loginFailure: string | undefined;
 };
+
+/** `conditions`: the region's `region_rows` in the feed file. */
+export type RowClaim = Readonly<{ number: number; subscription: string; conditions: Readonly<Record<string, string>> }>;

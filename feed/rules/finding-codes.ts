@@ -65,16 +65,20 @@ export const feedFindings = {
     'Add a primary key, set a replica identity, or exclude the table.',
   ],
   IDS: [
-    'a table has IDs outside the range of its region',
-    'Correct the number of the region. Two regions with the same IDs cannot be merged.',
+    'a table or its sequence has IDs outside the range of its region',
+    'Correct the number of the region, or restart the sequence. Two regions with the same IDs cannot be merged.',
   ],
   SCHEMA: [
     'a table differs between the region and the global database',
     'Bring both databases to the same version of the application, or exclude the table.',
   ],
   UNIQUE: [
-    'a unique index lacks the column id, so equal values of two regions stop the feed',
+    'a unique index has no ID and no UUID, so equal values of two regions stop the feed',
     'Make sure that the values differ, or drop the index in the global database.',
+  ],
+  REGION_ROWS: [
+    'a table has no numeric column id, so a repair cannot tell which rows are the region’s',
+    'Set `region_rows` for the table in each region of the feed file.',
   ],
   ROW_FILTER: [
     'the region cannot apply the row filters',
@@ -82,7 +86,7 @@ export const feedFindings = {
   ],
   OCCUPIED: [
     'the global database already has rows of the region, or rows whose region is unknown',
-    '`--replace-region NUMBER` deletes the rows of a region there, and copies them again. Exclude tables with rows of an unknown region.',
+    '`--replace-region NUMBER` deletes the rows of a region there, and copies them again. For rows of an unknown region, set `region_rows`.',
   ],
   SLOT_LOST: [
     'the slot of the subscription is missing or invalid, so the global database lacks rows',

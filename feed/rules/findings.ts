@@ -160,7 +160,7 @@ function findInitialCopyProblems({ merge, mayReplace, number, setup }: Inspected
       merge.unclear.length === 0,
       'OCCUPIED',
       `the global database has rows in ${formatNames(merge.unclear)}; without a numeric column id, the region of these rows is unknown`,
-      'exclude these tables, or delete their rows in the global database',
+      'set region_rows for these tables in each region of the feed file, exclude them, or delete their rows in the global database',
     ),
   ];
 }
@@ -258,10 +258,17 @@ function findRegionWarnings(
 }
 
 /** With a misspelt name, the feed would send the rows that an administrator wanted to leave out. */
-function findUnknownTables({ facts, excludedByName, filters }: InspectedRegion): readonly FeedProblem[] {
+function findUnknownTables({
+  facts,
+  excludedByName,
+  filters,
+  claims,
+  number,
+}: InspectedRegion): readonly FeedProblem[] {
   const known = new Set(facts.tables.map(({ name }) => name));
-  const unknown = [...excludedByName, ...Object.keys(filters)].filter((name) => !known.has(name));
-  const problem = `these names in exclude_tables or row_filters match no table: ${revealHiddenCharacters(formatNames(unknown))}`;
+  const stated = claims.find((claim) => claim.number === number)?.conditions;
+  const unknown = [...excludedByName, ...Object.keys({ ...filters, ...stated })].filter((name) => !known.has(name));
+  const problem = `these names in exclude_tables, row_filters or region_rows match no table: ${revealHiddenCharacters(formatNames(unknown))}`;
   return unless(
     unknown.length === 0,
     'TABLES',

@@ -10,6 +10,10 @@ export function hasNumericId({ columns }: Table): boolean {
 
 export const formatTableName = (name: string): string => `public.${quoteIdentifier(name)}`;
 
+/** Returns the table's name for FROM, DELETE and LOCK. ONLY excludes the rows of child tables. */
+export const formatTableWithoutChildren = ({ name, isParent }: Table): string =>
+  `${isParent ? 'only ' : ''}${formatTableName(name)}`;
+
 /** Returns a row filter in parentheses. The filter may end in an SQL comment. */
 export const formatFilter = (filter: string): string => `(${filter}${filter.includes('--') ? '\n' : ''})`;
 

@@ -4,6 +4,7 @@ import { formatConninfo, parseConninfoOrEmpty, type Conninfo } from '../../lib/p
 import type { RegionConnection } from './facts.ts';
 import type { InspectedRegion } from './findings/finding.ts';
 import { findRegionOfId } from './region-ids.ts';
+import { findStatedRows } from './rows/ownership.ts';
 
 /**
  * Returns the host, port and database of a connection string or a URI, and whether it verifies certificates. If the text cannot be parsed,
@@ -31,9 +32,12 @@ export function replaceAddress(present: string, wanted: string): string {
 }
 
 /** Returns why the server cannot be the primary of this region, with the remedy; undefined if no check fails. */
-export function describeWrongSource({ number, facts }: InspectedRegion): string | undefined {
+export function describeWrongSource(region: InspectedRegion): string | undefined {
+  const { number, facts } = region;
   if (facts.inRecovery) return 'the server is a standby. Use the virtual IP of the region as host';
-  const ranges = Object.values(facts.ids).flatMap((range) => (range === undefined ? [] : [range.map(findRegionOfId)]));
+  const ranges = Object.entries(facts.ids).flatMap(([table, range]) =>
+    range === undefined || findStatedRows(region, table) !== undefined ? [] : [range.map(findRegionOfId)],
+  );
   const hasOwnRows = ranges.some(([least = 0, greatest = 0]) => least <= number && number <= greatest);
   return ranges.length === 0 || hasOwnRows
     ? undefined

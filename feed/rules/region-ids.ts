@@ -16,7 +16,3 @@ export function formatIdCondition(region: number): string {
 export function findRegionOfId(id: bigint): number {
   return id < 0n ? -1 : Number(id / BigInt(idsPerRegion));
 }
-
-export function isIdOfRegion(id: bigint, region: number): boolean {
-  return findRegionOfId(id) === region;
-}

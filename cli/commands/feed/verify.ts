@@ -80,7 +80,7 @@ export const verifyDeclaration = declareCommand({
   examples: [['cfha feed verify --region 10', 'after a failover that lost the slot, or before an important report']],
   exitCodes: {
     0: 'the rows are the same',
-    1: 'failed, or some rows changed too often to be compared',
+    1: 'failed, or some tables or rows could not be compared',
     2: 'the file is invalid',
     3: 'rows differ, or the feed differs from its file',
     130: 'interrupted',
@@ -125,7 +125,7 @@ export const repairDeclaration = declareCommand({
 export const resyncDeclaration = declareCommand({
   ...feedChange,
   word: 'resync',
-  summary: 'Copy one table again where it differs, by ranges of IDs and without TRUNCATE, while the feed continues',
+  summary: 'Copy one table again where it differs, without TRUNCATE, while the feed continues',
   group: 'data',
   positionals: {
     table: { type: 'string', demandOption: true, describe: 'Name of the table' },

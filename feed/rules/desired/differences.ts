@@ -11,6 +11,7 @@ import {
   type FeedSetup,
   type Selection,
 } from './setup.ts';
+import { listWithPartitions } from './selection.ts';
 
 export type SetupDifference = Readonly<{
   kind: 'publication' | 'unpublished' | 'excluded' | 'filter' | 'subscription' | 'grant' | 'connection';
@@ -34,8 +35,9 @@ export function compareSelections(present: Selection | undefined, { tables }: Se
 
 /** Returns how an existing feed differs from the feed file. With `names`, differences of other tables are left out. */
 export function findSetupDifferences(setup: FeedSetup, names: readonly string[] = []): readonly SetupDifference[] {
+  const chosen = names.flatMap((name) => [name, ...listWithPartitions(setup, name)]);
   return listDifferences(setup).filter(
-    ({ tables }) => names.length === 0 || tables.length === 0 || tables.some((name) => names.includes(name)),
+    ({ tables }) => names.length === 0 || tables.length === 0 || tables.some((name) => chosen.includes(name)),
   );
 }
 

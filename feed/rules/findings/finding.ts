@@ -1,6 +1,6 @@
 // A finding of the feed's checks, and the facts of a region that they judge.
 import type { FeedSetup } from '../desired/setup.ts';
-import type { RegionConnection, InitialCopyFacts, RegionFacts, Table } from '../facts.ts';
+import type { RegionConnection, InitialCopyFacts, RegionFacts, RowClaim, Table } from '../facts.ts';
 import type { FindingCode } from '../finding-codes.ts';
 
 /** An error prevents creating the feed; a warning does not. */
@@ -27,6 +27,8 @@ export type InspectedRegion = {
   /** True if the password file has a password for `login`, or if the global server has its own password file. */
   readonly hasPassword: boolean;
   readonly filters: Readonly<Record<string, string>>;
+  /** The claims of all regions of the feed file, including this one. */
+  readonly claims: readonly RowClaim[];
   /** The names in `exclude_tables`, without those of the presets. */
   readonly excludedByName: readonly string[];
   /** True if an administrator has agreed to delete the region’s rows in the global database. */

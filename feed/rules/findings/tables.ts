@@ -1,11 +1,15 @@
 // Checks whether the tables of a region can be fed into the global database.
 import { getOwn } from '../../../lib/own-property.ts';
 import type { GlobalFacts, IdRange, Table } from '../facts.ts';
-import { findRegionOfId } from '../region-ids.ts';
+import { findRegionOfId, idsPerRegion } from '../region-ids.ts';
 import { findSchemaDifferences } from '../schema-differences.ts';
 import { type InspectedRegion, type FeedProblem, unless, formatNames } from './finding.ts';
+import { isSubscribed } from '../desired/setup.ts';
+import { findOwnRows, findStatedRows } from '../rows/ownership.ts';
 
 type TableProblems = { readonly errors: readonly FeedProblem[]; readonly warnings: readonly FeedProblem[] };
+
+const formatTables = (tables: readonly Table[]): string => formatNames(tables.map(({ name }) => name));
 
 export function collectTableProblems(region: InspectedRegion, global: GlobalFacts): TableProblems {
   const differences = findSchemaDifferences(region.tables, global.tables);
@@ -17,25 +21,37 @@ export function collectTableProblems(region: InspectedRegion, global: GlobalFact
         `${table}: ${text}`,
         'bring both databases to the same version of the application, or exclude the table',
       ]);
+  // Rows with the right IDs show that the application may not use the sequence.
+  const isUnproven = ({ name }: Table): boolean =>
+    getOwn(region.facts.ids, name) === undefined && !isSubscribed(region.setup, name);
   return {
-    errors: [...findTableProblems(region), ...judgeDifferences(true)],
-    warnings: [...judgeDifferences(false), ...findUniqueIndexRisks(region, global)],
+    errors: [...findTableProblems(region), ...findStraySequences(region, isUnproven), ...judgeDifferences(true)],
+    warnings: [
+      ...judgeDifferences(false),
+      ...findUniqueIndexRisks(region, global),
+      ...findStraySequences(region, (table) => !isUnproven(table)),
+      ...findUnclaimedTables(region, global),
+      ...findUnmatchedKeys(region, global),
+    ],
   };
 }
 
-function findTableProblems({ facts, tables, number, filters, publication }: InspectedRegion): readonly FeedProblem[] {
-  const names = (all: readonly Table[]) => formatNames(all.map(({ name }) => name));
-  const anonymous = tables.filter(({ hasIdentity }) => !hasIdentity);
+function findTableProblems(region: InspectedRegion): readonly FeedProblem[] {
+  const { facts, tables, number, filters, publication } = region;
+  const anonymous = tables.filter(({ identity }) => identity !== 'full' && identity.length === 0);
   const strays = Object.entries(facts.ids).filter(
-    ([name, range]) => tables.some((one) => one.name === name) && !isRangeInRegion(range, number),
+    ([name, range]) =>
+      tables.some((one) => one.name === name) &&
+      findStatedRows(region, name) === undefined &&
+      !isRangeInRegion(range, number),
   );
   return [
     ...unless(tables.length > 0, 'NO_TABLES', `the publication ${publication} has no tables`, 'correct exclude_tables'),
     ...unless(
       anonymous.length === 0,
       'IDENTITY',
-      `without a primary key, an UPDATE or DELETE in the region would fail: ${names(anonymous)}`,
-      'add a primary key, set a replica identity (alter table … replica identity full), or exclude the tables',
+      `without a primary key, an UPDATE or DELETE in the region would fail: ${formatTables(anonymous)}`,
+      'add a primary key that is not deferrable, set a replica identity (alter table … replica identity full), or exclude the tables',
     ),
     ...unless(
       strays.length === 0,
@@ -70,5 +86,46 @@ function findUniqueIndexRisks({ tables }: InspectedRegion, global: GlobalFacts):
     'UNIQUE',
     `the feed stops if two regions have the same value in these unique indexes without id: ${formatNames(names)}`,
     'make sure that the values differ, or drop these indexes in the global database',
+  );
+}
+
+function findStraySequences(region: InspectedRegion, isJudged: (table: Table) => boolean): readonly FeedProblem[] {
+  const { facts, setup, number } = region;
+  const strays = region.tables.filter(isJudged).filter(({ name }) => {
+    const ancestors = setup.catalog.find((table) => table.name === name)?.ancestors ?? [];
+    const value = [name, ...ancestors].map((one) => getOwn(facts.sequences, one)).find((one) => one !== undefined);
+    return value !== undefined && findRegionOfId(value) !== number && findStatedRows(region, name) === undefined;
+  });
+  return unless(
+    strays.length === 0,
+    'IDS',
+    `the sequence of the column id is outside the region’s range in ${formatTables(strays)}`,
+    `make id a bigint, and restart its sequence above the highest ID; for an empty table: alter sequence … as bigint restart ${BigInt(number) * BigInt(idsPerRegion) + 1n}`,
+  );
+}
+
+function findUnclaimedTables(region: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
+  const unclaimed = region.tables.filter((table) => findOwnRows(region, table, global) === undefined);
+  return unless(
+    unclaimed.length === 0,
+    'REGION_ROWS',
+    `a repair cannot tell which rows are the region’s in ${formatTables(unclaimed)}`,
+    'set region_rows for these tables in each region of the feed file',
+  );
+}
+
+/** The global server finds a changed row by its own table's key, so the region must send each column of that key. */
+function findUnmatchedKeys({ tables }: InspectedRegion, global: GlobalFacts): readonly FeedProblem[] {
+  const unmatched = tables.filter(({ name, identity }) => {
+    const other = global.tables.find((table) => table.name === name);
+    if (other === undefined || identity === 'full' || identity.length === 0) return false;
+    const needed = other.identity === 'full' ? other.key : other.identity;
+    return needed.length === 0 || needed.some((column) => !identity.includes(column));
+  });
+  return unless(
+    unmatched.length === 0,
+    'IDENTITY',
+    `an UPDATE or DELETE can stop the feed, because the global table lacks the region’s key: ${formatTables(unmatched)}`,
+    'give the global table the same primary key or replica identity',
   );
 }

@@ -3,10 +3,10 @@
 import { formatConninfo } from '../../../lib/postgres/client/conninfo.ts';
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { disableStatementLoggingSql } from '../../../lib/postgres/sql/secret-statements.ts';
-import { formatTableWithoutChildren } from '../comparison.ts';
+import { formatTableWithoutChildren } from '../publication.ts';
 import { confirmsBeforeStandbys, findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type InspectedRegion } from '../findings/finding.ts';
-import { formatIdCondition } from '../region-ids.ts';
+import { findOwnRows } from '../rows/ownership.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 import { planPublication } from './publication-steps.ts';
 import { creationComment } from '../../../meta/feed-marks.ts';
@@ -36,7 +36,7 @@ export function planFeedSetup(region: InspectedRegion, global: GlobalFacts, secr
       ? [
           ...planRoleCreation(region, secrets),
           ...planPublication(region),
-          ...planRegionRowDeletion(region),
+          ...planRegionRowDeletion(region, global),
           planSubscription(region, global, secrets),
         ]
       : [
@@ -53,11 +53,15 @@ export type StepWithoutRegion = Omit<Step, 'region'>;
  * Returns the step that deletes the region's rows in the global database. As in logical replication, triggers do not fire and foreign keys
  * are not checked.
  */
-export function planRegionRowDeletion({ merge, number, tables }: InspectedRegion): readonly StepWithoutRegion[] {
+export function planRegionRowDeletion(region: InspectedRegion, global: GlobalFacts): readonly StepWithoutRegion[] {
+  const { merge, number } = region;
   if (merge.occupied.length === 0) return [];
-  const deletions = tables
+  const deletions = global.tables
     .filter(({ name }) => merge.occupied.includes(name))
-    .map((table) => `delete from ${formatTableWithoutChildren(table)} where ${formatIdCondition(number)}`);
+    .map(
+      (table) =>
+        `delete from ${formatTableWithoutChildren(table)} where ${findOwnRows(region, table, global) ?? 'false'}`,
+    );
   return [
     {
       on: 'global',

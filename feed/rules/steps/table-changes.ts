@@ -17,7 +17,7 @@ export function planTableChanges(region: InspectedRegion, global: GlobalFacts): 
     ...planRepairRecord(region, global, 'before'),
     ...planPublication(region),
     ...planWaitForSlot(region, subscription),
-    ...planRegionRowDeletion(region),
+    ...planRegionRowDeletion(region, global),
     ...planSubscriptionChange(region, subscription),
     ...planRepairRecord(region, global, 'after'),
   ].map((step) => ({ ...step, region: region.number }));

@@ -9,6 +9,9 @@ import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
 import { remedyCases } from './states/remedies.ts';
 import { upgradeCases } from './states/upgrades.ts';
+import { hierarchyCases } from './shapes/hierarchies.ts';
+import { keyCases } from './shapes/keys.ts';
+import { propertyCases } from './shapes/property.ts';
 
 await runSuite({
   cases: [
@@ -17,6 +20,9 @@ await runSuite({
     ...connectionCases,
     ...presetCases,
     ...sourceCases,
+    ...hierarchyCases,
+    ...keyCases,
+    ...propertyCases,
     ...remedyCases,
     ...upgradeCases,
   ],

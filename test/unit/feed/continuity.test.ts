@@ -92,3 +92,12 @@ describe('the page of the backlog', () => {
   it('escapes text', () => expect(page).not.toContain('<script>'));
   it('is not confused with another file', () => expect(parseSamples('<html></html>')).toBeUndefined());
 });
+
+it('a repair that has left a table is repeated automatically only after a new gap', () => {
+  const region = { system: '7', timeline: 1 };
+  const record = { ...region, isCompared: false, unrepaired: 'actor' };
+  const left = { record, region, slot: { walStatus: 'reserved', isCopiedToStandbys: false }, globalTimeline: 1 };
+  expect(findAutomaticRepairObstacle(left, true)).toContain('actor');
+  expect(findAutomaticRepairObstacle({ ...left, slot: undefined }, true)).toBeUndefined();
+  expect(findAutomaticRepairObstacle({ ...left, record: { ...record, cause: 'skip' } }, true)).toBeUndefined();
+});

@@ -8,7 +8,7 @@ const aGlobal = { ...anOlderGlobal, version: 170004 };
 const codes = (...given: Parameters<typeof findRegionProblems>): readonly string[] =>
   findRegionProblems(...given).map(({ level, code }) => `${level} ${code}`);
 
-const keyless: Table = { ...vms, hasIdentity: false };
+const keyless: Table = { ...vms, identity: [] };
 const existing = { ...aGlobal, subscriptions: [aSubscription] };
 const slot = { name: aSubscription.name, isActive: true, walStatus: 'reserved', isCopiedToStandbys: false };
 

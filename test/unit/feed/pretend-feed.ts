@@ -7,7 +7,8 @@ export const vms: Table = {
   name: 'vms',
   columns: { id: 'bigint', name: 'text' },
   required: ['id'],
-  hasIdentity: true,
+  identity: ['id'],
+  key: ['id'],
   isOwned: true,
   isParent: false,
   bytes: 8192,
@@ -27,6 +28,7 @@ const aRegion: RegionFacts = {
   tables: [vms],
   slots: [],
   ids: { vms: [10_000_000_000_001n, 10_000_000_000_200n] },
+  sequences: {},
   rejection: undefined,
 };
 
@@ -101,6 +103,7 @@ export function aCandidate({ facts = {}, merge = {}, setup = {}, ...others }: Ch
     login: 'cfha_feed',
     hasPassword: true,
     filters: {},
+    claims: [],
     mayReplace: false,
     tables: [vms],
     setup: { ...aSetup, ...setup },

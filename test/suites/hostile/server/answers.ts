@@ -166,7 +166,7 @@ const clients: readonly Client[] = [
     ask: async ({ folder }) => {
       const server = { host: folder, database: 'postgres', user: 'postgres' };
       const spec = feedSchema.parse({ passfile: 'none', global: server, regions: [{ number: 1, ...server }] });
-      const file = { spec, passwords: '' };
+      const file = { spec, passwords: '', claims: [] };
       await readFeedFacts(file, []);
       return readStreamFacts(file);
     },

@@ -15,7 +15,8 @@ import {
 import { join } from 'node:path';
 import { listLogrotateFiles } from '../../../../bootstrap/files/server-settings.ts';
 import { startServerArgv, stopServerArgv } from '../../../../bootstrap/plan/goals/data/standby-data.ts';
-import { formatBlockChecksumsSql } from '../../../../feed/rules/comparison.ts';
+import { formatBlockChecksumsSql } from '../../../../feed/rules/rows/checksum-sql.ts';
+import { pairTables } from '../../../../feed/rules/rows/table-pair.ts';
 import { withEffectiveUser } from '../../../../lib/host/identity.ts';
 import { removeStaleSocket } from '../../../../lib/postgres/server/stale-socket.ts';
 import { ourAgent } from '../../../harness/agent/programs.ts';
@@ -109,13 +110,15 @@ async function compareWithoutMd5(server: Server): Promise<void> {
     name: 'vms',
     columns: { id: 'integer', name: 'text' },
     required: [],
-    hasIdentity: true,
+    identity: ['id'],
+    key: ['id'],
     isOwned: true,
     isParent: false,
     bytes: 0,
   };
+  const pair = pairTables({ region: table, global: table }, {}, 'true');
   const readChecksum = (name: string): Promise<string> =>
-    asSuperuser(server, `update vms set name = '${name}'; ${formatBlockChecksumsSql(table, 'true')}`);
+    asSuperuser(server, `update vms set name = '${name}'; ${formatBlockChecksumsSql(pair, 'region', 'values')}`);
   const first = await readChecksum('ä\\x');
   assert.notEqual(await readChecksum('ö\\x'), first);
   assert.equal(await readChecksum('ä\\x'), first);

@@ -1,0 +1,96 @@
+// Finds the rows in which a global table differs from a region's table, one batch at a time.
+import * as z from 'zod';
+import { formatRowStatesSql } from '../../rules/rows/checksum-sql.ts';
+import {
+  compareRows,
+  confirmDifferences,
+  type Difference,
+  type RowReadings,
+  type RowStates,
+} from '../../rules/rows/comparison.ts';
+import type { Side, TablePair } from '../../rules/rows/table-pair.ts';
+import { waitForFeedCatchUp, type ComparedFeed } from '../comparison.ts';
+import { parseRows } from './cursor.ts';
+import { findSuspects } from './suspects.ts';
+
+export type ComparedBatch = Readonly<{
+  differences: readonly Difference[];
+  /** Rows that were read repeatedly, but were never equal and never differed twice in the same way. */
+  open: readonly Difference[];
+  /** False if it is not even certain that the global database has each row. */
+  isSettled: boolean;
+}>;
+
+/** Compares a table while its feed runs. */
+export async function* compareTable(feed: ComparedFeed, pair: TablePair): AsyncGenerator<ComparedBatch> {
+  for await (const keys of findSuspects(feed, pair, 'values')) yield await settleSuspects(feed, pair, keys);
+}
+
+/**
+ * Finds the rows that only the global database has, without waiting for the feed. The region is read last, so a new row cannot look extra.
+ * While the feed runs, the result includes rows whose deletion is not replicated yet.
+ */
+export async function* findExtraRows(feed: ComparedFeed, pair: TablePair): AsyncGenerator<ComparedBatch> {
+  const read = createReader(feed, pair);
+  for await (const keys of findSuspects(feed, pair, 'keys')) {
+    const global = await read('global', keys);
+    const region = await read('region', [...global.keys()]);
+    const { differences } = compareRows(keys, { before: region, global, after: region });
+    yield { differences: differences.filter(({ surplus }) => surplus > 0), open: [], isSettled: true };
+  }
+}
+
+const maxRounds = 10;
+
+/**
+ * Reads rows until each has been equal once or has differed twice in the same way. Some rows, such as those with a heartbeat timestamp,
+ * change during every reading. For those the comparison proves only that the global database has them.
+ */
+async function settleSuspects(
+  feed: ComparedFeed,
+  pair: TablePair,
+  suspects: readonly string[],
+): Promise<ComparedBatch> {
+  const read = createReader(feed, pair);
+  const confirmed = new Map<string, Difference>();
+  const earlier: Difference[] = [];
+  let keys = suspects;
+  let hasLostTrack = false;
+  for (let round = 1; ; round++) {
+    const before = await read('region', keys);
+    await waitForFeedCatchUp(feed);
+    const readings = { before, global: await read('global', keys), after: await read('region', keys) };
+    const { differences, changing } = compareRows(keys, readings);
+    for (const one of confirmDifferences(earlier, differences)) confirmed.set(one.key, one);
+    earlier.push(...differences);
+    hasLostTrack ||= losesTrack(pair, keys, readings);
+    const unconfirmed = differences.filter(({ key }) => !confirmed.has(key));
+    const open = [...changing, ...unconfirmed];
+    keys = open.map(({ key }) => key);
+    if (open.length > 0 && round < maxRounds) continue;
+    const isSettled = !hasLostTrack && unconfirmed.length === 0 && keys.every((key) => readings.global.has(key));
+    return { differences: [...confirmed.values()], open, isSettled };
+  }
+}
+
+/** In a table without a key, a row that is gone on both sides may have been updated, and may still be missing with its new values. */
+function losesTrack(pair: TablePair, keys: readonly string[], { global, after }: RowReadings): boolean {
+  return pair.key.length === 0 && keys.some((key) => !global.has(key) && !after.has(key));
+}
+
+const stateSchema = z.object({
+  key: z.string(),
+  checksum: z.string(),
+  version: z.string(),
+  count: z.int(),
+  bytes: z.int(),
+  label: z.string(),
+  isOwn: z.boolean(),
+});
+
+function createReader(feed: ComparedFeed, pair: TablePair) {
+  return async (side: Side, keys: readonly string[]): Promise<RowStates> => {
+    const rows = parseRows(await feed[side].query(formatRowStatesSql(pair, side), [keys]), stateSchema);
+    return new Map(rows.map((row) => [row.key, row]));
+  };
+}

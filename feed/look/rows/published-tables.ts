@@ -1,0 +1,59 @@
+// Reads which tables, columns and rows of a region a comparison covers.
+import { describeSessionFailure, readSqlState } from '../../../lib/postgres/client/failure.ts';
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+import { findPublication } from '../../rules/desired/setup.ts';
+import type { GlobalFacts } from '../../rules/facts.ts';
+import type { InspectedRegion } from '../../rules/findings/finding.ts';
+import { formatTableWithoutChildren } from '../../rules/publication.ts';
+import { decideOwnership, type Ownership } from '../../rules/rows/ownership.ts';
+import { pairTables, type TablePair } from '../../rules/rows/table-pair.ts';
+import type { ComparedFeed } from '../comparison.ts';
+
+/** `whole`: set if the region's rows are unknown. It pairs all rows of both tables, and can only prove that nothing differs. */
+type HinderedTable = Readonly<{ name: string; obstacle: string; whole?: TablePair }>;
+
+export type PublishedTable = TablePair | HinderedTable;
+
+export async function listPublishedTables(
+  feed: ComparedFeed,
+  candidate: InspectedRegion,
+  facts: GlobalFacts,
+): Promise<readonly PublishedTable[]> {
+  const parts = new Map(findPublication(candidate.setup)?.tables);
+  const tables: PublishedTable[] = [];
+  for (const region of candidate.tables) {
+    const { name } = region;
+    const global = facts.tables.find((table) => table.name === name);
+    if (global === undefined) {
+      tables.push({ name, obstacle: 'the global database has no such table' });
+      continue;
+    }
+    const pair = (own: string): TablePair => pairTables({ region, global }, parts.get(name) ?? {}, own);
+    const ownership = decideOwnership(candidate, region, facts);
+    if ('unknown' in ownership) tables.push({ name, obstacle: ownership.unknown, whole: pair('true') });
+    else tables.push(await checkStatedRows(feed, pair(ownership.own), ownership));
+  }
+  return tables;
+}
+
+/** The SQLSTATE classes of an invalid expression: data exception, and syntax error other than a missing privilege. */
+const invalidExpression = /^(22|42(?!501))/;
+
+/** Tests that both servers accept `region_rows` for the published columns, and that no other region claims one of the rows. */
+async function checkStatedRows(feed: ComparedFeed, pair: TablePair, { disputed }: Ownership): Promise<PublishedTable> {
+  if (disputed === undefined) return pair;
+  const { name, columns } = pair;
+  try {
+    for (const side of ['region', 'global'] as const) {
+      const rows = `select ${columns.map(quoteIdentifier).join(', ')} from ${formatTableWithoutChildren(pair[side])}`;
+      const found = await feed[side].query(
+        `select from (${rows}) as ${quoteIdentifier(name)} where ${disputed} limit 1`,
+      );
+      if (found.length > 0) return { name, obstacle: 'region_rows gives some rows to two regions' };
+    }
+    return pair;
+  } catch (error) {
+    if (!invalidExpression.test(readSqlState(error) ?? '')) throw error;
+    return { name, obstacle: `region_rows is invalid: ${describeSessionFailure(error).message}` };
+  }
+}
