@@ -16,6 +16,7 @@ import { expectNoLoss } from '../../harness/region/writing.ts';
 import { onTestbed, type RegionCase } from '../../harness/suite/on-testbed.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { expect } from '../../harness/waiting.ts';
+import { upgradeGlobalDatabase } from './feed.ts';
 
 async function updateNodes(stage: Stage): Promise<void> {
   const primary = await untilPrimary(stage);
@@ -210,6 +211,12 @@ const cases: readonly RegionCase[] = [
       await installVersion(stage, 15);
       await withArchive(stage, `${pinVersion(stage.region.text, 15)}backup: {}\n`, replaceVolumes);
     },
+  },
+  {
+    level: 'full',
+    from: 'bare',
+    name: 'feed: an upgraded global database misses no row, and --back asks for a repair',
+    play: (stage) => upgradeGlobalDatabase(stage, pinVersion(stage.region.text, 15)),
   },
   { level: 'full', from: 'bare', name: 'large: 5 GB go from 13 to 15 to 17 without a loss', play: upgradeTwice },
 ];
