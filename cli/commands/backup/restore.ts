@@ -32,7 +32,8 @@ export const restoreDeclaration = declareCommand({
   summary: 'Restore to a point in time in a separate directory; the region is not changed',
   group: 'data',
   target: 'one node',
-  prefers: 'standby',
+  // Only the primary can archive its last commits first.
+  prefers: 'primary',
   effect: 'changes data',
   options: {
     to: { ...declareText(`Recovery target: ${targetFormsText}`), demandOption: true, coerce: parseTargetOption },
