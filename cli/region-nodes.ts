@@ -15,14 +15,18 @@ export async function openRegionNodes(
 ): Promise<(Omit<Connections, 'hold'> & { readonly region: string }) | undefined> {
   const { connectHosts, useThisHost } = await import('../lib/host/connections.ts');
   if (file === undefined) {
-    const { localExec } = await import('../lib/host/processes/local.ts');
-    const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
-    // Callers need Pacemaker's name for this node, to find the agent's messages in the logs. If Pacemaker does not answer, the host name is
-    // used; both names are usually the same.
-    const name = (await readLocalName(localExec)) || hostname();
+    // Callers need Pacemaker's name for this node, to find the agent's messages in the logs.
+    const name = await readOwnNodeName();
     return { ...useThisHost(name), region: '', close: () => Promise.resolve() };
   }
   const { readRegionSpec } = await import('../bootstrap/region-file/file-without-passwords.ts');
   const spec = readRegionSpec(file, output);
   return spec && { ...connectHosts(spec, dirname(resolve(file)), 'impatient'), region: spec.region };
+}
+
+/** Returns Pacemaker's name of this node, or the host name while Pacemaker does not answer. */
+export async function readOwnNodeName(): Promise<string> {
+  const { localExec } = await import('../lib/host/processes/local.ts');
+  const { readLocalName } = await import('../lib/pacemaker/attributes.ts');
+  return (await readLocalName(localExec)) || hostname();
 }

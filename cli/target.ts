@@ -1,5 +1,6 @@
 // Finds the region file of a call, and with it the host on which the command runs.
 import { getOwn } from '../lib/own-property.ts';
+import { isSameNode } from '../lib/pacemaker/node-name.ts';
 import { regionVariable } from '../lib/region-variable.ts';
 import { groupWords } from './arguments.ts';
 import { findSubcommand, type CommandNode } from './command-tree.ts';
@@ -50,10 +51,22 @@ export function addDefaultFile({ command, positionals, options }: CommandNode, v
 export async function runOnTarget(call: ParsedCall, context: CommandContext): Promise<number> {
   const { command, values } = call;
   const { file, on, resource } = values as Partial<Record<'file' | 'on' | 'resource', string>>;
-  if (command.target !== 'one node' || (file ?? on) === undefined) return command.run(values as never, context);
-  if (file === undefined) throw new UsageError(`--on needs the region file, as an argument or in ${regionVariable}`);
+  if (command.target !== 'one node') return command.run(values as never, context);
+  if (file === undefined) {
+    if (on !== undefined) await expectThisNode(on);
+    return command.run(values as never, context);
+  }
   const { relayCommand } = await import('./relay/command.ts');
   return relayCommand({ command, file, on, resource, buildArgs: (id) => buildNodeArgs(call, id) }, context.output);
+}
+
+/** A remedy with `--on` also works on the node that it names, which has no region file. */
+async function expectThisNode(name: string): Promise<void> {
+  const { readOwnNodeName } = await import('./region-nodes.ts');
+  if (isSameNode(await readOwnNodeName(), name)) return;
+  throw new UsageError(
+    `--on needs the region file, as an argument or in ${regionVariable}. Without it, run the command on ${name}`,
+  );
 }
 
 /** Returns the command line that means on a node what the call means here. */

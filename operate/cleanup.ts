@@ -70,7 +70,7 @@ function nextCleanupStep(view: View, progress: CommandProgress, name: string | u
 function describeRepeatedFailure(view: View, name: string): string {
   const { reason } = findNode(view, name) ?? {};
   if (reason === undefined)
-    return `PostgreSQL failed again on ${name}; for the cause: cfha explain, and pacemaker.log there`;
+    return `PostgreSQL failed again on ${name}; for the cause: cfha explain --on ${name}, and pacemaker.log there`;
   const { code, words } = parseExitReason(reason);
   return `PostgreSQL failed again on ${name}: ${words}${code === undefined ? '' : ` (what to do: cfha explain ${code})`}`;
 }

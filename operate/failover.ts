@@ -153,7 +153,7 @@ function nextFailoverStep(view: View, progress: CommandProgress, { to, loss }: F
     return deleteAcceptedLoss(
       view,
       progress,
-      endCommand(1, `${name} was not promoted`, `for the cause: cfha explain, on ${name}`),
+      endCommand(1, `${name} was not promoted`, `for the cause: cfha explain --on ${name}`),
     );
   return { do: 'wait', for: `${name} is promoted`, seconds: promotionLimitSeconds };
 

@@ -52,7 +52,7 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ...silent.map(({ host, problem }) =>
       createProblem('ENDPOINT_SILENT', host, [
         `the endpoint on ${host} does not answer (${problem})`,
-        'systemctl status cfha-serve',
+        `systemctl status cfha-serve, on ${host}`,
       ]),
     ),
     ...(silent.length === 0 ? findUnqueriedNodes(base, answers) : []),
@@ -77,11 +77,11 @@ function selectExitCodeAndAdvice({
   return { code: reason === unknownWriteCode ? 3 : 4, todo: reason === 'STORAGE_STALLED' ? todo : advice };
 }
 
-const createProblem = (code: string, node: string, [says, command]: readonly [string, string]): ReportedProblem => ({
+const createProblem = (code: string, node: string, [says, todo]: readonly [string, string]): ReportedProblem => ({
   code,
   node,
   says,
-  todo: `${command}, on ${node}`,
+  todo,
 });
 
 /**
@@ -122,13 +122,13 @@ function findSeveralPrimaries([first, second]: readonly NodeStatus[]): readonly 
   return [
     createProblem('PRIMARIES_SEVERAL', first.node, [
       `${first.node} and ${second.node} both accept writes`,
-      'cfha status',
+      `cfha status, on ${first.node}`,
     ]),
   ];
 }
 
 function findServerProblem({ node, server, region, cluster_problem: cluster }: NodeStatus): readonly ReportedProblem[] {
-  const command = region === null && cluster === null ? 'cfha sites status' : 'cfha explain';
+  const command = region === null && cluster === null ? `cfha sites status, on ${node}` : `cfha explain --on ${node}`;
   if (server.failure !== null)
     return [
       createProblem('SERVER_SILENT', node, [`the server on ${node} does not answer (${server.failure})`, command]),
@@ -142,7 +142,12 @@ function findServerProblem({ node, server, region, cluster_problem: cluster }: N
 function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {
   return problem === null
     ? []
-    : [createProblem('CLUSTER_SILENT', node, [`${node}: ${problem}`, 'systemctl status pacemaker cfha-status'])];
+    : [
+        createProblem('CLUSTER_SILENT', node, [
+          `${node}: ${problem}`,
+          `systemctl status pacemaker cfha-status, on ${node}`,
+        ]),
+      ];
 }
 
 function removeRepeatedProblems(problems: readonly ReportedProblem[]): ReportedProblem[] {

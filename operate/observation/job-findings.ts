@@ -1,7 +1,7 @@
 // Turns the results of backups, trial restores and corruption scans into problems and warnings for the status of a region. Messages call a
 // trial restore (`cfha backup prove`) a restore proof. Pure.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
-import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import {
   findBackupTimerInstallTime,
   findNewestJobResult,
@@ -12,21 +12,31 @@ import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { formatLocalTime } from '../status/pause-text.ts';
 
 /** Returns a problem for each node on which the last `cfha scan` has found damaged data. */
-export function findDamagedNodes({ nodes }: View): readonly Problem[] {
-  return nodes.flatMap(({ name: node, attributes }) => {
+export function findDamagedNodes(view: View): readonly Problem[] {
+  const primary = findPrimaryNode(view)?.name;
+  return view.nodes.flatMap(({ name: node, attributes }) => {
     const damage = readJobResult(attributes, 'scan')?.problem;
-    const todo = `cfha scan on the primary; if that finds nothing: cfha rejoin ${node} --clone, then cfha scan on ${node}`;
+    const todo = adviseOnDamage(node, primary);
     return damage === undefined
       ? []
       : { code: 'DATA_DAMAGED', node, says: `no: on ${node}, ${cleanLine(damage)}`, todo };
   });
 }
 
+/** A clone repairs only a standby, and only from an intact primary. */
+function adviseOnDamage(node: string, primary: string | undefined): string {
+  const repair =
+    primary === undefined || primary === node
+      ? 'rebuild a damaged index with REINDEX, or restore a damaged table (cfha explain DATA_DAMAGED)'
+      : `cfha scan --on ${primary}; if that finds nothing: cfha rejoin ${node} --clone`;
+  return `${repair}, then cfha scan --on ${node}`;
+}
+
 /** Returns a warning for each node whose last daily scan has failed. */
 export function findFailedScans({ nodes }: View): readonly Warning[] {
   return nodes.flatMap(({ name: node, attributes }) => {
     const problem = readJobResult(attributes, 'scanrun')?.problem;
-    const todo = `journalctl -u cfha-scan, then cfha scan, on ${node}`;
+    const todo = `journalctl -u cfha-scan on ${node}, then cfha scan --on ${node}`;
     return problem === undefined
       ? []
       : { code: 'SCAN_FAILED', node, says: `the last scan of ${node} has failed: ${cleanLine(problem)}`, todo };
@@ -74,7 +84,7 @@ export function findBackupWarnings({ nodes }: View, now: Date): readonly Warning
         ? { code, says: `no ${noun} has finished yet`, todo: `journalctl -u cfha-backup on each node, then ${command}` }
         : findMissingFirstBackup(nodes, job);
     const { node, problem, succeededAt } = result;
-    const todo = `journalctl -u cfha-backup, then ${command}, on ${node}`;
+    const todo = `journalctl -u cfha-backup on ${node}, then ${command} --on ${node}`;
     if (problem !== undefined) return { code, node, says: `the last ${noun} has failed: ${cleanLine(problem)}`, todo };
     const age = succeededAt === 0 ? 'has a time in the future' : `is too old (${formatLocalTime(succeededAt * 1000)})`;
     return now.getTime() / 1000 - succeededAt > maxAge ? { code, node, says: `the last ${noun} ${age}`, todo } : [];

@@ -39,7 +39,7 @@ export function findMissingCandidate(view: View, facts: StepFacts): readonly Pro
   const todo = adviseOnStep(
     facts,
     step,
-    `reduce the writes until a standby has caught up; if it has: cfha explain, on ${primary.name}`,
+    `reduce the writes until a standby has caught up; if it has: cfha explain --on ${primary.name}`,
   );
   const says = 'not yet: no standby is synchronous, so none would be promoted';
   return view.nodes.some((node) => isStreaming(view, node)) ? [{ code, says, todo }] : [];

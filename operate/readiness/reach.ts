@@ -44,7 +44,7 @@ export const findUnreachableStandbys = compareWithPrimary(topic, ({ node, port, 
   // If the primary does not answer at its node's address either, the cluster's network is not meant for PostgreSQL.
   if (error === undefined || getOwn(silent, primary.node) !== undefined) return [];
   const says = `no: ${primary.node} does not reach the server on ${node} at port ${port} (${error})`;
-  const todo = `open port ${port} in the firewall of ${node}. If it is open, the server hangs: cfha explain, on ${node}`;
+  const todo = `open port ${port} in the firewall of ${node}. If it is open, the server hangs: cfha explain --on ${node}`;
   return [{ code: 'SERVER_SILENT', node, says, todo }];
 });
 

@@ -52,6 +52,6 @@ function findLagWarning(node: string, bytes: number): Warning | undefined {
     code: 'STANDBY_LAGGING',
     node,
     says: `${node} has ${formatSize(bytes)} of WAL to replay`,
-    todo: `cfha explain, on ${node}`,
+    todo: `cfha explain --on ${node}`,
   };
 }

@@ -16,6 +16,6 @@ export function adviseOnChange(view: View, facts: FactsOutsideCib, { phase, node
   if (node.pendingOperation !== undefined) return adviseOnOperation(node, facts);
   if (node.failing) return time('failure', `the reaction to the failure of ${name}`, `cfha cleanup ${name}`);
   return phase === 'promotion'
-    ? time('promoted', `the first monitor of ${name}`, `cfha explain, on ${name}`)
+    ? time('promoted', `the first monitor of ${name}`, `cfha explain --on ${name}`)
     : adviseOnSilentServer(name);
 }

@@ -63,5 +63,5 @@ function findRemedy(cause: string, name: string, primary: string): string {
     ],
   ];
   const known = remedies.find(([pattern]) => pattern.test(cause));
-  return known?.[1] ?? `cfha restart ${name}; if that does not help: cfha explain, on ${name}`;
+  return known?.[1] ?? `cfha restart ${name}; if that does not help: cfha explain --on ${name}`;
 }

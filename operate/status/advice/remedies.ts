@@ -173,7 +173,7 @@ function findRefusedPromotionRemedy(view: View, name: string, facts: StepFacts):
 
 function describeRepair(name: string, reason: ExitReason | undefined): string {
   if (reason === undefined || reason.words === '')
-    return `find the cause: cfha explain on ${name}, and pacemaker.log there`;
+    return `find the cause: cfha explain --on ${name}, and pacemaker.log there`;
   return `repair on ${name}: ${reason.words}${reason.code === undefined ? '' : ` (cfha explain ${reason.code})`}`;
 }
 
@@ -193,7 +193,7 @@ function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepF
         todo: adviseOnStep(
           facts,
           { key: `stopped ${name}`, step: `the decision to start ${name}`, limitSeconds: 30 },
-          `cfha explain on ${name} shows what would happen at a start`,
+          `cfha explain --on ${name} shows what would happen at a start`,
         ),
       }
     : {

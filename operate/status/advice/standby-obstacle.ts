@@ -24,6 +24,6 @@ export function readPromotionObstacle(view: View, node: NodeView): FailoverObjec
 function readReplayObstacle(view: View, node: NodeView): FailoverObjection | undefined {
   const [, code = '', why = ''] = /^([A-Z_]+): ([^]*)$/.exec(getAttribute(view, node, 'obstacle') ?? '') ?? [];
   if (code === '') return undefined;
-  const todo = getOwn(obstacleRemedies, code) ?? ((name: string) => `cfha explain, on ${name}`);
+  const todo = getOwn(obstacleRemedies, code) ?? ((name: string) => `cfha explain --on ${name}`);
   return { says: `no: ${node.name}: ${why}`, todo: todo(node.name) };
 }

@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { expect, it, jest } from '@jest/globals';
 import { createParser, parseCommandLine } from '../../../cli/command-line.ts';
 import { program } from '../../../cli/command-list.ts';
@@ -90,4 +91,15 @@ it.each([
   ['switchover --scheduled 1 --plan', 'exclude each other'],
 ])('cfha %s is refused', async (line, cause) => {
   await expect(buildNodeLine(line)).rejects.toThrow(cause);
+});
+
+it('without a region file, --on runs the command on the node that it names', async () => {
+  const output = { out: jest.fn(), err: jest.fn() };
+  const context = {
+    terminal: () => openTerminal({ output, askForLine: undefined }),
+    output,
+    environment: {},
+    runRelayed: jest.fn<() => never>(),
+  };
+  expect(await parse(`check --list --on ${hostname()}`).run?.(context)).toBe(0);
 });

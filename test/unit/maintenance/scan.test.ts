@@ -3,7 +3,7 @@ import type { Job } from '../../../lib/jobs/job.ts';
 import { scanAndReport } from '../../../maintenance/scan/command.ts';
 import { buildJobAttributeName, formatJobResult } from '../../../meta/job-results.ts';
 import { findDamagedNodes, findFailedScans } from '../../../operate/observation/job-findings.ts';
-import { aNodeView, aView } from '../operate/pretend-view.ts';
+import { aNodeView, aView, primary } from '../operate/pretend-view.ts';
 
 it.each([
   [true, ['SCAN_FAILED']],
@@ -22,4 +22,15 @@ it.each([
   const view = aView({ nodes: [aNodeView('db2', { attributes })] });
   expect(findFailedScans(view).map(({ code }) => code)).toEqual(warnings);
   expect(findDamagedNodes(view)).toHaveLength(1);
+});
+
+it.each([
+  ['db1', /^rebuild a damaged index(?!.*rejoin).*, then cfha scan --on db1$/],
+  ['db2', /^cfha scan --on db1; if that finds nothing: cfha rejoin db2 --clone, then cfha scan --on db2$/],
+])('with db1 as the primary, the remedy for damage on %s names the node of each scan', (damaged, todo) => {
+  const attributes = { 'cfha-scan': '1 0 failed: a damaged page' };
+  const nodes = [primary('db1'), aNodeView('db2')].map((node) =>
+    node.name === damaged ? { ...node, attributes } : node,
+  );
+  expect(findDamagedNodes(aView({ nodes }))[0]?.todo).toMatch(todo);
 });

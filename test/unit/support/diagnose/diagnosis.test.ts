@@ -35,7 +35,7 @@ describe('the steps of a diagnosis', () => {
   it('name the exact command of cfha status first', () => {
     const disconnected = recorded.replace('STREAMING|ASYNC', 'DISCONNECT');
     const advice =
-      'if the return of db2 to streaming stands still for 30 s: cfha restart db2; if that does not help: cfha explain, on db2';
+      'if the return of db2 to streaming stands still for 30 s: cfha restart db2; if that does not help: cfha explain --on db2';
     expect(listBrokenSteps(facts({}, disconnected))).toEqual({
       first: advice,
       steps: [
