@@ -5,7 +5,9 @@ import { runSuite } from '../../harness/suite/suite.ts';
 import { balancerCases } from './balancers.ts';
 import { encryptedCase } from './encrypted.ts';
 import { fleetCase } from './fleet.ts';
-import { fromAdminCase } from './from-admin.ts';
+import { changesCase } from './from-admin/changes.ts';
+import { jobsCase } from './from-admin/jobs.ts';
+import { recoveryCase } from './from-admin/recovery.ts';
 import { historyCases } from './history.ts';
 import { patroniCase } from './patroni.ts';
 import { stateCases } from './provoked.ts';
@@ -19,7 +21,9 @@ await runSuite({
     ...stateCases,
     patroniCase,
     ...balancerCases,
-    fromAdminCase,
+    changesCase,
+    jobsCase,
+    recoveryCase,
     fleetCase,
   ],
   play: (cases, options) => {

@@ -1,22 +1,11 @@
 // The day-two commands on the administrator's host, with a region file whose password files do not exist.
 import assert from 'node:assert/strict';
-import { formatCommandLine } from '../../../lib/host/processes/shell.ts';
-import { untilPrimary } from '../../harness/region/kinds/jobs.ts';
-import { withRegionFile, type Stage } from '../../harness/region/stage.ts';
-import { stopNode } from '../../harness/region/words.ts';
-import type { RegionCase } from '../../harness/suite/on-testbed.ts';
-import type { Outcome } from '../../harness/testbed/testbed.ts';
-import { expect, untilFits } from '../../harness/waiting.ts';
-
-/** The word FILE stands for the region file. Without that word, CFHA_REGION names the file. */
-async function cfha(stage: Stage, line: string, code = 0): Promise<Outcome> {
-  const { path } = stage.region;
-  const words = line.split(' ').map((word) => (word === 'FILE' ? path : word));
-  const variables = ['TZ=Asia/Tokyo', `CFHA_REGION=${words.includes(path) ? '' : path}`];
-  const outcome = await stage.on('admin', ['env', ...variables, stage.cfha, ...words]);
-  expect(outcome.code === code, `cfha ${line}: ${JSON.stringify(outcome)}`);
-  return outcome;
-}
+import { formatCommandLine } from '../../../../lib/host/processes/shell.ts';
+import { untilPrimary } from '../../../harness/region/kinds/jobs.ts';
+import { withRegionFile, type Stage } from '../../../harness/region/stage.ts';
+import { stopNode } from '../../../harness/region/words.ts';
+import type { RegionCase } from '../../../harness/suite/on-testbed.ts';
+import { cfha, untilStatus } from './call.ts';
 
 async function changeNothing(stage: Stage, primary: string): Promise<void> {
   const standby = stage.otherThan(primary);
@@ -53,13 +42,12 @@ async function loseNode(stage: Stage, dead: string): Promise<void> {
   const survivor = stage.otherThan(dead);
   await stopNode(stage, survivor, dead);
   await stage.testbed.power('off', dead);
-  const readStatus = () => stage.on('admin', ['env', `CFHA_REGION=${stage.region.path}`, stage.cfha, 'status']);
-  await untilFits('the status', readStatus, ({ code, stdout }) => code === 3 && /Writable: +yes/.test(stdout));
+  await untilStatus(stage, 3, /Writable: +yes/);
   assert.match((await cfha(stage, 'pause --for 10min --why test --yes')).stderr, new RegExp(`on ${survivor} `));
   assert.match((await cfha(stage, `resume --on ${dead} --yes`, 1)).stderr, /nothing was changed/);
 }
 
-export const fromAdminCase: RegionCase = {
+export const changesCase: RegionCase = {
   name: 'from admin: the day-two commands with the region file, with --plan, at a terminal, and with one node off',
   level: 'full',
   from: 'bootstrapped',
