@@ -35,7 +35,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'NODE_REJOINING',
       'NOT_MEASURED',
     ],
-    command: 'cfha explain, on NODE',
+    command: 'cfha explain --on NODE',
   },
   {
     section: 'C.1',
@@ -52,7 +52,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'STANDBY_LAGGING',
       'REPLAY_SLOW',
     ],
-    command: 'cfha explain, on NODE',
+    command: 'cfha explain --on NODE',
   },
   {
     section: 'C.1',
@@ -74,7 +74,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
       'FEED_REPAIR_STOPPED',
       'FEED_REPAIR_FAILING',
     ],
-    command: 'cfha check archive, on NODE',
+    command: 'cfha check archive --on NODE',
   },
   {
     section: 'C.1',
@@ -156,7 +156,7 @@ export const diagnosisSteps: readonly DiagnosisStep[] = [
     section: 'C.4',
     says: 'no scan has found damaged data',
     codes: ['DATA_DAMAGED'],
-    command: 'cfha scan, on NODE',
+    command: 'cfha scan --on NODE',
   },
   {
     section: 'C.5',

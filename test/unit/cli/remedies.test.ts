@@ -7,8 +7,8 @@ import { productSources } from '../product-sources.ts';
 test('a remedy names the node of a relayed command with --on', () => {
   const relayed = listCommands(program).filter(({ command }) => command?.target === 'one node');
   const names = relayed.map(({ name }) => name).join('|');
-  const placeInProse = new RegExp(`(${names})( [a-z]+)?,? on \\$\\{`, 'g');
-  expect('cfha scan, on ${node}').toMatch(placeInProse);
+  const placeInProse = new RegExp(`(${names})( [a-z]+)?,? on (\\$\\{|NODE)`, 'g');
+  expect('cfha scan, on NODE').toMatch(placeInProse);
   const found = productSources.flatMap(({ path, code }) => code.match(placeInProse)?.map((text) => [path, text]) ?? []);
   expect(found).toEqual([]);
 });

@@ -70,9 +70,9 @@ describe('the steps of a diagnosis', () => {
     );
     expect(text).toContain(`FAIL C.1 the WAL that a standby requests exists, in a slot or in the archive
          - db1: the last attempt to archive WAL failed (3 failures)\n           (ARCHIVE_WORKS)
-         Run: cfha check archive, on db1
+         Run: cfha check archive --on db1
 `);
-    expect(text.endsWith('1 of 17 steps found a problem. Begin with:\n  cfha check archive, on db1\n')).toBe(true);
+    expect(text.endsWith('1 of 17 steps found a problem. Begin with:\n  cfha check archive --on db1\n')).toBe(true);
     expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
   });
 });
