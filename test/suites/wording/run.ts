@@ -2,6 +2,7 @@
 //   scripts/with-node test/suites/wording/run.ts [PATH ...]      (paths as git knows them; all files without)
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { findRunReports } from './run-reports.ts';
 import { findLongSentences, maxWords } from './sentences.ts';
 import { findTerms } from './terms.ts';
 
@@ -18,6 +19,7 @@ function listProblems(file: string): readonly string[] {
   const text = readFileSync(file, 'utf8');
   return [
     ...findTerms(text, file).map(({ line, found, instead }) => `${file}:${line}: "${found}": write ${instead}`),
+    ...findRunReports(text, file).map(({ line, found, remedy }) => `${file}:${line}: "${found}": ${remedy}`),
     ...findLongSentences(text, file).map(
       (long) => `${file}:${long.line}: "${long.text} …": write at most ${maxWords} words`,
     ),
