@@ -11,15 +11,13 @@ export const comparisonSettingsSql = `set timezone = 'UTC'; set lc_monetary = 'C
  set max_parallel_workers_per_gather = 0; set cursor_tuple_fraction = 1; set row_security = off`;
 
 /** The first of the two keys of a repair's advisory lock: "cfha" in ASCII. The second key is the region's number. */
-const repairLockKey = 0x63_66_68_61;
+export const repairLockKey = 0x63_66_68_61;
 
 /**
  * Takes the advisory lock that allows only one repair of a region, and holds it until the session ends. Throws `OperationalError` if
  * another session holds the lock.
  */
 export async function takeRepairLock(global: Session, region: number): Promise<void> {
-  // If the host that runs cfha loses power, the global server ends the session and frees the lock within a minute.
-  await global.query('set tcp_keepalives_idle = 20; set tcp_keepalives_interval = 5; set tcp_keepalives_count = 6');
   const [row] = await global.query('select pg_try_advisory_lock($1, $2) as locked', [repairLockKey, region]);
   if (row?.['locked'] !== true)
     throw new OperationalError(`another cfha feed repair is running for region ${region}. Wait until it has finished`);

@@ -2,9 +2,8 @@
 // A lock ends with its session, so a lost host leaves nothing behind.
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { maxFeedHeartbeatAgeMs } from '../../meta/feed-service.ts';
+import { repairLockKey } from '../look/comparison.ts';
 
-/** Held during each repair. */
-const repairLockKey = 0x63_66_68_61;
 /** Shared by all services that are able to repair the region's feed. */
 const presenceKey = repairLockKey + 1;
 /** Held by the one service that decides on a repair and makes it. */
