@@ -104,7 +104,7 @@ async function reportDeadAndHungService(scene: Scene): Promise<void> {
   await untilFeedStatus(scene, /repair: +no repair service works/);
   await untilPrinted(
     scene,
-    ['db1', 'cfha', 'verify', '--static'],
+    ['admin', scene.cfha, 'verify', scene.region.path, '--static'],
     /db1: cfha-feed does not run[^]*db2: cfha-feed hangs/,
   );
   await untilPrinted(scene, ['db1', 'cfha', 'status'], /service on db1 does not run[^]*service on db2 hangs/);
