@@ -53,17 +53,18 @@ async function listDirectories(context: MeasureContext): Promise<readonly Direct
 type Room = Pick<DirectoryRoom, 'space' | 'inodes'>;
 
 /** Reads a path, and prints the size of a block, all and free blocks, and all and free inodes. */
-const roomScript = `IFS= read -r path; stat -f -c '%S %b %a %c %d' -- "$path"`;
+export const roomScript = `IFS= read -r path; stat -f -c '%S %b %a %c %d' -- "$path"`;
 
 function parseRoom(output: string): Room {
   const [size = 0, blocks = 0, freeBlocks = 0, total = 0, free = 0] = output.split(' ').map(Number);
   return { space: { total: size * blocks, free: size * freeBlocks }, inodes: { total, free } };
 }
 
-type RunAsServiceUser = (script: string, lines: readonly string[]) => Promise<string>;
+/** Runs `roomScript` as the service user. */
+type RunRoomScript = (path: string) => Promise<string>;
 
 /** The call opens nothing, so root may make it below a directory of the service user. */
-export async function measureRoom(path: string, mountinfo: string, run: RunAsServiceUser): Promise<Room> {
+export async function measureRoom(path: string, mountinfo: string, run: RunRoomScript): Promise<Room> {
   try {
     const { bsize, blocks, bavail, files, ffree } = await statfs(path);
     return { space: { total: bsize * blocks, free: bsize * bavail }, inodes: { total: files, free: ffree } };
@@ -72,7 +73,7 @@ export async function measureRoom(path: string, mountinfo: string, run: RunAsSer
     if (path === '/' || !['EACCES', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
     // The parent of a mount point is on another file system.
     const isMountPoint = parseMountTable(mountinfo).some(({ point }) => point === path);
-    return isMountPoint ? parseRoom(await run(roomScript, [path])) : measureRoom(dirname(path), mountinfo, run);
+    return isMountPoint ? parseRoom(await run(path)) : measureRoom(dirname(path), mountinfo, run);
   }
 }
 
@@ -84,7 +85,7 @@ export function createDisksMeasurer(): Measurer<Shortage[]> {
       listed = { directories: await listDirectories(context), roles, atMs: monotonicMs() };
     // The watcher's sandbox makes some of its own mounts read-only.
     const mountinfo = readFileSync('/proc/1/mountinfo', 'utf8');
-    const run: RunAsServiceUser = (script, lines) => runServiceScript(context, script, lines);
+    const run: RunRoomScript = (path) => runServiceScript(context, roomScript, [path]);
     const rooms: DirectoryRoom[] = [];
     // One call at a time, so that a disk that hangs holds only one of Node's four threads.
     for (const directory of listed.directories)

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from '@jest/globals';
-import { directoriesScript, measureRoom } from '../../../../../operate/readiness/disks/measurer.ts';
+import { directoriesScript, measureRoom, roomScript } from '../../../../../operate/readiness/disks/measurer.ts';
 
 it('lists a directory that it cannot enter, so that its disk is still measured', () => {
   const output = execFileSync('sh', ['-c', directoriesScript], { input: '/no such/data\n/\n', encoding: 'utf8' });
@@ -8,8 +8,7 @@ it('lists a directory that it cannot enter, so that its disk is still measured',
 });
 
 it('takes the room of the parent for a directory that root cannot reach, but not across a mount point', async () => {
-  const measureRoot = (script: string) =>
-    Promise.resolve(execFileSync('sh', ['-c', script], { input: '/\n', encoding: 'utf8' }));
+  const measureRoot = () => Promise.resolve(execFileSync('sh', ['-c', roomScript], { input: '/\n', encoding: 'utf8' }));
   const readTotal = async (path: string, mountinfo = '') =>
     (await measureRoom(path, mountinfo, measureRoot)).space.total;
   expect(await readTotal('/proc/closed/wal')).toBe(0);
