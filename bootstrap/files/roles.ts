@@ -31,7 +31,7 @@ export function findOwnerSuperuserKey({ postgres: { database, roles } }: RegionS
 
 /**
  * Returns the region file with which the first instance gets its roles. ManageIQ's replication code needs a superuser. The preset grants
- * that only where all roles are new: the owner in a running region, a backup or a source gains it by an explicit key alone.
+ * that only where all roles are new. The owner in a running region, a backup or a source gains it by an explicit key alone.
  */
 export function addNewOwnerRights(spec: RegionSpec): RegionSpec {
   const { application, source, database } = spec.postgres;

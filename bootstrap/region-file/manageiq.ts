@@ -19,7 +19,7 @@ export const manageiqSettings = {
   log_lock_waits: 'on',
 } as const;
 
-/** Lines for cfha.conf, with values of the same file. They are only defaults, so ALTER SYSTEM does not contradict the region file. */
+/** Lines for cfha.conf, with values of the same file. The values are only defaults, so ALTER SYSTEM does not contradict the region file. */
 export const manageiqSizes = `# The sizes of a ManageIQ appliance. The global database needs a worker for each region, and more for first copies.
 max_worker_processes = 15
 max_logical_replication_workers = 10

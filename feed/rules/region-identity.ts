@@ -21,7 +21,7 @@ export function parseConnectionTarget(conninfo: string): RegionConnection {
   return { address: `${hostaddr} port ${port}, database ${dbname}`, isVerified: sslmode.startsWith('verify-') };
 }
 
-/** Returns a subscription's connection string with the host, port and database of `wanted`. Its login and its other options stay. */
+/** Returns a subscription's connection string with the host, port and database of `wanted`. The login and the other options stay. */
 export function replaceAddress(present: string, wanted: string): string {
   if (parseConnectionTarget(present).address === parseConnectionTarget(wanted).address) return present;
   const isAddress = ([key]: readonly [string, string]): boolean => ['host', 'hostaddr', 'port', 'dbname'].includes(key);

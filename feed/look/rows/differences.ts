@@ -73,7 +73,7 @@ async function settleSuspects(
   }
 }
 
-/** In a table without a key, a row that is gone on both sides may have been updated, and may still be missing with its new values. */
+/** In a table without a key, a row that is gone on both sides may have been updated. The updated row may still be missing. */
 function losesTrack(pair: TablePair, keys: readonly string[], { global, after }: RowReadings): boolean {
   return pair.key.length === 0 && keys.some((key) => !global.has(key) && !after.has(key));
 }

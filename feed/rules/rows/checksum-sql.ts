@@ -1,5 +1,5 @@
-// Formats the queries of a comparison. They match and order rows by the bytes of their text, so collations and encodings may differ, and a
-// type needs no operators. What one server has answered reaches the other only as a parameter.
+// Formats the queries of a comparison. Rows are matched and ordered by the bytes of their text. So collations and encodings may differ,
+// and a type needs no operators. What one server has answered reaches the other only as a parameter.
 import { getOwn } from '../../../lib/own-property.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { formatTableWithoutChildren, hasNumericId } from '../publication.ts';

@@ -28,7 +28,7 @@ export type Difference = Pick<RowState, 'bytes' | 'label' | 'isOwn'> &
     surplus: number;
   }>;
 
-/** `changing`: differing rows that changed in the region between the two readings. They must be read again. */
+/** `changing`: differing rows that changed in the region between the two readings. These rows must be read again. */
 type RowComparison = Readonly<{ differences: readonly Difference[]; changing: readonly Difference[] }>;
 
 /** Returns the blocks whose checksums differ, including blocks that only one database has. */

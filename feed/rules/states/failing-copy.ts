@@ -9,7 +9,7 @@ export type CopySample = Readonly<{ copies: readonly Copy[]; workers: readonly n
 
 /**
  * Returns the tables that have kept their state through three looks, although no process stays with them. Such a table may just wait for its
- * turn. So it counts only if the server copies nothing else, or if its own copy has begun and the subscription has had errors.
+ * turn. So it counts only if the server copies nothing else, or if its own copy has started and the subscription has had errors.
  */
 export function listStuckTables([first, second, last]: readonly [
   CopySample,

@@ -57,7 +57,7 @@ async function feedChildren(world: World): Promise<void> {
   await mustFeed(feed, 'drop-table b', '--yes');
   assert.equal(await readSubscribed(feed), 'c');
 
-  // Only the global database has this child. Its rows are not the feed's.
+  // Only the global database has this child, whose rows are not the feed's.
   await sql(feed.global, 'create table archive () inherits (c); insert into archive values (10000000000777)');
   await mustFeed(feed, 'drop-table c', '--yes');
   for (const name of ['c', 'b']) await mustFeed(feed, `add-table ${name}`, '--yes', '--replace-region', '10');
