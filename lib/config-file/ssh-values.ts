@@ -10,7 +10,11 @@ export function declareSshKeys(path: z.ZodType<string, string>, user: string) {
   return mapping({
     user: key(userNameSchema.default('root'), user, 'root'),
     port: key(integer(1, 65535).default(22), 'port of sshd', '22'),
-    identity: key(path.optional(), 'private key file', 'the keys that ssh uses by default'),
+    identity: key(
+      path.optional(),
+      'private key file; a key with a passphrase must be in ssh-agent',
+      'the keys that ssh uses by default',
+    ),
     known_hosts: key(
       path.optional(),
       'file that must contain the key of each host',

@@ -44,7 +44,7 @@ export function formatSshPath(option: PathOption, path: string, readVersion: () 
   return `"${literal}"`;
 }
 
-/** Returns the words in front of `ssh` that set the variable which these option values need; none if they need none. */
-export function listVariableWords(values: readonly string[]): readonly [] | readonly ['env', string] {
-  return values.some((value) => value.includes(dollarVariable)) ? ['env', `${dollarVariable}=$`] : [];
+/** Returns the variable that these option values need, as a word for `env`; none if they need none. */
+export function listPathVariables(values: readonly string[]): readonly string[] {
+  return values.some((value) => value.includes(dollarVariable)) ? [`${dollarVariable}=$`] : [];
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { programPath, type Argv } from './exec.ts';
 import { localExec, type CommandWithInputFile, type ExecWithInputFile } from './local.ts';
 import { formatCommandLine, buildEnvArgv } from './shell.ts';
-import { formatSshPath, listVariableWords } from './ssh-paths.ts';
+import { formatSshPath, listPathVariables } from './ssh-paths.ts';
 
 /** The settings under `ssh` in the configuration file of a region or of a pair of sites. */
 export type SshSettings = {
@@ -81,6 +81,13 @@ export function sshArgv(target: SshTarget, controlPath: string, remote: readonly
     ...buildDestinationOptions(target),
     formatCommandLine(remote),
   ];
+}
+
+/** Returns the words in front of `ssh`. Programs inherit no variables from cfha, but a key with a passphrase needs the caller's ssh-agent. */
+function listVariableWords(values: readonly string[]): readonly [] | Argv {
+  const agent = process.env['SSH_AUTH_SOCK'];
+  const variables = [...listPathVariables(values), ...(agent ? [`SSH_AUTH_SOCK=${agent}`] : [])];
+  return variables.length === 0 ? [] : ['env', ...variables];
 }
 
 function buildDestinationOptions({ configFile, port, user, address }: SshTarget): string[] {

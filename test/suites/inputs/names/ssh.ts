@@ -45,7 +45,27 @@ async function logIn({ root }: Server): Promise<void> {
   }
 }
 
+/** Only an ssh-agent has the key, as for a key with a passphrase. ssh is started as cfha starts it, with an environment of its own. */
+async function logInByAgent({ root }: Server): Promise<void> {
+  const [key, knownHosts] = [join(root, 'agent.key'), join(root, 'agent.hosts')];
+  const configFile = await configureSshd(root, key);
+  writeFileSync(knownHosts, `db1 ${readFileSync(`${key}.pub`, 'utf8')}`);
+  const locate = (name: string) => JSON.stringify(import.meta.resolve(`../../../../lib/host/processes/${name}.ts`));
+  const target = JSON.stringify({ ...host, configFile, known_hosts: knownHosts });
+  const program = `import { sshArgv } from ${locate('ssh')}; import { localExec } from ${locate('local')};
+const { stdout, stderr } = await localExec({ argv: sshArgv(${target}, 'none', ['sh', '-c', 'echo \${SSH_AUTH_SOCK:-not forwarded}']) });
+console.log(stdout || stderr);`;
+  const withKey = ['ssh-agent', 'sh', '-ec', 'ssh-add -q "$0"; exec "$@"', key] as const;
+  const said = await must([...withKey, process.execPath, '--input-type=module', '-e', program]);
+  expectEqual(said.trim(), 'not forwarded', 'the agent on the host');
+}
+
 export const sshCases: readonly Case<Server>[] = [
   { name: 'names: ssh -G reads paths with blanks, quotes, % and ${', level: 'default', play: showKnownHosts },
   { name: 'names: ssh logs in with files at such paths, and with a token in a path', level: 'sampled', play: logIn },
+  {
+    name: 'names: ssh logs in with a key of ssh-agent, and does not forward the agent',
+    level: 'sampled',
+    play: logInByAgent,
+  },
 ];

@@ -80,7 +80,9 @@ describe('ssh', () => {
   /** Returns the options that ssh itself would apply to our command line. */
   function effectiveOptions(to: SshTarget): Readonly<Record<string, string>> {
     const [program, ...words] = sshArgv(to, '/tmp/x/%C', ['true']);
-    const lines = execFileSync(program, ['-G', ...words], { encoding: 'utf8' }).split('\n');
+    const lines = execFileSync(program, words.toSpliced(words.indexOf('-T'), 0, '-G'), { encoding: 'utf8' }).split(
+      '\n',
+    );
     return Object.fromEntries(lines.map((line) => [line.split(' ', 1)[0] ?? '', line.slice(line.indexOf(' ') + 1)]));
   }
 
