@@ -16,7 +16,7 @@ import { openFeedFile, changeFeed, type CommandIo, type FeedChangeOptions } from
 import { timeOfDayMs } from '../../lib/host/clock.ts';
 import { readGlobalFacts } from '../look/global-facts.ts';
 import { formatFeedCommentSql } from '../rules/continuity.ts';
-import type { WaitIo } from './waiting/attended-session.ts';
+import { withAttendedSession, type WaitIo } from './waiting/attended-session.ts';
 import { createCatchUpCheck } from './waiting/feed-checks.ts';
 import { formatSequencePlacementSql, noteSequencesSql } from '../rules/rows/sequences.ts';
 
@@ -40,7 +40,7 @@ export async function feedApplyDdlCommand(options: DdlOptions, terminal: Termina
     const places = [...streams.map(({ region }) => `region ${region}`), 'the global database'];
     // The trial locks tables, so it is a step, and no part of the planning.
     const run = async (): Promise<number> => {
-      const rejection = await tryInGlobalDatabase(file, read.text);
+      const rejection = await tryInGlobalDatabase(file, read.text, io);
       if (rejection === undefined)
         return applyDdlToAllDatabases({ file, sql: read.text, streams }, [...options.done], io);
       io.err(`cfha: ${options.sql}: ${rejection}. Nothing was changed\n`);
@@ -79,7 +79,7 @@ async function applyDdlToAllDatabases(
       done.push(region.number);
       report('changed', { on: 'region', region: region.number }, `region ${region.number} is changed`);
     }
-    await executeStatements(buildGlobalLogin(file), sql, async (session) => {
+    await executeStatements(buildGlobalLogin(file), { sql, err }, async (session) => {
       await session.query(formatSequencePlacementSql(undefined));
       if (mayComputeColumnValues(sql)) await markFeedsIncomplete(session, file);
       await session.query('commit');
@@ -122,7 +122,7 @@ async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: Regio
   await withSession(login, async (observer) => {
     const feed = { region: observer, slot, number: region.number };
     await waitForFeedCatchUp({ ...feed, whileWaiting: createCatchUpCheck(file, region.number, io) });
-    await executeStatements(login, sql, async (session) => {
+    await executeStatements(login, { sql, err: io.err }, async (session) => {
       await session.query(formatSequencePlacementSql(region.number));
       await waitForFeedCatchUp(feed, maxWaitWithLocksMs);
       await session.query('commit');
@@ -131,9 +131,9 @@ async function applyDdlToRegion({ file, sql, streams }: DdlChange, region: Regio
 }
 
 /** Tries the statements in the global database, and rolls them back. Returns the error; undefined if the statements succeed. */
-async function tryInGlobalDatabase(file: FeedFile, sql: string): Promise<string | undefined> {
+async function tryInGlobalDatabase(file: FeedFile, sql: string, { err }: WaitIo): Promise<string | undefined> {
   try {
-    await executeStatements(buildGlobalLogin(file), sql, async (session) => {
+    await executeStatements(buildGlobalLogin(file), { sql, err }, async (session) => {
       const [row] = await session.query(hasChangedRowsSql);
       if (row?.['changed'] === true)
         throw new OperationalError(
@@ -164,9 +164,16 @@ const executeDdlSql = `do $do$ declare statements text := current_setting('cfha.
  reset role;
 end $do$`;
 
-/** Executes the statements in one transaction. The callback `end` must commit or roll back. */
-function executeStatements(login: Login, sql: string, end: (session: Session) => Promise<unknown>): Promise<unknown> {
-  return withSession({ ...login, timeoutMs: 3_600_000 }, async (session) => {
+/**
+ * Executes the statements in one transaction. The callback `end` must commit or roll back. A request to stop does not close the session,
+ * because --done needs the outcome of the commit.
+ */
+function executeStatements(
+  login: Login,
+  { sql, err }: Pick<DdlChange & WaitIo, 'sql' | 'err'>,
+  end: (session: Session) => Promise<unknown>,
+): Promise<unknown> {
+  return withAttendedSession({ ...login, timeoutMs: 3_600_000 }, { err, stopping: () => false }, async (session) => {
     await session.query('begin');
     await session.query("select from set_config('cfha.ddl', $1, true)", [sql]);
     await session.query(noteSequencesSql);

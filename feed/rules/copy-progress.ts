@@ -67,3 +67,9 @@ export function estimateSecondsLeft(
   const rate = (copiedBytes - start.copiedBytes) / ms;
   return rate > 0 ? Math.ceil((bytes - copiedBytes) / rate / 1000) : undefined;
 }
+
+/** Returns how often a copy has started again since a table was last finished. `restarts`: that number at the time of `before`. */
+export function countRestarts(restarts: number, before: CopyProgress, now: CopyProgress): number {
+  if (now.copiedTables > before.copiedTables) return 0;
+  return now.errors > before.errors || now.copiedBytes < before.copiedBytes ? restarts + 1 : restarts;
+}

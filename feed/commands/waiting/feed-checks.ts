@@ -4,12 +4,15 @@ import { monotonicMs } from '../../../lib/host/clock.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { FeedFile } from '../../file/feed-file.ts';
 import { readStreamFacts } from '../../look/stream-facts.ts';
-import type { CopyProgress } from '../../rules/copy-progress.ts';
+import { countRestarts, type CopyProgress } from '../../rules/copy-progress.ts';
 import { formatBacklog } from '../../rules/stream-text.ts';
 import { computeFeedStatus, type FeedStatus, type StreamFacts } from '../../rules/stream.ts';
 import { createStopError, type WaitIo } from './attended-session.ts';
 
 const checkIntervalMs = 6000;
+
+/** Without the server's log, only its restarts show that a long copy fails in the end. */
+const maxRestarts = 4;
 
 function describe(feed: FeedStatus): string {
   return `the feed of region ${feed.region}: ${feed.state}: ${feed.reason ?? `backlog ${formatBacklog(feed)}`}`;
@@ -46,8 +49,9 @@ export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): 
  * with no table finished in between. Copies that advance without a new error are not checked.
  */
 export function createCopyCheck(file: FeedFile): (before: CopyProgress, now: CopyProgress) => Promise<void> {
-  let failures = 0;
+  let [failures, restarts] = [0, 0];
   return async (before, now) => {
+    restarts = countRestarts(restarts, before, now);
     if (now.copiedTables > before.copiedTables) failures = 0;
     if (now.copiedBytes > before.copiedBytes && now.errors === before.errors) return;
     const failing = (await readStreamFacts(file)).find(
@@ -55,5 +59,7 @@ export function createCopyCheck(file: FeedFile): (before: CopyProgress, now: Cop
         isHalted(stream) || stream.subscriber?.copyFailure !== undefined || computeFeedStatus(stream).state === 'lost',
     );
     if (failing !== undefined && ++failures > 1) throw createFeedError(computeFeedStatus(failing));
+    if (restarts >= maxRestarts)
+      throw new OperationalError('a copy keeps starting again\nTo do: correct the error in the global server’s log');
   };
 }

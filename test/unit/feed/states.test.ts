@@ -1,5 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { findAutomaticRepairObstacle } from '../../../feed/rules/continuity.ts';
+import { countRestarts } from '../../../feed/rules/copy-progress.ts';
 import { findCopyError, listStuckTables, type CopySample } from '../../../feed/rules/states/failing-copy.ts';
 
 const copy = { table: 'vms', state: 'd', worker: undefined, rows: undefined };
@@ -34,4 +35,14 @@ it.each([
   const record = { system: '7', timeline: 5, isCompared: true };
   const facts = { record, region: { system: '8', timeline: 2, upgrade }, slot: undefined, globalTimeline: 1 };
   expect(findAutomaticRepairObstacle(facts, true) === undefined).toBe(isAllowed);
+});
+
+it.each([
+  ['advances', { copiedBytes: 60 }, 2],
+  ['has a new error', { copiedBytes: 60, errors: 1 }, 3],
+  ['falls back on a server that counts no errors', { copiedBytes: 10 }, 3],
+  ['finishes a table', { copiedTables: 1, errors: 1 }, 0],
+])('counts the restarts of a copy that %s', (_, change, restarts) => {
+  const before = { tables: 2, copiedTables: 0, streamingTables: 0, bytes: 100, copiedBytes: 50, errors: 0 };
+  expect(countRestarts(2, before, { ...before, ...change })).toBe(restarts);
 });

@@ -1,8 +1,10 @@
 // Each stopped or failing state of a feed: provoked, reported with its cause, and ended by the printed remedy.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { ourAgent } from '../../../harness/agent/programs.ts';
-import { mustFeed } from '../../../harness/feed/command.ts';
+import { expectExit, mustFeed, runFeed } from '../../../harness/feed/command.ts';
 import type { World } from '../../../harness/feed/servers.ts';
 import { readValue, sql, start, stop, untilTrue } from '../../../harness/postgres/instance.ts';
 import type { Case } from '../../../harness/suite/case.ts';
@@ -115,8 +117,17 @@ async function waitAloud(world: World): Promise<void> {
     await expectFailure(feed, words, /^1 .*duplicate key.*To do: .*cfha feed skip/s);
 }
 
+async function alterAloud(world: World): Promise<void> {
+  const feed = await deployOneTable(world);
+  await mustFeed(feed, 'init', '--yes');
+  const script = join(world.root, 'change.sql');
+  writeFileSync(script, 'alter table vms add cores int; select pg_sleep(15) from pg_publication');
+  await expectExit(runFeed(feed, `apply-ddl ${script}`, '--yes'), 0, 'region 10: a statement has been running');
+}
+
 export const remedyCases: readonly Case<World>[] = [
   { level: 'full', name: 'F8 a failing copy ends init, and the status has each cause', play: failCopy },
   { level: 'full', name: 'S1 the printed remedy of each state ends with no difference', play: obeyAll },
   { level: 'full', name: 'S1 a wait names its cause, and ends at a stopped feed or at one SIGTERM', play: waitAloud },
+  { level: 'full', name: 'S1 apply-ddl reports a long statement', play: alterAloud },
 ];
