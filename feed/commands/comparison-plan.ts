@@ -2,6 +2,7 @@
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { readFeedFacts, type FeedFacts } from '../look/feed-facts.ts';
+import type { PublishedTable } from '../look/rows/published-tables.ts';
 import { readStreamFacts } from '../look/stream-facts.ts';
 import { findMissingRowsCause, isPromotedSince, type MissingRowsCause } from '../rules/continuity.ts';
 import { listWithPartitions } from '../rules/desired/selection.ts';
@@ -111,11 +112,15 @@ function requirePublishedTables({ number, publication, setup, tables }: Inspecte
     );
 }
 
-/** A repair follows the publication. Throws `OperationalError` if it would therefore copy or delete rows against the feed file. */
-export function requireWantedRows({ number, setup }: InspectedRegion, names: readonly string[]): void {
-  const difference = findSetupDifferences(setup, names).find(({ kind }) => kind === 'excluded' || kind === 'filter');
-  if (difference !== undefined)
-    throw new OperationalError(`region ${number}: ${difference.text}. Run cfha feed init --region ${number} first`);
+/** A repair follows the publication. So it must leave out a table of which the feed file selects other rows. */
+export function hinderUnwantedTables(
+  { number, setup }: InspectedRegion,
+  tables: readonly PublishedTable[],
+): readonly PublishedTable[] {
+  const differences = findSetupDifferences(setup).filter(({ kind }) => kind === 'excluded' || kind === 'filter');
+  const unwanted = new Set(differences.flatMap((one) => one.tables));
+  const obstacle = `the publication sends other rows than the feed file selects. Run cfha feed init --region ${number} first`;
+  return tables.map((table) => (unwanted.has(table.name) ? { name: table.name, obstacle } : table));
 }
 
 /** Returns why the global database may lack rows of the region; undefined if no reason is known. */

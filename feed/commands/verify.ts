@@ -25,9 +25,9 @@ import { createReporter } from '../../lib/command/plan.ts';
 import {
   checkForMissingRows,
   findComparisonRefusal,
+  hinderUnwantedTables,
   planComparison,
   readComparisonFacts,
-  requireWantedRows,
   selectTables,
   type ComparisonFacts,
 } from './comparison-plan.ts';
@@ -135,7 +135,6 @@ async function compareRegion(comparison: ComparisonRun, region: RegionSpec): Pro
   const candidate = facts.candidates.find(({ number }) => number === region.number);
   if (candidate === undefined || io.stopping()) return;
   const { renewsSlot } = planComparison(candidate, facts, repairsAllTables(comparison.options));
-  if (comparison.options.repair && !renewsSlot) requireWantedRows(candidate, comparison.options.tables);
   const bounds = { timeoutMs: queryTimeoutMs, maxBytes: limits.feedRows.max };
   await withAttendedSession({ ...buildRegionLogin(file, region), ...bounds }, io, (source) =>
     withAttendedSession({ ...buildGlobalLogin(file), ...bounds }, io, async (global) => {
@@ -232,7 +231,8 @@ async function compareTables(
 ): Promise<readonly string[]> {
   const { facts, options, io } = comparison;
   const chosen = { ...candidate, tables: selectTables(candidate, options.tables) };
-  const tables = await listPublishedTables(feed, chosen, facts.global);
+  const published = await listPublishedTables(feed, chosen, facts.global);
+  const tables = options.repair || options.plan ? hinderUnwantedTables(candidate, published) : published;
   const left: string[] = [];
   let reportedAt = monotonicMs();
   for (const [index, table] of tables.entries()) {

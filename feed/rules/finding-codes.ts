@@ -12,8 +12,8 @@ export const feedFindings = {
   ],
   VERSION: [`PostgreSQL is older than ${supportedVersions.from}`, 'Upgrade PostgreSQL.'],
   RIGHTS: [
-    'the role of the feed file may not subscribe or publish',
-    'Use a superuser for the global database. For a region, use the owner of the database and its tables.',
+    'a role of the feed file may not subscribe, publish or read all rows',
+    'Use a superuser for the global database. For a region, use the owner of the database and its tables. With row security, `login.user` needs `BYPASSRLS`.',
   ],
   WAL_LEVEL: [
     '`wal_level` of the region is not `logical`',

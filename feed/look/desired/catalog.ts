@@ -14,8 +14,16 @@ export const manageIqOwnerSql = `(select json_build_object('name', rolname, 'isS
 
 export const manageIqOwnerSchema = optional(z.object({ name: z.string(), isSuperuser: z.boolean() }));
 
+// The policies of the table `t` that apply to a SELECT of the role `reader`.
+const policiesSql = `select from pg_policy where polrelid = t.oid and polcmd in ('r', '*')
+ and exists (select from unnest(polroles) grantee where grantee = 0 or pg_has_role(reader, grantee, 'USAGE'))`;
+
+const mayHideRowsSql = `t.relrowsecurity and not exists (select from pg_roles where oid = reader
+  and (rolsuper or rolbypassrls or pg_has_role(reader, t.relowner, 'USAGE') and not t.relforcerowsecurity))
+ and (exists (${policiesSql} and not polpermissive) or not exists (${policiesSql} and pg_get_expr(polqual, polrelid) = 'true'))`;
+
 const catalogSql = `(select coalesce(json_agg(json_build_object(
- 'name', t.relname, 'isPartition', t.relispartition, 'isPartitioned', t.relkind = 'p',
+ 'name', t.relname, 'isPartition', t.relispartition, 'isPartitioned', t.relkind = 'p', 'mayHideRows', ${mayHideRowsSql},
  'isReadable', coalesce(has_table_privilege(reader, t.oid, 'SELECT') and has_schema_privilege(reader, 'public', 'USAGE'), false),
  'ancestors', array(select c.relname from lineage l join pg_class c on c.oid = l.ancestor
   where l.child = t.oid and ${isFeedTableSql} order by l.depth, c.relname),
@@ -58,6 +66,7 @@ const factsSchema = z.object({
       isPartitioned: z.boolean(),
       outerPartitions: names,
       isReadable: z.boolean(),
+      mayHideRows: z.boolean(),
     }),
   ),
   publications: z.array(

@@ -1,7 +1,7 @@
 // Reads the setup of a region's feed. Nothing is written, so the status can use it.
 import * as z from 'zod';
 import { parseConninfo, parseConninfoOrEmpty } from '../../../lib/postgres/client/conninfo.ts';
-import { readSqlState } from '../../../lib/postgres/client/failure.ts';
+import { isInvalidExpression } from '../../../lib/postgres/client/failure.ts';
 import { isConnectionUri } from '../../../lib/postgres/client/libpq/connection-uri.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { getRowFilters, listExcludedTables, type FeedFile } from '../../file/feed-file.ts';
@@ -51,9 +51,6 @@ async function respellFilters(session: Session, publication: Publication, wanted
 
 const planSchema = z.tuple([z.object({ Plan: z.object({ Output: z.array(z.string()) }) })]);
 
-/** The SQLSTATE classes of an invalid expression: data exception, and syntax error other than a missing privilege. */
-const invalidExpression = /^(22|42(?!501))/;
-
 /** EXPLAIN prints both conditions in one spelling, and reads no row. A filter that the server rejects differs from any published one. */
 async function areSameFilters(session: Session, table: string, filters: readonly string[]): Promise<boolean> {
   const query = `select ${filters.map(formatFilter).join(', ')} from only ${formatTableName(table)}`;
@@ -61,7 +58,7 @@ async function areSameFilters(session: Session, table: string, filters: readonly
     const [row] = await session.query(`explain (verbose, format json) ${query}`);
     return new Set(parseFactsRow([{ facts: row?.['QUERY PLAN'] }], planSchema)[0].Plan.Output).size === 1;
   } catch (error) {
-    if (invalidExpression.test(readSqlState(error) ?? '')) return false;
+    if (isInvalidExpression(error)) return false;
     throw error;
   }
 }

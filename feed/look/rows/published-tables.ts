@@ -1,8 +1,8 @@
 // Reads which tables, columns and rows of a region a comparison covers.
-import { describeSessionFailure, readSqlState } from '../../../lib/postgres/client/failure.ts';
+import { describeSessionFailure, isInvalidExpression } from '../../../lib/postgres/client/failure.ts';
 import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { findPublication } from '../../rules/desired/setup.ts';
-import type { GlobalFacts } from '../../rules/facts.ts';
+import type { GlobalFacts, Table } from '../../rules/facts.ts';
 import type { InspectedRegion } from '../../rules/findings/finding.ts';
 import { formatTableWithoutChildren } from '../../rules/publication.ts';
 import { decideOwnership, type Ownership } from '../../rules/rows/ownership.ts';
@@ -19,25 +19,29 @@ export async function listPublishedTables(
   candidate: InspectedRegion,
   facts: GlobalFacts,
 ): Promise<readonly PublishedTable[]> {
-  const parts = new Map(findPublication(candidate.setup)?.tables);
   const tables: PublishedTable[] = [];
-  for (const region of candidate.tables) {
-    const { name } = region;
-    const global = facts.tables.find((table) => table.name === name);
-    if (global === undefined) {
-      tables.push({ name, obstacle: 'the global database has no such table' });
-      continue;
-    }
-    const pair = (own: string): TablePair => pairTables({ region, global }, parts.get(name) ?? {}, own);
-    const ownership = decideOwnership(candidate, region, facts);
-    if ('unknown' in ownership) tables.push({ name, obstacle: ownership.unknown, whole: pair('true') });
-    else tables.push(await checkStatedRows(feed, pair(ownership.own), ownership));
-  }
+  for (const region of candidate.tables) tables.push(await pairPublishedTable(feed, region, { candidate, facts }));
   return tables;
 }
 
-/** The SQLSTATE classes of an invalid expression: data exception, and syntax error other than a missing privilege. */
-const invalidExpression = /^(22|42(?!501))/;
+async function pairPublishedTable(
+  feed: ComparedFeed,
+  region: Table,
+  { candidate, facts }: Readonly<{ candidate: InspectedRegion; facts: GlobalFacts }>,
+): Promise<PublishedTable> {
+  const { name } = region;
+  const global = facts.tables.find((table) => table.name === name);
+  if (global === undefined) return { name, obstacle: 'the global database has no such table' };
+  const part = findPublication(candidate.setup)?.tables.get(name) ?? {};
+  const missing = Object.keys(region.columns).filter(
+    (column) => (part.columns?.includes(column) ?? true) && !Object.hasOwn(global.columns, column),
+  );
+  if (missing.length > 0) return { name, obstacle: `the global table lacks the columns ${missing.join(', ')}` };
+  const pair = (own: string): TablePair => pairTables({ region, global }, part, own);
+  const ownership = decideOwnership(candidate, region, facts);
+  if ('unknown' in ownership) return { name, obstacle: ownership.unknown, whole: pair('true') };
+  return checkStatedRows(feed, pair(ownership.own), ownership);
+}
 
 /** Tests that both servers accept `region_rows` for the published columns, and that no other region claims one of the rows. */
 async function checkStatedRows(feed: ComparedFeed, pair: TablePair, { disputed }: Ownership): Promise<PublishedTable> {
@@ -53,7 +57,7 @@ async function checkStatedRows(feed: ComparedFeed, pair: TablePair, { disputed }
     }
     return pair;
   } catch (error) {
-    if (!invalidExpression.test(readSqlState(error) ?? '')) throw error;
+    if (!isInvalidExpression(error)) throw error;
     return { name, obstacle: `region_rows is invalid: ${describeSessionFailure(error).message}` };
   }
 }

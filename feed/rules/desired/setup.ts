@@ -31,6 +31,8 @@ export type CatalogTable = Readonly<{
   outerPartitions: readonly string[];
   /** True if the role `reader` may read the table. Only an initial copy needs that right. */
   isReadable: boolean;
+  /** True if row security applies to `reader`. An initial copy then leaves out the hidden rows, without an error. */
+  mayHideRows: boolean;
 }>;
 
 /** The role that runs ManageIQ's migrations in a database. */

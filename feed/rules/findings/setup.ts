@@ -25,6 +25,7 @@ export function findSetupErrors(region: InspectedRegion): readonly FeedProblem[]
     ...findPublicationErrors(region),
     ...unless(foreign.length === 0, 'RIGHTS', `the role ${user} does not own ${formatNames(foreign)}`, useOwner),
     ...findPartitionErrors(setup),
+    ...findHiddenRows(setup),
   ];
 }
 
@@ -43,6 +44,16 @@ function findPublicationErrors({ setup, facts, user }: InspectedRegion): readonl
       useOtherName,
     ),
   ];
+}
+
+function findHiddenRows(setup: FeedSetup): readonly FeedProblem[] {
+  const hiding = listWantedTables(setup).filter(({ name, mayHideRows }) => mayHideRows && !isSubscribed(setup, name));
+  return unless(
+    hiding.length === 0,
+    'RIGHTS',
+    `row security may hide rows of ${formatNames(hiding.map(({ name }) => name))} from the role ${setup.reader}, so the copy would lack them`,
+    `as a superuser, create or alter the role ${setup.reader} with login replication bypassrls; or exclude the tables`,
+  );
 }
 
 function findPartitionErrors(setup: FeedSetup): readonly FeedProblem[] {

@@ -96,3 +96,6 @@ function classifySessionError(error: unknown): SessionFailure['kind'] {
   const errno = getOwn(kindsByErrno, readErrorCode(error));
   return errno ?? (error instanceof Error && hungSessionMessages.includes(error.message) ? 'hung' : 'failed');
 }
+
+/** Returns true for a data exception, and for a syntax error other than a missing privilege. */
+export const isInvalidExpression = (error: unknown): boolean => /^(22|42(?!501))/.test(readSqlState(error) ?? '');

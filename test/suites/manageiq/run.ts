@@ -7,6 +7,7 @@ import { presetCases } from './appliance/preset.ts';
 import { sourceCases } from './appliance/sources.ts';
 import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
+import { hiddenGapCases } from './states/hidden-gaps.ts';
 import { remedyCases } from './states/remedies.ts';
 import { upgradeCases } from './states/upgrades.ts';
 import { hierarchyCases } from './shapes/hierarchies.ts';
@@ -24,6 +25,7 @@ await runSuite({
     ...keyCases,
     ...propertyCases,
     ...remedyCases,
+    ...hiddenGapCases,
     ...upgradeCases,
   ],
   play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),

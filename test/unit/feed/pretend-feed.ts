@@ -65,6 +65,7 @@ export function aCatalogTable(name: string, changes: Partial<CatalogTable> = {})
     isPartitioned: false,
     outerPartitions: [],
     isReadable: true,
+    mayHideRows: false,
     ...changes,
   };
 }

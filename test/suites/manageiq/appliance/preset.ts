@@ -1,5 +1,6 @@
 // The preset `postgres.application: manageiq`, on instances that bootstrap's commands build.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RegionContext } from '../../../../bootstrap/context.ts';
 import { listApplicationNotes } from '../../../../bootstrap/preflight/findings/databases.ts';
@@ -87,6 +88,12 @@ async function vacuumPurgedTables({ rig, servers }: World): Promise<void> {
   await expectJob(world, primary, { run: 'maintenance --plan', says: /^No table and no index is bloated/ });
 }
 
+async function readLimits(): Promise<void> {
+  const page = await readFile(join(import.meta.dirname, '../../../../docs/manageiq.md'), 'utf8');
+  assert.match(page, /worker\s+exits/);
+  assert.doesNotMatch(page, /workers\s+reconnect/);
+}
+
 export const presetCases: readonly Case<World>[] = [
   {
     level: 'full',
@@ -95,6 +102,7 @@ export const presetCases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'F1 the preset makes an existing owner a superuser only by the key', play: keepPlainOwner },
   { level: 'full', name: 'S7 the preset notes that ManageIQ does not accept PostgreSQL 17', play: noteVersion },
+  { level: 'full', name: 'S9 the manual says that a worker exits at a database error', play: readLimits },
   {
     level: 'full',
     name: 'S6 S10 the preset’s purged tables are vacuumed, also if only their TOAST is bloated',
