@@ -12,6 +12,7 @@ import {
   type Finding,
 } from '../rules/findings/finding.ts';
 import { findSharedPublicationError } from '../rules/findings/setup.ts';
+import { findRenamedTables } from '../rules/findings/unknown-names.ts';
 import { planFeedSetup, planTimelineComment, type Step } from '../rules/steps/init-steps.ts';
 import { planTableChanges } from '../rules/steps/table-changes.ts';
 import { formatFeedStatus } from '../rules/stream-text.ts';
@@ -23,7 +24,7 @@ import { findLostTablesRefusal } from '../rules/states/lost-tables.ts';
 export type InitOptions = FeedChangeOptions & {
   /** The regions whose rows cfha is allowed to delete in the global database. */
   readonly replaceRegions: readonly number[];
-  /** True if a publication may be changed although another subscriber may read it. */
+  /** True if a publication may be changed although another subscriber may read it, or a table may have been renamed. */
   readonly updateTables: boolean;
 };
 
@@ -83,9 +84,9 @@ function listFindings(
     ...findGlobalProblems(global, candidates.length),
     ...unread,
     ...candidates.flatMap((one) => {
-      const shared = updateTables ? [] : findSharedPublicationError(one, global);
+      const doubts = updateTables ? [] : [...findSharedPublicationError(one, global), ...findRenamedTables(one)];
       return [
-        ...shared.map(createFindingConverter('error', `region ${one.number}`)),
+        ...doubts.map(createFindingConverter('error', `region ${one.number}`)),
         ...findRegionProblems(one, global),
       ];
     }),

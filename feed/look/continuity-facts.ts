@@ -12,6 +12,9 @@ export const timelineSql = `case when pg_is_in_recovery() then 0 else ('x' || le
 export const systemAndTimelineSql = `'system', (select system_identifier::text from pg_control_system()), 'timeline', ${timelineSql}`;
 export const systemAndTimelineShape = { system: z.string().regex(/^-?\d{1,20}$/), timeline: z.int() };
 
+/** Selects the database of the slot `s`; null if it is the session's database. Each database of a server sees all slots. */
+export const otherSlotDatabaseSql = `(select nullif(datname, current_database()) from pg_database where oid = s.datoid)`;
+
 /**
  * Selects whether the primary is configured so that a slot is copied to the standbys, by PostgreSQL 17 and later or by pg_failover_slots.
  * The enclosing query must give the slot the alias `s`.

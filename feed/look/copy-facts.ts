@@ -3,12 +3,12 @@ import * as z from 'zod';
 import type { Session } from '../../lib/postgres/client/session.ts';
 import { recordOf } from '../../lib/record-schema.ts';
 import type { CopyFacts } from '../rules/copy-progress.ts';
-import { parseFactsRow } from './table-facts.ts';
+import { parseFactsRow, tableNameSql } from './table-facts.ts';
 
 // pg_stat_progress_copy exists since PostgreSQL 14. pg_stat_subscription_stats, which counts the errors of a copy, exists since PostgreSQL
 // 15.
 const copyFactsSql = (version: number): string => `select json_build_object(
- 'states', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
+ 'states', (select coalesce(json_object_agg(${tableNameSql}, r.srsubstate), '{}') from pg_subscription_rel r
   join pg_class c on c.oid = r.srrelid join pg_subscription s on s.oid = r.srsubid where s.subname = $1),
  'copiedBytes', ${
    version < 140000

@@ -8,7 +8,7 @@ import { recordOf } from '../../lib/record-schema.ts';
 import { formatTableWithoutChildren } from '../rules/publication.ts';
 import type { GlobalFacts, Table } from '../rules/facts.ts';
 import { manageIqOwnerSchema, manageIqOwnerSql } from './desired/catalog.ts';
-import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
+import { optional, parseFactsRow, tableFactsSchema, tablesSql, tableNameSql } from './table-facts.ts';
 import { feedRecordSchema, feedRecordSql, timelineSql } from './continuity-facts.ts';
 import { collidingIndexesSql } from './rows/unique-indexes.ts';
 
@@ -19,7 +19,7 @@ import { collidingIndexesSql } from './rows/unique-indexes.ts';
 const subscriptionsSql = `(select coalesce(json_agg(json_build_object('name', subname, 'isEnabled', subenabled, 'slot', subslotname,
   'publications', to_json(subpublications), 'failover', to_jsonb(s)->'subfailover', 'synchronousCommit', subsynccommit,
   'record', ${feedRecordSql},
-  'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r
+  'tables', (select coalesce(json_object_agg(${tableNameSql}, r.srsubstate), '{}') from pg_subscription_rel r
    join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid)) order by subname), '[]')
  from pg_subscription s where subdbid = (select oid from pg_database where datname = current_database()))`;
 

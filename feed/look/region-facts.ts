@@ -8,7 +8,12 @@ import { findPublication, type FeedSetup, type Selection } from '../rules/desire
 import type { IdRange, RegionFacts, Table } from '../rules/facts.ts';
 import { formatPublicationSql, hasNumericId, formatTableWithoutChildren } from '../rules/publication.ts';
 import { optional, parseFactsRow, tableFactsSchema, tablesSql } from './table-facts.ts';
-import { isSlotOnStandbysSql, systemAndTimelineShape, systemAndTimelineSql } from './continuity-facts.ts';
+import {
+  isSlotOnStandbysSql,
+  otherSlotDatabaseSql,
+  systemAndTimelineShape,
+  systemAndTimelineSql,
+} from './continuity-facts.ts';
 import { creationComment } from '../../meta/feed-marks.ts';
 import { idSequencesSql } from '../rules/rows/sequences.ts';
 
@@ -24,7 +29,8 @@ const regionFactsSql = `select json_build_object(${systemAndTimelineSql},
  'login', (select json_build_object('canLogin', rolcanlogin, 'canReplicate', rolreplication or rolsuper,
   'isCreatedByCfha', coalesce(shobj_description(oid, 'pg_authid') = $2, false)) from pg_roles where rolname = $1),
  'tables', ${tablesSql},
- 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCopiedToStandbys', ${isSlotOnStandbysSql})), '[]')
+ 'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'isCopiedToStandbys', ${isSlotOnStandbysSql},
+   'otherDatabase', ${otherSlotDatabaseSql})), '[]')
   from pg_get_replication_slots() s where slot_type = 'logical')
 )::text as facts`;
 
@@ -40,7 +46,13 @@ const regionFactsSchema = z.object({
   login: optional(z.object({ canLogin: z.boolean(), canReplicate: z.boolean(), isCreatedByCfha: z.boolean() })),
   tables: z.array(tableFactsSchema),
   slots: z.array(
-    z.object({ name: z.string(), isActive: z.boolean(), walStatus: z.string(), isCopiedToStandbys: z.boolean() }),
+    z.object({
+      name: z.string(),
+      isActive: z.boolean(),
+      walStatus: z.string(),
+      isCopiedToStandbys: z.boolean(),
+      otherDatabase: optional(z.string()),
+    }),
   ),
 });
 

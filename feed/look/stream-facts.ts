@@ -11,9 +11,10 @@ import type { PublisherFacts, StreamFacts, SubscriberFacts } from '../rules/stre
 import { withSession } from './connections.ts';
 import { readFeedSetup, type SetupSources } from './desired/setup.ts';
 import { buildGlobalLogin, buildRegionLogin, readConninfos } from './feed-facts.ts';
-import { optional, parseFactsRow } from './table-facts.ts';
+import { optional, parseFactsRow, tableNameSql } from './table-facts.ts';
 import {
   isSlotOnStandbysSql,
+  otherSlotDatabaseSql,
   systemAndTimelineShape,
   systemAndTimelineSql,
   feedRecordSchema,
@@ -30,7 +31,7 @@ import { hasLostTables } from '../rules/states/lost-tables.ts';
 const subscriberFactsSql = (version: number): string => `select json_build_object(
  'isEnabled', subenabled, 'slot', subslotname, 'publications', subpublications, 'record', ${feedRecordSql}, 'timeline', ${timelineSql},
  'hasWorker', exists (select from pg_stat_get_subscription(s.oid) w where w.relid is null and w.pid is not null),
- 'tables', (select coalesce(json_object_agg(c.relname, r.srsubstate), '{}') from pg_subscription_rel r join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid),
+ 'tables', (select coalesce(json_object_agg(${tableNameSql}, r.srsubstate), '{}') from pg_subscription_rel r join pg_class c on c.oid = r.srrelid where r.srsubid = s.oid),
  'statistics', ${version < 150000 ? 'null' : '(select to_jsonb(e) from pg_stat_get_subscription_stats(s.oid) e)'})::text as facts
  from pg_subscription s where subname = $1 and subdbid = (select oid from pg_database where datname = current_database())`;
 
@@ -75,7 +76,8 @@ const publisherFactsSql = (version: number): string => `select json_build_object
  'walLimitBytes', (select nullif(setting::bigint, -1) * 1048576 from pg_settings where name = 'max_slot_wal_keep_size'),
  'walBytesPerSecond', ${version < 140000 ? 'null' : '(select wal_bytes / nullif(extract(epoch from now() - stats_reset), 0) from pg_stat_get_wal())'},
  'slot', (select json_build_object('isActive', active, 'walStatus', coalesce(wal_status, 'lost'), 'safeBytes', safe_wal_size,
-   'isCopiedToStandbys', ${isSlotOnStandbysSql}, 'backlogTransactions', age(catalog_xmin),
+   'isCopiedToStandbys', ${isSlotOnStandbysSql},
+   'otherDatabase', ${otherSlotDatabaseSql}, 'backlogTransactions', age(catalog_xmin),
    'writtenBytes', pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0'), 'backlogBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), confirmed_flush_lsn), 0),
    'retainedBytes', coalesce(pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn), 0),
    'backlogSeconds', coalesce((select extract(epoch from w.replay_lag) from pg_stat_get_wal_senders() w where w.pid = s.active_pid),
@@ -102,6 +104,7 @@ const publisherFactsSchema = z.object({
       isActive: z.boolean(),
       walStatus: z.string(),
       isCopiedToStandbys: z.boolean(),
+      otherDatabase: optional(z.string()),
       backlogTransactions: optional(z.number()),
       safeBytes: optional(z.number()),
       writtenBytes: z.number(),

@@ -11,6 +11,10 @@ export const optional = <T extends z.ZodType>(type: T) => type.nullable().transf
 /** The condition that the relation `c` is a table that a feed can cover. PostgreSQL never replicates an unlogged table. */
 export const isFeedTableSql = `c.relnamespace = 'public'::regnamespace and c.relkind in ('r', 'p') and c.relpersistence = 'p'`;
 
+/** Selects the name of the relation `c`. Outside `public`, the name is in SQL's spelling and has its schema, so that namesakes differ. */
+export const tableNameSql = `case when c.relnamespace = 'public'::regnamespace then c.relname::text
+ else format('%s.%I', c.relnamespace::regnamespace, c.relname) end`;
+
 /** Selects the key columns of the index `i` of the table `c` that meets the condition; null if there is none. */
 const formatIndexColumns = (condition: string): string => `(select json_agg(a.attname order by k.place)
  from pg_index i, unnest(i.indkey[0:i.indnkeyatts - 1]) with ordinality k (number, place), pg_attribute a

@@ -58,7 +58,8 @@ export type ContinuityFacts = {
   /** `upgrade`: the value of `upgradeSetting`. */
   readonly region: SystemAndTimeline & { readonly upgrade?: string | undefined };
   /** `isCopiedToStandbys`: the standbys have synchronised copies of the slot, so the slot stays valid after a promotion. */
-  readonly slot: { readonly walStatus: string; readonly isCopiedToStandbys: boolean } | undefined;
+  readonly slot:
+    Readonly<{ walStatus: string; isCopiedToStandbys: boolean; otherDatabase?: string | undefined }> | undefined;
   readonly globalTimeline: number;
 };
 
@@ -70,7 +71,7 @@ export type MissingRowsCause = { readonly state: 'lost' | 'incomplete'; readonly
 
 /** Returns why rows may be missing in the global database; undefined if no reason is known. */
 export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause | undefined {
-  const lost = findSlotLoss(facts);
+  const lost = describeForeignSlot(facts.slot) ?? findSlotLoss(facts);
   if (lost !== undefined) return { state: 'lost', reason: lost };
   const { record, globalTimeline } = facts;
   if (record === undefined) return undefined;
@@ -83,6 +84,12 @@ export function findMissingRowsCause(facts: ContinuityFacts): MissingRowsCause |
     };
   if ((record.globalTimeline ?? globalTimeline) === globalTimeline) return undefined;
   return { state: 'incomplete', reason: 'the global database was promoted without synchronous standbys' };
+}
+
+/** A slot confirms the WAL of all databases of its server, so its progress does not show which database it reads. */
+export function describeForeignSlot(slot: ContinuityFacts['slot']): string | undefined {
+  const database = slot?.otherDatabase;
+  return database === undefined ? undefined : `the slot belongs to the database ${database}`;
 }
 
 /** Returns why the region's slot may no longer deliver every change; undefined if the slot is still valid. */
@@ -110,7 +117,8 @@ export function findAutomaticRepairObstacle(facts: ContinuityFacts, isEnabled: b
   const { system, timeline } = record.system === region.system ? region : findPredecessor(region);
   if (record.system !== system) return 'the system identifier of the region has changed';
   if (timeline < record.timeline) return 'the region is on an earlier timeline than before';
-  return isEnabled || record.timeline === 0 ? findFutileRepair(facts) : 'the feed is paused';
+  if (!isEnabled && record.timeline !== 0) return 'the feed is paused';
+  return describeForeignSlot(facts.slot) ?? findFutileRepair(facts);
 }
 
 /** Returns the server from which `cfha update` has made the region's data; otherwise the region itself. A dump carries a foreign note. */

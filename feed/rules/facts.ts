@@ -26,6 +26,8 @@ export type Slot = {
   readonly walStatus: string;
   /** True if the standbys have synchronised copies of the slot. */
   readonly isCopiedToStandbys: boolean;
+  /** The slot's database, if the feed file names another one. */
+  readonly otherDatabase?: string | undefined;
 };
 
 /** The lowest and the highest ID of a table; undefined for an empty table. */

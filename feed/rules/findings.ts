@@ -1,11 +1,12 @@
 // Checks whether a feed can be created, before anything is changed. All findings are reported together.
-import { revealHiddenCharacters } from '../../lib/host/files/saved-text.ts';
 import { quoteIdentifier } from '../../lib/postgres/sql/quoting.ts';
 import { supportedVersions } from '../../lib/postgres/versions.ts';
+import { describeForeignSlot } from './continuity.ts';
 import { findPublication } from './desired/setup.ts';
 import { findSubscription, type GlobalFacts, type RegionFacts, type Subscription } from './facts.ts';
 import { findMigrationObstacles, findOwnerProblem } from './findings/manageiq.ts';
-import { findSetupErrors, findSetupWarnings } from './findings/setup.ts';
+import { findUnknownTables } from './findings/unknown-names.ts';
+import { findSetupErrors, findSetupWarnings, findStrayEntries } from './findings/setup.ts';
 import { publishWithoutTruncateOption } from './publication.ts';
 import {
   type Finding,
@@ -82,6 +83,7 @@ export function findRegionProblems(region: InspectedRegion, global: GlobalFacts)
     ...[
       ...findRegionWarnings(region, global),
       ...findSetupWarnings(region),
+      ...findStrayEntries(region),
       ...findOwnerProblem(region.setup.manageIq),
       ...latent,
       ...findConnectionRisks(region),
@@ -198,6 +200,11 @@ function findSlotProblems(
   existing: Subscription,
 ): readonly FeedProblem[] {
   const slot = facts.slots.find((one) => one.name === existing.slot);
+  const foreign = describeForeignSlot(slot);
+  if (foreign !== undefined)
+    return [
+      ['SLOT_LOST', foreign, `correct the key database; if it is right: cfha feed repair --region ${number} --moved`],
+    ];
   // A repair refuses a region without its publication.
   const again =
     findPublication(setup) === undefined
@@ -255,26 +262,6 @@ function findRegionWarnings(
       `in the region: alter publication ${quoteIdentifier(publication)} set (${publishWithoutTruncateOption})`,
     ),
   ];
-}
-
-/** With a misspelt name, the feed would send the rows that an administrator wanted to leave out. */
-function findUnknownTables({
-  facts,
-  excludedByName,
-  filters,
-  claims,
-  number,
-}: InspectedRegion): readonly FeedProblem[] {
-  const known = new Set(facts.tables.map(({ name }) => name));
-  const stated = claims.find((claim) => claim.number === number)?.conditions;
-  const unknown = [...excludedByName, ...Object.keys({ ...filters, ...stated })].filter((name) => !known.has(name));
-  const problem = `these names in exclude_tables, row_filters or region_rows match no table: ${revealHiddenCharacters(formatNames(unknown))}`;
-  return unless(
-    unknown.length === 0,
-    'TABLES',
-    problem,
-    'write each name in its exact case, without schema or SQL quotes',
-  );
 }
 
 function findConnectionRisks({

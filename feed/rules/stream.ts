@@ -57,6 +57,8 @@ export type PublisherSlot = {
   readonly walStatus: string;
   /** True if the primary is configured so that the slot is copied to the standbys. */
   readonly isCopiedToStandbys: boolean;
+  /** The slot's database, if the feed file names another one. */
+  readonly otherDatabase?: string | undefined;
   /**
    * The number of transactions in the backlog. The number is the age of the slot's catalog_xmin. PostgreSQL advances that value only every
    * 15 seconds, so the number is an upper bound.

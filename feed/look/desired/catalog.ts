@@ -4,7 +4,7 @@ import type { Session } from '../../../lib/postgres/client/session.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { migrationsTable } from '../../rules/desired/manageiq.ts';
 import type { FeedSetup } from '../../rules/desired/setup.ts';
-import { isFeedTableSql, optional, parseFactsRow } from '../table-facts.ts';
+import { isFeedTableSql, optional, parseFactsRow, tableNameSql } from '../table-facts.ts';
 import { creationComment } from '../../../meta/feed-marks.ts';
 
 const manageIqOwnerOidSql = `(select relowner from pg_class where oid = to_regclass('public.${migrationsTable}'))`;
@@ -38,6 +38,8 @@ const publicationsSql = `(select coalesce(json_agg(json_build_object(
  'isWholesale', puballtables or exists (select from pg_depend where classid = to_regclass('pg_catalog.pg_publication_namespace')
   and refclassid = 'pg_publication'::regclass and refobjid = p.oid),
  'entries', array(select c.relname from pg_publication_rel r join pg_class c on c.oid = r.prrelid where r.prpubid = p.oid and ${isFeedTableSql}),
+ 'outerEntries', array(select ${tableNameSql} from pg_publication_rel r join pg_class c on c.oid = r.prrelid
+  where r.prpubid = p.oid and c.relkind = 'r' and not (${isFeedTableSql})),
  'tables', (select coalesce(json_object_agg(tablename, json_build_object('filter', to_jsonb(t)->'rowfilter',
    'columns', (select to_jsonb(t)->'attnames' from pg_publication_rel r where r.prpubid = p.oid
     and r.prrelid = to_regclass(format('public.%I', tablename)) and to_jsonb(r)->>'prattrs' is not null)) order by tablename), '{}')
@@ -74,6 +76,7 @@ const factsSchema = z.object({
       name: z.string(),
       tables: recordOf(partSchema).transform((tables) => new Map(Object.entries(tables))),
       entries: names,
+      outerEntries: names,
       isWholesale: z.boolean(),
       sendsAllChanges: z.boolean(),
       truncates: z.boolean(),

@@ -5,6 +5,7 @@ import { findOwnerOfUnreadableNewTables } from './manageiq.ts';
 import {
   findPublication,
   isSubscribed,
+  listStrayEntries,
   listUnreadableTables,
   namePresentPublication,
   needsMove,
@@ -33,6 +34,18 @@ export function compareSelections(present: Selection | undefined, { tables }: Se
   };
 }
 
+/** Compares what the subscription receives with the feed file. Of several publications, each can send unwanted tables and rows. */
+export function compareReceivedTables(setup: FeedSetup): SelectionChange {
+  const changes = setup.publications
+    .filter(({ name }) => setup.subscription?.publications.includes(name) === true)
+    .map((publication) => compareSelections(publication, setup.wanted));
+  return {
+    added: compareSelections(findPublication(setup), setup.wanted).added,
+    removed: [...new Set(changes.flatMap(({ removed }) => removed))],
+    refiltered: [...new Set(changes.flatMap(({ refiltered }) => refiltered))],
+  };
+}
+
 /** Returns how an existing feed differs from the feed file. With `names`, differences of other tables are left out. */
 export function findSetupDifferences(setup: FeedSetup, names: readonly string[] = []): readonly SetupDifference[] {
   const chosen = names.flatMap((name) => [name, ...listWithPartitions(setup, name)]);
@@ -46,7 +59,7 @@ function listDifferences(setup: FeedSetup): readonly SetupDifference[] {
   const publication = findPublication(setup);
   const name = namePresentPublication(setup);
   if (publication === undefined) return [describeFeed('publication', `the publication ${name} does not exist`)];
-  const { added, removed, refiltered } = compareSelections(publication, setup.wanted);
+  const { added, removed, refiltered } = compareReceivedTables(setup);
   const published = [...setup.wanted.tables.keys()].filter((table) => !added.includes(table));
   const states = setup.subscription.tables;
   const unsubscribed = published.filter((table) => !isSubscribed(setup, table));
@@ -71,7 +84,7 @@ function findLatentDifferences(setup: FeedSetup): readonly SetupDifference[] {
   const { subscription, wanted, reader, missingOptions } = setup;
   const read = subscription?.publications ?? [];
   const options = Object.keys(missingOptions);
-  const found: SetupDifference[] = [];
+  const found = describeTables('publication', listStrayEntries(setup), 'outside the schema public but published');
   if (needsMove(setup))
     found.push(
       describeFeed('publication', `the feed uses the publication ${read.join(', ')}, but needs ${wanted.name}`),

@@ -12,6 +12,8 @@ export type Publication = Selection &
   Readonly<{
     /** The tables that the publication names. A partitioned table stands for its partitions. */
     entries: readonly string[];
+    /** The tables of other schemas that it names, in SQL's spelling. A table stays published when it moves to another schema. */
+    outerEntries: readonly string[];
     /** True for a publication of all tables or of a schema, from which no table can be removed. */
     isWholesale: boolean;
     sendsAllChanges: boolean;
@@ -67,6 +69,11 @@ export function findPublication(setup: FeedSetup, name = namePresentPublication(
 
 export const isSubscribed = ({ subscription }: FeedSetup, table: string): boolean =>
   Object.hasOwn(subscription?.tables ?? {}, table);
+
+/** Returns the published tables of other schemas that the subscription lacks. A refresh or a new slot needs them in the global database. */
+export function listStrayEntries(setup: FeedSetup): readonly string[] {
+  return findPublication(setup)?.outerEntries.filter((name) => !isSubscribed(setup, name)) ?? [];
+}
 
 /** Returns true if the subscription reads another publication than the wanted one. */
 export const needsMove = ({ subscription, wanted }: FeedSetup): boolean =>

@@ -1,10 +1,13 @@
 // Checks whether a region's publication and grants can be brought to the wanted state.
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
 import { compareSelections, findSetupDifferences } from '../desired/differences.ts';
 import {
   findPublication,
   isSubscribed,
+  listStrayEntries,
   listUnreadableTables,
   listWantedTables,
+  namePresentPublication,
   type FeedSetup,
 } from '../desired/setup.ts';
 import { findSubscription, type GlobalFacts } from '../facts.ts';
@@ -85,6 +88,16 @@ export function findSharedPublicationError(region: InspectedRegion, global: Glob
     'TABLES',
     `the publication ${setup.wanted.name} differs from the feed file, and the slots ${formatNames(others)} may read it too`,
     `add --update-tables to change it for all of them, or ${useOtherName}`,
+  );
+}
+
+export function findStrayEntries({ setup }: InspectedRegion): readonly FeedProblem[] {
+  const strays = listStrayEntries(setup);
+  return unless(
+    strays.length === 0,
+    'TABLES',
+    `init and repair can fail, because tables outside the schema public are published: ${formatNames(strays)}`,
+    `give the global tables the same schema, or run in the region: alter publication ${quoteIdentifier(namePresentPublication(setup))} drop table ${strays.map((name) => `only ${name}`).join(', ')}`,
   );
 }
 

@@ -2,7 +2,7 @@
 // repeated command completes an interrupted one.
 import { quoteIdentifier, quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
 import { createFeedRecord, formatFeedCommentSql, type FeedRecord } from '../continuity.ts';
-import { compareSelections } from '../desired/differences.ts';
+import { compareReceivedTables } from '../desired/differences.ts';
 import { findPublication, isSubscribed, needsMove, type FeedSetup } from '../desired/setup.ts';
 import { findSubscription, type GlobalFacts, type Subscription } from '../facts.ts';
 import { formatNames, type InspectedRegion } from '../findings/finding.ts';
@@ -25,12 +25,10 @@ export function planTableChanges(region: InspectedRegion, global: GlobalFacts): 
 
 /** Returns the tables that have received other changes than the wanted ones. PostgreSQL does not copy a subscribed table again. */
 function listStaleTables(setup: FeedSetup): readonly string[] {
-  const present = findPublication(setup);
-  const { added, refiltered } = compareSelections(
-    present?.sendsAllChanges === true ? present : undefined,
-    setup.wanted,
-  );
-  return [...added, ...refiltered].filter((name) => isSubscribed(setup, name));
+  const { added, refiltered } = compareReceivedTables(setup);
+  const stale =
+    findPublication(setup)?.sendsAllChanges === true ? [...added, ...refiltered] : setup.wanted.tables.keys();
+  return [...new Set(stale)].filter((name) => isSubscribed(setup, name));
 }
 
 /** Each change gives the record another cause, by which a running repair notices it. */

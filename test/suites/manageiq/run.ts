@@ -8,6 +8,7 @@ import { sourceCases } from './appliance/sources.ts';
 import { desiredStateCases } from './desired-state.ts';
 import { migrationCases } from './migrations.ts';
 import { hiddenGapCases } from './states/hidden-gaps.ts';
+import { namesakeCases } from './states/namesakes.ts';
 import { remedyCases } from './states/remedies.ts';
 import { upgradeCases } from './states/upgrades.ts';
 import { hierarchyCases } from './shapes/hierarchies.ts';
@@ -26,6 +27,7 @@ await runSuite({
     ...propertyCases,
     ...remedyCases,
     ...hiddenGapCases,
+    ...namesakeCases,
     ...upgradeCases,
   ],
   play: onServers({ prefix: '/var/tmp/cfq-', jobs: 2, open: makeWorld, close: stopWorld }),

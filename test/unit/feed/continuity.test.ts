@@ -37,6 +37,7 @@ describe('a gap in a feed', () => {
     [{ region: promoted }, false, 'the feed is paused'],
     [{ region: { ...region, timeline: 2 } }, true, 'the region is on an earlier timeline than before'],
     [{ region: { ...region, system: '7002' } }, true, 'the system identifier of the region has changed'],
+    [{ slot: { ...slot, otherDatabase: 'old' } }, true, 'the slot belongs to the database old'],
     [{ record: undefined }, true, 'the subscription has no record of the region’s system identifier and timeline'],
   ])('is repaired automatically only from the same data: %j', (changes, isEnabled, obstacle) =>
     expect(findAutomaticRepairObstacle({ ...whole, ...changes }, isEnabled)).toBe(obstacle),

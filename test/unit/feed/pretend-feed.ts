@@ -74,6 +74,7 @@ export const aPublication: Publication = {
   name: 'miq',
   tables: new Map([['vms', {}]]),
   entries: ['vms'],
+  outerEntries: [],
   isWholesale: false,
   sendsAllChanges: true,
   truncates: false,
