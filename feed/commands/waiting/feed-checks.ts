@@ -45,7 +45,7 @@ export function createCatchUpCheck(file: FeedFile, region: number, io: WaitIo): 
 }
 
 /**
- * Returns the function that follows each report of the copies. It throws `OperationalError` once it has found a feed or a copy failing twice,
+ * Returns the function that follows each report of the copies. That function throws if a feed or a copy has failed twice,
  * with no table finished in between. Copies that advance without a new error are not checked.
  */
 export function createCopyCheck(file: FeedFile): (before: CopyProgress, now: CopyProgress) => Promise<void> {

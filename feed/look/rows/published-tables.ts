@@ -9,7 +9,7 @@ import { decideOwnership, type Ownership } from '../../rules/rows/ownership.ts';
 import { pairTables, type TablePair } from '../../rules/rows/table-pair.ts';
 import type { ComparedFeed } from '../comparison.ts';
 
-/** `whole`: set if the region's rows are unknown. It pairs all rows of both tables, and can only prove that nothing differs. */
+/** `whole`: set if the region's rows are unknown. That pair has all rows of both tables, and can only prove that nothing differs. */
 type HinderedTable = Readonly<{ name: string; obstacle: string; whole?: TablePair }>;
 
 export type PublishedTable = TablePair | HinderedTable;

@@ -6,7 +6,7 @@ import { findCopyError, listStuckTables, type CopySample } from '../../../feed/r
 const copy = { table: 'vms', state: 'd', worker: undefined, rows: undefined };
 
 it.each<[string, Partial<CopySample>, boolean]>([
-  ['has begun, and has no process', {}, true],
+  ['has started, and has no process', {}, true],
   ['fails beside another copy', { workers: [7] }, true],
   ['fails on a server that counts no errors', { errors: undefined }, true],
   ['cannot begin', { copies: [{ ...copy, state: 'i' }] }, true],
