@@ -1,6 +1,8 @@
 // Types for the state that cfha reads from the regions and the global database before it plans a change.
 import type { FeedRecord, SystemAndTimeline } from './continuity.ts';
-import type { ManageIqOwner } from './desired/setup.ts';
+
+/** The role that runs ManageIQ's migrations in a database. */
+export type ManageIqOwner = Readonly<{ name: string; isSuperuser: boolean }>;
 
 export type Table = {
   readonly name: string;

@@ -16,7 +16,9 @@ export const initDeclaration = declareCommand({
       ...regionNumbersOption,
       describe: 'Number of a region whose rows in the global database are deleted and copied again',
     },
-    'update-tables': declareSwitch('Change a publication even if another subscriber may read it'),
+    'update-tables': declareSwitch(
+      'Change a publication even if another subscriber may read it, or if a renamed table loses its restrictions',
+    ),
   },
   examples: [
     ['cfha feed init --plan', 'print all problems and the steps'],

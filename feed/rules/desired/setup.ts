@@ -1,5 +1,5 @@
 // The setup of a region's feed: what the feed file selects, beside what is published, granted, filtered and subscribed.
-import type { Subscription } from '../facts.ts';
+import type { ManageIqOwner, Subscription } from '../facts.ts';
 
 /** The replicated part of a table. `filter`: a condition for its rows. `columns`: a column list that an administrator has set. */
 export type TablePart = Readonly<{ filter?: string | undefined; columns?: readonly string[] | undefined }>;
@@ -36,9 +36,6 @@ export type CatalogTable = Readonly<{
   /** True if row security applies to `reader`. An initial copy then leaves out the hidden rows, without an error. */
   mayHideRows: boolean;
 }>;
-
-/** The role that runs ManageIQ's migrations in a database. */
-export type ManageIqOwner = Readonly<{ name: string; isSuperuser: boolean }>;
 
 export type FeedSetup = Readonly<{
   wanted: Selection;

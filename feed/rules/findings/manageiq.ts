@@ -1,6 +1,6 @@
 // Checks what ManageIQ's migrations need of a feed (lib/extensions/ar_migration.rb).
 import { migrationsTable, parseRegionOfSubscription } from '../desired/manageiq.ts';
-import type { ManageIqOwner } from '../desired/setup.ts';
+import type { ManageIqOwner } from '../facts.ts';
 import type { GlobalFacts } from '../facts.ts';
 import { unless, type FeedProblem, type InspectedRegion } from './finding.ts';
 
