@@ -21,7 +21,7 @@ export async function feedCheckSchemaCommand(options: FeedOptions, terminal: Out
       return findSchemaDifferences(covered, global.tables).map((difference) => ({ region: number, ...difference }));
     });
     for (const one of all) {
-      const effect = one.isFatal ? 'stops the feed' : 'harmless while the values fit the global type';
+      const effect = one.isFatal ? 'stops the feed' : 'the feed runs while the values fit the global type';
       report('difference', one, `${effect}: region ${one.region}: ${one.table}: ${one.text}`);
     }
     const differsFromFile = reportSetupDifferences(candidates, [], report);

@@ -34,6 +34,8 @@ export const tablesSql = `(select coalesce(json_agg(json_build_object(
  'identity', case c.relreplident when 'f' then '"full"' else coalesce(${identityIndexSql}, '[]') end, 'key', ${keySql},
  'columns', (select coalesce(json_object_agg(a.attname, format_type(a.atttypid, a.atttypmod)), '{}') from pg_attribute a
   where a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped and a.attgenerated = ''),
+ 'generated', (select coalesce(json_agg(a.attname), '[]') from pg_attribute a
+  where a.attrelid = c.oid and not a.attisdropped and a.attgenerated <> ''),
  'required', (select coalesce(json_agg(a.attname), '[]') from pg_attribute a
   where a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped and a.attnotnull and not a.atthasdef and a.attidentity = '')
  ) order by c.relname), '[]')
@@ -47,6 +49,7 @@ export const tableFactsSchema = z.object({
   identity: z.array(z.string()).or(z.literal('full')),
   key: z.array(z.string()),
   columns: recordOf(z.string()),
+  generated: z.array(z.string()),
   required: z.array(z.string()),
 });
 

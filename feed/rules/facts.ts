@@ -8,6 +8,7 @@ export type Table = {
   readonly name: string;
   /** The type of each column, by name. Generated columns are omitted, because they are not replicated. */
   readonly columns: Readonly<Record<string, string>>;
+  readonly generated: readonly string[];
   /** The NOT NULL columns that have no default. */
   readonly required: readonly string[];
   /** The replica identity: the columns by which an UPDATE or a DELETE names its row. Empty if the table has none. */

@@ -27,6 +27,7 @@ function compareColumns(here: Table, there: Table): readonly Omit<SchemaDifferen
   const missing = Object.keys(here.columns).filter((name) => !Object.hasOwn(there.columns, name));
   const required = there.required.filter((name) => !Object.hasOwn(here.columns, name));
   const changed = Object.entries(here.columns).filter(([name, type]) => (getOwn(there.columns, name) ?? type) !== type);
+  const unfilled = here.generated.filter((name) => Object.hasOwn(there.columns, name));
   const fatal = (text: string) => ({ isFatal: true, text });
   return [
     ...(missing.length === 0 ? [] : [fatal(`the global table lacks the columns ${missing.join(', ')}`)]),
@@ -36,6 +37,10 @@ function compareColumns(here: Table, there: Table): readonly Omit<SchemaDifferen
     ...changed.map(([name, type]) => ({
       isFatal: false,
       text: `the column ${name} is ${type} in the region and ${getOwn(there.columns, name)} in the global database`,
+    })),
+    ...unfilled.map((name) => ({
+      isFatal: false,
+      text: `the column ${name} is generated only in the region, so its values are neither sent nor compared`,
     })),
   ];
 }

@@ -6,6 +6,7 @@ import type { InspectedRegion } from '../../../feed/rules/findings/finding.ts';
 export const vms: Table = {
   name: 'vms',
   columns: { id: 'bigint', name: 'text' },
+  generated: [],
   required: ['id'],
   identity: ['id'],
   key: ['id'],

@@ -116,6 +116,15 @@ async function placeSequences(world: World): Promise<void> {
   await mustFeed(feed, 'add-table lans', '--yes');
 }
 
+async function nameUnfilledColumn(world: World): Promise<void> {
+  const tables = 'create table vms (id bigserial primary key, twice bigint generated always as (id * 2) stored)';
+  const feed = await deploy(world, { tables, rows: '' });
+  await mustFeed(feed, 'init', '--yes');
+  await expectExit(runFeed(feed, 'check-schema'), 0, 'compatible');
+  await sql(feed.global, 'alter table vms alter twice drop expression');
+  await expectExit(runFeed(feed, 'check-schema'), 0, 'twice is generated only in the region');
+}
+
 export const keyCases: readonly Case<World>[] = [
   {
     level: 'full',
@@ -129,4 +138,5 @@ export const keyCases: readonly Case<World>[] = [
   },
   { level: 'full', name: 'S4 init names only the unique indexes and keys that can stop a feed', play: judgeIndexes },
   { level: 'full', name: 'S5 the sequence of a new table starts in the range of its database', play: placeSequences },
+  { level: 'full', name: 'check-schema names a column that only the region generates', play: nameUnfilledColumn },
 ];

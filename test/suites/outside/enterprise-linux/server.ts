@@ -109,6 +109,7 @@ async function compareWithoutMd5(server: Server): Promise<void> {
   const table = {
     name: 'vms',
     columns: { id: 'integer', name: 'text' },
+    generated: [],
     required: [],
     identity: ['id'],
     key: ['id'],
