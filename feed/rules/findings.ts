@@ -253,7 +253,7 @@ function findRegionWarnings(
       Math.min(facts.version, global.version) >= 170000,
       'FAILOVER',
       'without PostgreSQL 17 on both sides, a failover of the region stops the feed, because no standby has the slot; only the extension pg_failover_slots prevents that',
-      `after each failover: cfha feed repair --region ${number}`,
+      `install the repair service, by the key feed of a region file. Or after each failover: cfha feed repair --region ${number}`,
     ),
     ...unless(
       findPublication(setup, publication)?.truncates !== true,
