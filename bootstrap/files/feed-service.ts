@@ -2,7 +2,7 @@
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot } from '../../lib/host/system-files/unit-text.ts';
 import { buildDatabaseClientSandbox } from '../../lib/host/unit-sandbox.ts';
-import { feedServiceFiles, feedServiceName } from '../../meta/feed-service.ts';
+import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { FeedCopy } from '../region-file/feed-copy.ts';
 import type { RegionSpec } from '../region-file/schema.ts';

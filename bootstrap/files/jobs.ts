@@ -3,7 +3,7 @@
 import { buildJobSandbox } from '../../lib/host/unit-sandbox.ts';
 import { jobSettingsFile, type JobSettings } from '../../lib/jobs/settings.ts';
 import { poolersFile, type Poolers } from '../../lib/postgres/client/pooler.ts';
-import { feedServiceFiles, feedServiceName } from '../../meta/feed-service.ts';
+import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
 import { backupTimerInstallAttribute, buildJobAttributeName } from '../../meta/job-results.ts';
 import { watcherName } from '../../meta/watcher.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';

@@ -6,7 +6,7 @@ import { findServerPassword } from '../../feed/look/connections.ts';
 import { formatProblem, type Problem } from '../../lib/config-file/yaml-file.ts';
 import { resolveConfiguredPath } from '../../lib/host/files/transfer.ts';
 import { listPossiblePasswords } from '../../lib/postgres/client/passfile.ts';
-import { feedServiceFiles } from '../../meta/feed-service.ts';
+import { feedServiceFiles } from '../../meta/feed/service.ts';
 import type { RegionSpec } from './schema.ts';
 
 /** The texts of the feed file and of its password file on the nodes. */

@@ -5,7 +5,7 @@ import { performChange } from '../../lib/command/change.ts';
 import { createReporter } from '../../lib/command/plan.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
 import type { Terminal } from '../../lib/host/terminal.ts';
-import { feedHeartbeatMs } from '../../meta/feed-service.ts';
+import { feedHeartbeatMs } from '../../meta/feed/service.ts';
 import { createRepairAttempt, type AttemptOutcome } from '../service/attempt.ts';
 import { announceService, createStateWriter } from '../service/heartbeat.ts';
 import { openFeedFile } from './feed-command.ts';

@@ -14,7 +14,7 @@ import {
   systemAndTimelineShape,
   systemAndTimelineSql,
 } from './continuity-facts.ts';
-import { creationComment } from '../../meta/feed-marks.ts';
+import { creationComment } from '../../meta/feed/marks.ts';
 import { idSequencesSql } from '../rules/rows/sequences.ts';
 
 // $1: the role with which the global server logs in, $2: the SQL comment on objects that cfha has created.

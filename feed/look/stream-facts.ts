@@ -22,7 +22,7 @@ import {
   timelineSql,
 } from './continuity-facts.ts';
 import { findFailures } from './states/failures.ts';
-import { upgradeSetting } from '../../meta/feed-marks.ts';
+import { upgradeSetting } from '../../meta/feed/marks.ts';
 import { parseConnectionTarget } from '../rules/region-identity.ts';
 import type { StandbyFacts } from '../rules/states/failover-readiness.ts';
 import { hasLostTables } from '../rules/states/lost-tables.ts';

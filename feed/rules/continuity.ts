@@ -3,7 +3,7 @@
 // timeline from the time when the slot was created. See docs/decisions/0026.
 import { parseJson } from '../../lib/json.ts';
 import { quoteIdentifier, quoteLiteral } from '../../lib/postgres/sql/quoting.ts';
-import { feedRecordPrefix } from '../../meta/feed-marks.ts';
+import { feedRecordPrefix } from '../../meta/feed/marks.ts';
 
 /** The system identifier and the timeline of a primary. The timeline rises with each promotion. */
 export type SystemAndTimeline = { readonly system: string; readonly timeline: number };

@@ -4,7 +4,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { replaceFile } from '../../lib/host/files/disk.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { formatErrorMessage } from '../../lib/host/system-error.ts';
-import { feedHeartbeatMs, type FeedServiceState } from '../../meta/feed-service.ts';
+import { feedHeartbeatMs, type FeedServiceState } from '../../meta/feed/service.ts';
 import type { FeedFile } from '../file/feed-file.ts';
 import { withSession } from '../look/connections.ts';
 import { buildGlobalLogin } from '../look/feed-facts.ts';

@@ -1,7 +1,7 @@
 // The advisory locks in the global database by which repair services find each other. The second key of each lock is a region's number.
 // A lock ends with its session, so a lost host leaves nothing behind.
 import type { Session } from '../../lib/postgres/client/session.ts';
-import { maxFeedHeartbeatAgeMs } from '../../meta/feed-service.ts';
+import { maxFeedHeartbeatAgeMs } from '../../meta/feed/service.ts';
 import { repairLockKey } from '../look/comparison.ts';
 
 /** Shared by all services that are able to repair the region's feed. */

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { cleanLine } from '../../lib/host/foreign-text.ts';
 import { parseJson } from '../../lib/json.ts';
-import { maxFeedHeartbeatAgeMs, type FeedServiceState } from '../../meta/feed-service.ts';
+import { maxFeedHeartbeatAgeMs, type FeedServiceState } from '../../meta/feed/service.ts';
 
 const stateSchema = z.object({
   startedMs: z.number(),

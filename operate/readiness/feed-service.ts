@@ -4,7 +4,7 @@ import { monotonicMs } from '../../lib/host/clock.ts';
 import { readTextIfSmall } from '../../lib/host/files/bounded-read.ts';
 import { exists } from '../../lib/host/files/disk.ts';
 import type { NodeView, View } from '../../lib/pacemaker/cib/region-view.ts';
-import { feedServiceFiles, feedServiceName } from '../../meta/feed-service.ts';
+import { feedServiceFiles, feedServiceName } from '../../meta/feed/service.ts';
 import type { Warning } from '../../meta/status-problems.ts';
 import type { Measurer } from '../measurements/measurer.ts';
 import { readTopic, type Topic } from '../measurements/topic.ts';

@@ -1,5 +1,5 @@
 // The scripts of psql that take the feeds of one database through a major upgrade. See docs/decisions/0026.
-import { creationComment, feedRecordPrefix, upgradeSetting } from '../../meta/feed-marks.ts';
+import { creationComment, feedRecordPrefix, upgradeSetting } from '../../meta/feed/marks.ts';
 
 const inThisDatabase = 'subdbid = (select oid from pg_database where datname = current_database())';
 

@@ -22,7 +22,7 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { calculatePowerQuerySeconds, formatPowerQueries } from './scripts/power-script.ts';
 import { isOwnAgent } from '../../meta/agent-names.ts';
 import { configValuesFunction } from '../../lib/postgres/settings/config-scripts.ts';
-import { feedServiceFiles } from '../../meta/feed-service.ts';
+import { feedServiceFiles } from '../../meta/feed/service.ts';
 
 const packagedPostgresUnits = [...new Set(listSupportedPackagings().map(({ unit }) => unit))];
 

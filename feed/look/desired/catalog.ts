@@ -5,7 +5,7 @@ import { recordOf } from '../../../lib/record-schema.ts';
 import { migrationsTable } from '../../rules/desired/manageiq.ts';
 import type { FeedSetup } from '../../rules/desired/setup.ts';
 import { isFeedTableSql, optional, parseFactsRow, tableNameSql } from '../table-facts.ts';
-import { creationComment } from '../../../meta/feed-marks.ts';
+import { creationComment } from '../../../meta/feed/marks.ts';
 
 const manageIqOwnerOidSql = `(select relowner from pg_class where oid = to_regclass('public.${migrationsTable}'))`;
 

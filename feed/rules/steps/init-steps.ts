@@ -9,7 +9,7 @@ import { formatNames, type InspectedRegion } from '../findings/finding.ts';
 import { findOwnRows } from '../rows/ownership.ts';
 import { createFeedRecord, formatFeedCommentSql } from '../continuity.ts';
 import { planPublication } from './publication-steps.ts';
-import { creationComment } from '../../../meta/feed-marks.ts';
+import { creationComment } from '../../../meta/feed/marks.ts';
 
 /** A group of statements for one server. Each statement is sent as a separate query. */
 export type Step = {

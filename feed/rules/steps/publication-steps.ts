@@ -16,7 +16,7 @@ import {
   formatTableName,
   publishWithoutTruncateOption,
 } from '../publication.ts';
-import { creationComment } from '../../../meta/feed-marks.ts';
+import { creationComment } from '../../../meta/feed/marks.ts';
 
 type RegionStep = Readonly<{ on: 'region'; summary: string; statements: readonly string[] }>;
 

@@ -10,7 +10,7 @@ import { readFeedCopy } from '../../../bootstrap/region-file/feed-copy.ts';
 import { listSecrets } from '../../../bootstrap/secrets.ts';
 import { parseFeedSpec } from '../../../feed/file/feed-file.ts';
 import { hashText } from '../../../lib/host/files/transfer.ts';
-import type { FeedServiceState } from '../../../meta/feed-service.ts';
+import type { FeedServiceState } from '../../../meta/feed/service.ts';
 import { createLastingJudge } from '../../../operate/readiness/feed-service-verdict.ts';
 import { upgradeNodes } from '../../../update/cfha-upgrade/rolling.ts';
 import { aContext, aSpec, PretendHosts } from '../bootstrap/pretend-hosts.ts';

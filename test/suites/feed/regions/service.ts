@@ -1,7 +1,7 @@
 // The repair service that bootstrap installs, in a region of two nodes. The global database runs on the administrator's host.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { feedServiceFiles } from '../../../../meta/feed-service.ts';
+import { feedServiceFiles } from '../../../../meta/feed/service.ts';
 import { editFeedFile } from '../../../harness/feed/command.ts';
 import { ensureInstallation } from '../../../harness/postgres/installations.ts';
 import { sqlOn, stageOfRegion, type OwnRegion } from '../../../harness/region/several.ts';
