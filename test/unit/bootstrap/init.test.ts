@@ -57,7 +57,7 @@ describe('a region file made of answers', () => {
     // What is within a password, a node or a key that is left out is on the page.
     const told = listRegionFileKeys().filter(
       ({ path }) =>
-        !/\.password\.|\[\]|^(ssh|quorum|tls|monitoring|backup|maintenance|scan|poolers|cluster|agent|storage|postgres\.log|verify|postgres\.archive|firewall|fencing\.(sbd|watchdog)|postgres\.source)\./.test(
+        !/\.password\.|\[\]|^(ssh|quorum|tls|monitoring|backup|maintenance|scan|poolers|feed|cluster|agent|storage|postgres\.log|verify|postgres\.archive|firewall|fencing\.(sbd|watchdog)|postgres\.source)\./.test(
           path,
         ),
     );

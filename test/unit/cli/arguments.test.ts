@@ -73,7 +73,7 @@ it.each([
   ['serve --port ""', 'the value of --port is empty'],
   ['serve --port http', '--port: given "http"; expected a number'],
   ['feed repair --max-deletions NaN', 'expected a number'],
-  ['feed status --region 1 feed.yaml', 'one of them is not a number'],
+  ['feed status --region 1 east', 'one of them is not a number'],
   ['feed status --region 1 ""', 'an argument is empty'],
   ['switchover --to=', 'the value of --to is empty'],
   ['cleanup ""', 'an argument is empty'],

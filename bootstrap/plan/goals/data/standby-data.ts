@@ -22,8 +22,8 @@ export function asServiceUserArgv(...argv: Argv): Argv {
 /** Returns the command that runs the SQL of its input as the service user, with the session settings that cfha always uses. */
 export function runSqlArgv({ spec, layout }: RegionContext, socket: string | undefined): Argv {
   const server = [...(socket === undefined ? [] : ['-h', socket]), '-p', String(spec.postgres.port), '-d', 'postgres'];
-  const psql = [`${layout.bindir}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', ...server, '-f', '-'];
-  return ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--', ...psql];
+  const asUser: Argv = ['env', '-C', '/', formatPgOptionsAssignment(), 'runuser', '-u', serviceUser, '--'];
+  return [...asUser, `${layout.bindir}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', ...server, '-f', '-'];
 }
 
 /** Returns the command that starts PostgreSQL. If the start fails, the command prints the end of the server's log. */
