@@ -8,7 +8,7 @@ import { alerts } from '../../../health/metrics/alerts.ts';
 import { formatMetrics } from '../../../health/metrics/text.ts';
 import type { RegionRecord } from '../../../lib/pacemaker/status-record.ts';
 import { siteProblems, type SiteProblemCode } from '../../../meta/site-problems.ts';
-import { statusProblems, type ProblemCode } from '../../../meta/status-problems.ts';
+import { statusProblems } from '../../../meta/status-problems.ts';
 import type { Site } from '../../harness/health/site.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { findingWith, primaryState, regionRecord, siteSummary, standbyState } from '../../unit/health/states.ts';
@@ -65,7 +65,7 @@ const states: Readonly<Record<string, Findings>> = {
   ),
   ...Object.fromEntries(
     Object.keys(statusProblems).map((code): [string, Findings] => {
-      const region = inRegion({ problems: [{ code: code as ProblemCode, says: 'no: it is so', todo: 'repair it' }] });
+      const region = inRegion({ problems: [{ code, says: 'no: it is so', todo: 'repair it' }] });
       return [
         findAlertOf(code),
         [

@@ -11,8 +11,6 @@ const known: Readonly<Record<string, string>> = {
   'lib/postgres/data/base-backup.ts': 'its service has them (service-file.ts)',
   'lib/postgres/data/clone-script.ts': 'listBaseBackupCommands() has them',
   'lib/postgres/server/promotion-checkpoint.ts': 'its service has them (service-file.ts)',
-  'bootstrap/plan/goals/data/databases.ts': 'asOwner() has them',
-  'bootstrap/plan/goals/data/first-instance.ts': 'asOwner() has them',
   'bootstrap/files/source/clients.ts': 'become_client() has them',
   'bootstrap/files/source/physical/clone.ts': 'it reads the server’s own settings, which ours would hide',
   'bootstrap/files/source/dump-file.ts': 'role() has them',
