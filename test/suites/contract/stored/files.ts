@@ -26,9 +26,16 @@ export function getSpec(read: unknown): unknown {
   return read.spec;
 }
 
-/** An empty mapping means the same as a missing one. */
-const omitEmptyMappings = (spec: unknown): unknown =>
-  JSON.parse(JSON.stringify(spec), (_key, value: unknown) => (JSON.stringify(value) === '{}' ? undefined : value));
+/** Keys whose default has changed. A running region keeps the former value, and bootstrap/defaults/ offers the new one. */
+const offeredDefaults = ['max_worker_processes'];
+
+/** Returns what must be read again. An empty mapping means the same as a missing one. */
+function selectLastingValues(spec: unknown, text: string): unknown {
+  const offered = offeredDefaults.filter((key) => !text.includes(key));
+  return JSON.parse(JSON.stringify(spec), (key, value: unknown) =>
+    offered.includes(key) || JSON.stringify(value) === '{}' ? undefined : value,
+  );
+}
 
 export function openFiles(release: string): void {
   const regions = Object.values(readBuiltRegions(release)).map(({ keys, spec }): StoredFile => ({
@@ -40,5 +47,8 @@ export function openFiles(release: string): void {
     ...regions,
     ...Object.values(readStored(release, 'files') as Record<string, StoredFile>),
   ])
-    assert.partialDeepStrictEqual(getSpec(readers[kind](text, providePasswordFiles(text))), omitEmptyMappings(spec));
+    assert.partialDeepStrictEqual(
+      getSpec(readers[kind](text, providePasswordFiles(text))),
+      selectLastingValues(spec, text),
+    );
 }
