@@ -123,6 +123,9 @@ export const parts: readonly Part[] = [
   suite('outages', 'partial outages: the status is true, and its advice leads to a healthy region', {
     testbed: 'test-sync',
   }),
+  suite('life', 'the life of a region: nodes come and go, readers, backups off site, a stop and an end', {
+    testbed: 'test-sync',
+  }),
   suite('migration', 'from pgsql to cfpgsql and back, while the database runs', { testbed: 'own', timed: true }),
   suite('three', 'three nodes: the loss of any of them, and of a second one when the first is back', {
     testbed: 'own',
