@@ -15,7 +15,7 @@ import { cloneResourceArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
-import { markFeedsIncomplete } from './feeds/positions.ts';
+import { addFeedMarking, markFeedsIncomplete } from './feeds/positions.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import {
   describeReplay,
@@ -127,12 +127,8 @@ export function listEarlierDataSteps(
   first: string,
   installation: Installation & Pick<Procedure, 'config'>,
 ): readonly Step[] {
-  const [record, start, ...clones] = listStartAndCloneSteps(region, first, installation);
-  const run = async (): Promise<void> => {
-    await start.run();
-    await markFeedsIncomplete(region, first, installation);
-  };
-  return [record, { ...start, run }, ...clones];
+  const [record, ...later] = listStartAndCloneSteps(region, first, installation);
+  return [record, ...addFeedMarking(later, () => markFeedsIncomplete(region, first, installation), region.report)];
 }
 
 /** Returns the command that puts a node into Pacemaker's standby mode, in which it runs no resources. The value undefined ends the mode. */

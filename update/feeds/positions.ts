@@ -1,7 +1,7 @@
 // What an upgrade, a restore and --back do to the positions of logical replication.
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { describeError } from '../../lib/jobs/job.ts';
-import type { Procedure } from '../procedure.ts';
+import type { Procedure, Step } from '../procedure.ts';
 import {
   clientArgv,
   clientScript,
@@ -16,16 +16,37 @@ import { listFeedsSql, markFeedsIncompleteSql } from './sql.ts';
 const subscriberArgv = ({ data, bindir }: Installation, sql: string) =>
   scriptArgv(clientScript, data, ...scriptArgv(feedPrograms.runInSubscriber, bindir, sql));
 
-/**
- * Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later data have confirmed.
- * A failure is only reported, because the region has no standby until the next steps have run.
- */
+/** Marks the feeds of a global database that has returned to earlier data. The regions do not send again what the later data have confirmed. */
 export async function markFeedsIncomplete(region: ConnectedRegion, node: string, running: Installation): Promise<void> {
-  await runAsPostgres(region, node, subscriberArgv(running, markFeedsIncompleteSql)).catch((error: unknown) =>
-    region.report(
-      `  The subscriptions were not checked (${describeError(error)}). A global database needs cfha feed repair`,
-    ),
-  );
+  await runAsPostgres(region, node, subscriberArgv(running, markFeedsIncompleteSql));
+}
+
+/**
+ * Returns the steps with a call of `mark` after the first, which starts the region. The other steps make the standbys, so a failure does not
+ * delay them. The last step repeats the call unless this run has seen it succeed, and fails with it.
+ */
+export function addFeedMarking(
+  steps: readonly Step[],
+  mark: () => Promise<void>,
+  report: ConnectedRegion['report'],
+): readonly Step[] {
+  let isMarked = false;
+  const markEarly = async (): Promise<void> => {
+    try {
+      await mark();
+      isMarked = true;
+    } catch (error) {
+      report(`  The subscriptions are not checked yet (${describeError(error)}). The last step tries again`);
+    }
+  };
+  return steps.map((step) => ({
+    ...step,
+    run: async (): Promise<void> => {
+      await step.run();
+      if (step === steps[0]) await markEarly();
+      if (step === steps.at(-1) && !isMarked) await mark();
+    },
+  }));
 }
 
 /** Returns the names of the logical slots and subscriptions that lose their positions. A major upgrade keeps those of the feeds' subscriptions. */
