@@ -46,6 +46,16 @@ const nodeSchema = mapping({
     'address in another network, for a second ring of Corosync; on all nodes or on none',
     'one ring',
   ),
+  role: key(
+    oneOf(['standby', 'reader']).optional(),
+    'standby: the node may be promoted; reader: it is never promoted and never synchronous',
+    'standby',
+  ),
+  replay_delay: key(
+    duration('seconds', [1, 604_800]).optional(),
+    'seconds by which a reader replays each commit late, so that it still has data that were deleted by mistake',
+    'no delay',
+  ),
   routes: key(
     valueList(routeSchema, 'a list of routes, each { to, via }', [0, 20]).default([]),
     'static routes of this node, for example to the NFS server of the WAL archive',

@@ -1,5 +1,6 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
 import { isSameNode } from '../node-name.ts';
+import type { Reader } from '../node-roles.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
@@ -41,6 +42,8 @@ export type NodeView = {
   /** True in Pacemaker's standby mode, in which a node runs no resources. */
   readonly standby: boolean;
   readonly role: 'Promoted' | 'Unpromoted' | undefined;
+  /** Set if the node is never promoted and never synchronous. */
+  readonly reader?: Reader | undefined;
   readonly attributes: Values;
   /** The fail count of the resource on the node. Pacemaker's INFINITY becomes Infinity. */
   readonly failures: number;
@@ -192,6 +195,7 @@ function buildNodeView(node: ClusterNode, states: readonly Element[], resource: 
     name,
     online,
     role,
+    reader: node.reader,
     attributes: all,
     ...(state === undefined ? {} : { corosyncId: getElementId(state) }),
     ...(online ? {} : { member: { lost: true }, unknown: { unseen: true }, down: {} }[node.expected ?? 'unknown']),

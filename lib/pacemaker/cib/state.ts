@@ -3,11 +3,12 @@
 // node_state, transient_attributes.
 import type { AttributeLifetime } from '../../../meta/attributes.ts';
 import { OperationalError, type Argv, type Result } from '../../host/processes/exec.ts';
-import { child, children, readNvpairs, type Element, type Values } from './element.ts';
+import { child, children, descendants, getElementId, readNvpairs, type Element, type Values } from './element.ts';
 import { listOperations, findInstanceRole, findPendingOperation, type InstanceRole } from './operations.ts';
 import { parseXmlDocument } from './xml-parser.ts';
 import { expectCibadminSuccess, parseCibadminOutput, type Cib } from './sections.ts';
 import { isFencingEnabled } from './values.ts';
+import { parseReaders, type Reader } from '../node-roles.ts';
 
 export type ClusterNode = {
   /**
@@ -28,6 +29,8 @@ export type ClusterNode = {
   readonly role: InstanceRole | undefined;
   /** True while Pacemaker waits for the start of the instance. */
   readonly isStarting?: true;
+  /** Set if the node is never promoted and never synchronous. */
+  readonly reader?: Reader;
 };
 
 type AttributeChange = {
@@ -81,13 +84,17 @@ export function parseCluster(result: Result, resource: string): Cluster {
 }
 
 /** Returns the state of the cluster, with the role of one resource on each node. */
-export function buildCluster({ attributes, nodes, status, properties }: Cib, resource: string): Cluster {
+export function buildCluster({ attributes, nodes, resources, status, properties }: Cib, resource: string): Cluster {
+  const primitive = descendants(resources, 'primitive').find((one) => getElementId(one) === resource);
+  const readers = parseReaders(readNvpairs(children(primitive, 'meta_attributes')));
   const states = new Map(
     children(status, 'node_state').map((state) => [state.attributes['uname']?.toLowerCase(), state]),
   );
   const entries = children(nodes, 'node').map((node): [string, ClusterNode] => {
-    const name = node.attributes['uname'] ?? '';
-    return [name.toLowerCase(), readClusterNode(node, states.get(name.toLowerCase()), resource)];
+    const name = (node.attributes['uname'] ?? '').toLowerCase();
+    const found = readClusterNode(node, states.get(name), resource);
+    const reader = readers.get(name);
+    return [name, reader === undefined ? found : { ...found, reader }];
   });
   return {
     nodes: Object.fromEntries(entries),
