@@ -13,6 +13,12 @@ const columns: Readonly<Record<string, (node: ReportedNode) => string | number |
   State: (node) => `${describeState(node)}${node.failures === 0 ? '' : `, failures: ${node.failures}`}`,
 };
 
+/** Returns the known cells of a node's row, by the heads of their columns. */
+export function describeNode(node: ReportedNode): ReadonlyMap<string, string> {
+  const cells = Object.entries(columns).map(([head, read]) => [head, String(read(node) ?? '')] as const);
+  return new Map(cells.filter(([, text]) => text !== ''));
+}
+
 export function formatNodeTable(nodes: readonly ReportedNode[]): readonly string[] {
   const cells = Object.entries(columns).map(([head, read]) => {
     const texts = [head, ...nodes.map((node) => String(read(node) ?? '-'))];

@@ -14,9 +14,20 @@ export function formatAnswer(label: string, texts: readonly (string | null | und
   return lines.map((line, n) => (n === 0 ? `${label}: ` : '').padEnd(labelWidth) + line);
 }
 
-/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
 export function formatStatus(status: StatusObject, columns = Infinity): string {
-  const answer = (label: string, ...texts: (string | null | undefined)[]) => formatAnswer(label, texts, columns);
+  const answers = listAnswers(status).flatMap(({ label, texts }) => formatAnswer(label, texts, columns));
+  return [...answers, '', ...formatNodeTable(status.nodes), ''].join('\n');
+}
+
+export type Answer = { readonly label: string; readonly texts: readonly string[] };
+
+function answer(label: string, ...given: readonly (string | null | undefined)[]): readonly Answer[] {
+  const texts = given.filter((text) => text != null);
+  return texts.length === 0 ? [] : [{ label, texts }];
+}
+
+/** A status that is combined from endpoints, or that comes from cfha 1.0.0, lacks some sentences. The figures stand in for them. */
+export function listAnswers(status: StatusObject): readonly Answer[] {
   return [
     ...answer('Under way', status.change?.says),
     ...answer('Paused', ...(status.pause ?? [])),
@@ -28,10 +39,7 @@ export function formatStatus(status: StatusObject, columns = Infinity): string {
     ...(status.feeds ?? []).flatMap((one) => answer('Feed', `${one.slot}, backlog ${formatSize(one.backlog_bytes)}`)),
     ...status.warnings.flatMap(({ says, code }) => answer('Warning', addCode(says, code))),
     ...answer('To do', status.todo),
-    '',
-    ...formatNodeTable(status.nodes),
-    '',
-  ].join('\n');
+  ];
 }
 
 const addCode = (line: string, code: string | null): string => (code === null ? line : `${line} [${code}]`);
