@@ -24,6 +24,7 @@ import { findRoleProblems } from './consistency/roles.ts';
 import { findSecretProblems } from './consistency/secrets.ts';
 import { findSettingProblems } from './consistency/settings.ts';
 import { hasTls, findTlsProblems } from './consistency/tls.ts';
+import { findRepositoryProblems } from '../repository/consistency.ts';
 
 /** Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet. */
 export function findConsistencyProblems(file: unknown): Problem[] {
@@ -55,6 +56,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findPackageProblems(top),
     ...findArchiveProblems(toMapping(top['postgres'])),
     ...findBackupProblems(top),
+    ...findRepositoryProblems(top),
     ...findAgentProblems(top),
     ...findSlotSyncVersionProblems(toMapping(top['postgres'])),
     ...findSlotNameProblems(top, nodes),
@@ -117,17 +119,17 @@ function findArchiveProblems(postgres: UntypedMapping): Problem[] {
 
 /**
  * Checks that `postgres.archive` fits the backup tool: cfha's own backups need `directory`, while pgBackRest and Barman need
- * `archive_command`.
+ * `archive_command`. `backup.repository` needs neither.
  */
 function findBackupProblems(top: UntypedMapping): Problem[] {
   if (top['backup'] === undefined) return [];
   const backup = toMapping(top['backup']);
-  const tools = externalTools.filter((name) => getOwn(backup, name) !== undefined);
+  const tools = [...externalTools, 'repository'].filter((name) => getOwn(backup, name) !== undefined);
   const needed = tools.length === 0 ? 'directory' : 'archive_command';
   const checks = [
     [tools.length > 1, { path: 'backup', given: tools.join(' and '), expected: 'at most one of them' }],
     [
-      toMapping(toMapping(top['postgres'])['archive'])[needed] === undefined,
+      !tools.includes('repository') && toMapping(toMapping(top['postgres'])['archive'])[needed] === undefined,
       {
         path: `postgres.archive.${needed}`,
         given: 'nothing',
@@ -136,7 +138,11 @@ function findBackupProblems(top: UntypedMapping): Problem[] {
     ],
     [
       tools.length > 0 && backup['from'] === 'standby',
-      { path: 'backup.from', given: 'standby', expected: `primary, because cfha runs ${tools.join()} only there` },
+      {
+        path: 'backup.from',
+        given: 'standby',
+        expected: `primary, because cfha runs ${tools.join().replace('repository', 'pgBackRest')} only there`,
+      },
     ],
   ] as const;
   return checks.flatMap(([holds, problem]) => (holds ? problem : []));

@@ -17,6 +17,7 @@ import { describeCharacter } from '../../lib/host/files/saved-text.ts';
 import { formatLimit, limits } from '../../lib/limits.ts';
 import { listPossiblePasswords } from '../../lib/postgres/client/passfile.ts';
 import type { FeedCopy } from './feed-copy.ts';
+import { listRepositorySecrets, readCredentials, type CredentialsByUse } from '../repository/credentials.ts';
 
 export type Passwords = {
   /** Passwords of the fence devices, by the name of the device. */
@@ -35,14 +36,20 @@ export type Passwords = {
   readonly access?: readonly string[];
   /** The feed file of the key `feed`, with its passwords. */
   readonly feed?: FeedCopy;
+  readonly repositories?: CredentialsByUse;
 };
 
 /** Returns all non-empty passwords of the region file. */
-export function listPasswords({ fencing, roles, access = [], feed, ...others }: Passwords): string[] {
+export function listPasswords({ fencing, roles, access = [], feed, repositories, ...others }: Passwords): string[] {
   const ofFeed = listPossiblePasswords(feed?.passwords ?? '');
-  return [...Object.values(fencing), ...Object.values(roles), ...access, ...ofFeed, ...Object.values(others)].filter(
-    (one) => one !== '',
-  );
+  return [
+    ...Object.values(fencing),
+    ...Object.values(roles),
+    ...access,
+    ...ofFeed,
+    ...listRepositorySecrets(repositories),
+    ...Object.values(others),
+  ].filter((one) => one !== '');
 }
 
 const sshFileKeys = [
@@ -126,7 +133,12 @@ export function readSecrets(file: unknown, folder: string, here: SecretInput): S
       poolers: taken(passwordKeyPaths.poolers),
     };
   };
-  return { problems, passwords };
+  const addCredentials = (read: Passwords | { readonly problem: Problem }) => {
+    if ('problem' in read) return read;
+    const credentials = readCredentials({ file, folder, getSecret: taken });
+    return 'problem' in credentials ? credentials : { ...read, ...credentials };
+  };
+  return { problems, passwords: () => addCredentials(passwords()) };
 }
 
 type UnusableSecret = { readonly problem: string; readonly expected?: string | undefined };

@@ -34,7 +34,8 @@ import { routeSchema, storageSchema, type MountKeys } from './schema/storage.ts'
 import { nodeTlsSchema, tlsSchema } from './schema/tls.ts';
 import { monitoringSchema } from './schema/monitoring.ts';
 import { poolersSchema } from './schema/poolers.ts';
-import { backupSchema, maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
+import { maintenanceSchema, scanSchema } from '../../lib/jobs/settings.ts';
+import { regionBackupSchema } from '../repository/schema.ts';
 
 const [firstCode = '', ...moreCodes] = acceptableCodes;
 
@@ -204,8 +205,8 @@ export const regionFileSchema = mapping({
     'bootstrap installs no monitoring',
   ),
   backup: key(
-    backupSchema.optional(),
-    'a daily base backup, and a weekly trial restore ([backups](backup.md)); needs `postgres.archive`',
+    regionBackupSchema.optional(),
+    'a daily base backup, and a weekly trial restore ([backups](backup.md)); needs `backup.repository` or `postgres.archive`',
     'cfha takes no backups',
   ),
   maintenance: key(

@@ -12,6 +12,12 @@ export const passwordKeyPaths = {
   quorum: ['quorum', 'password'],
 } as const satisfies Record<string, KeyPath>;
 
+/** `own`: the repository to which the region writes. `source`: the one from which it is restored. */
+export const repositoryKeyPaths = {
+  own: ['backup', 'repository'],
+  source: ['postgres', 'source', 'backup', 'repository'],
+} as const satisfies Record<string, KeyPath>;
+
 export const singleDevicePasswordKeyPath: KeyPath = ['fencing', 'password'];
 
 /** The lists in which each entry has the key `password`. */
@@ -34,5 +40,9 @@ export function listPasswordKeyPaths(file: unknown): readonly KeyPath[] {
     singleDevicePasswordKeyPath,
     ...entries.map((entry) => [...entry, 'password']),
     ...Object.values(passwordKeyPaths),
+    ...Object.values(repositoryKeyPaths).flatMap((path) => [
+      [...path, 'key'],
+      [...path, 's3', 'secret_key'],
+    ]),
   ];
 }

@@ -11,8 +11,12 @@ export function findBackupSourceProblems(top: UntypedMapping): Problem[] {
   if (at(path) === undefined) return [];
   const source = toMapping(at(path));
   const listGiven = (...names: readonly string[]) => names.filter((name) => getOwn(source, name) !== undefined);
-  const places = listGiven('directory', ...externalTools);
-  const defaults = ['postgres.archive.directory', ...externalTools.map((tool) => `backup.${tool}`)];
+  const places = listGiven('directory', 'repository', ...externalTools);
+  const defaults = [
+    'postgres.archive.directory',
+    'backup.repository',
+    ...externalTools.map((tool) => `backup.${tool}`),
+  ];
   const own = toText(at('postgres.archive.directory')) ?? '';
   const checks = [
     [places.length > 1, { path, given: places.join(' and '), expected: 'at most one of them' }],
@@ -22,7 +26,7 @@ export function findBackupSourceProblems(top: UntypedMapping): Problem[] {
       {
         path,
         given: 'no place with backups',
-        expected: `directory, ${externalTools.join(' or ')} here, or one of ${defaults.join(', ')}`,
+        expected: `directory, repository, ${externalTools.join(' or ')} here, or one of ${defaults.join(', ')}`,
       },
     ],
     [

@@ -14,6 +14,7 @@ import { stanzaOrServerName } from '../../../lib/jobs/settings.ts';
 import { utc } from '../../../lib/units/time-zone.ts';
 import { parseTime, unknownForm } from '../../../lib/units/time.ts';
 import { mountSchema } from './storage.ts';
+import { sourceRepositorySchema } from '../../repository/schema.ts';
 
 const expectedTarget = 'latest, a time such as "2026-12-19 14:30:05+01", or an LSN such as 3/A1000060';
 const target = checkedText(expectedTarget, /^(latest|[\dA-F]{1,8}\/[\dA-F]{1,8}|\d{4}-\d\d-\d\d.*)$/, {
@@ -50,6 +51,11 @@ const keys = mapping({
     mountSchema.optional(),
     'file system of `directory`, which cfha mounts only for the restore, and read-only',
     '`directory` is mounted already',
+  ),
+  repository: key(
+    sourceRepositorySchema.optional(),
+    'the repository with the backups; cfha only reads it',
+    '`backup.repository`',
   ),
   pgbackrest: key(stanzaOrServerName.optional(), 'stanza of pgBackRest with the backups', '`backup.pgbackrest`'),
   barman: key(stanzaOrServerName.optional(), 'server name of Barman with the backups', '`backup.barman`'),
