@@ -18,6 +18,7 @@ export type BootstrapOptions = {
   readonly switchover?: boolean;
   readonly removeForeign: boolean;
   readonly json: boolean;
+  readonly verbose?: boolean;
   readonly accept: readonly string[];
   readonly adoption?: AdoptionMode;
   readonly upgrade?: BootstrapRequest['upgrade'];
@@ -48,6 +49,7 @@ export async function bootstrapCommand(
     switchover = false,
     removeForeign,
     json,
+    verbose,
     accept,
     adoption,
     upgrade,
@@ -56,7 +58,7 @@ export async function bootstrapCommand(
   terminal: BootstrapProcess,
   build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
 ): Promise<ExitCode> {
-  const printer = createPrinter({ ...terminal, json });
+  const printer = createPrinter({ ...terminal, json, verbose });
   const read = readSmallFile(resolve(file));
   if ('problem' in read) {
     printer.problems(file, [

@@ -12,6 +12,7 @@ import {
   measureClockOffsets,
 } from './look/preflight-scripts.ts';
 import { printDrift, reportOutcome, printOffers, findUnreachedGoals, printPlan } from './apply/run-result.ts';
+import { isNewRegion, printOverview } from './apply/overview.ts';
 import type { ExitCode } from './exit-code.ts';
 import type { Facts } from './look/facts.ts';
 import {
@@ -217,7 +218,8 @@ export async function runPreflightAndGoals<F extends Facts>(
     return printDrift(run, drift, findings.blocking);
   }
   if (findings.blocking.length > 0) return reportFailedPreflight(run, findings);
-  request.printer.notes(findings);
+  printOverview(run, facts, steps.listGoals(context));
+  request.printer.notes(findings, { isNew: isNewRegion(context, facts) });
   return request.perform({
     summary: `${request.adoption ?? 'bootstrap'} ${describeRegion(context.spec)} with ${request.file.name}`,
     printPlan: () => printPlan(run, facts, steps.listGoals(context)),

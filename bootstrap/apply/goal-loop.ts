@@ -1,10 +1,11 @@
 // The main loop of bootstrap. A goal is a desired state of the nodes, such as "the archive is mounted". For each goal that is not reached
 // yet, the loop runs the goal's commands and then checks the goal again.
 import type { Facts } from '../look/facts.ts';
-import type { Command, Goal } from '../plan/goal.ts';
+import { describeLacks, type Command, type Goal } from '../plan/goal.ts';
 import { formatMessage, type Message } from '../messages/messages.ts';
 import { watchRecoveryRecords } from '../../meta/recovery-record.ts';
 import { withReaderTests } from '../plan/reader-tests.ts';
+import { mergeNodeLines } from './short-text.ts';
 
 /** A goal and its place in the run: goal number `n` out of a total of `of`. */
 export type GoalProgress = {
@@ -122,7 +123,8 @@ async function pollUntilReached<F>(
     const seen = await sideEffects.collectFacts();
     if ('facts' in seen && goal.lacks(seen.facts).length === 0) return seen;
     if (isOverdue(seen)) return { ended: 'failed', report: await buildNotReachedMessage(goal, seen, sideEffects) };
-    await sideEffects.wait(2, 'lost' in seen ? formatMessage(seen.lost).says : goal.lacks(seen.facts).join('; '));
+    const reasons = 'lost' in seen ? [formatMessage(seen.lost).says] : describeLacks(goal, seen.facts);
+    await sideEffects.wait(2, mergeNodeLines(reasons).join('; '));
   }
 }
 

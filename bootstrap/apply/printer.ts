@@ -6,12 +6,18 @@ import type { Command, Goal } from '../plan/goal.ts';
 import { printedStateNames, type GoalState, type GoalProgress } from './goal-loop.ts';
 import { isPreflightWarningCode, formatMessage, type Message } from '../messages/messages.ts';
 import { formatProblem, type Problem } from '../../lib/config-file/yaml-file.ts';
+import { formatNotes, formatRepeatedNotes, mergeNodeLines, type Notes } from './short-text.ts';
 
 export type PrinterOutput = {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
   readonly json: boolean;
+  /** Whether text output also has the goals that hold, every note, and the commands of a plan. JSON output always has them. */
+  readonly verbose?: boolean | undefined;
 };
+
+/** Short output explains all notes only for a new region, and lists the differences only for an existing one. */
+type RegionAge = { readonly isNew: boolean };
 
 export type Printer = {
   /** Prints a line for an administrator who watches the run. JSON output omits the line. */
@@ -24,9 +30,9 @@ export type Printer = {
   readonly problems: (file: string, problems: readonly Problem[]) => void;
   readonly messages: (heading: string, messages: readonly Message[]) => void;
   /** Prints the accepted warnings and the notes of the preflight. */
-  readonly notes: (findings: { readonly accepted: readonly Message[]; readonly notes: readonly Message[] }) => void;
+  readonly notes: (findings: Notes, region?: RegionAge) => void;
   /** Prints the output of --plan. `difference`: how the CIB would change, as crm_diff prints it. */
-  readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined) => void;
+  readonly plan: (goals: readonly PlannedGoal[], difference: string | undefined, region?: RegionAge) => void;
   /** Prints the output of --check: each goal that is not reached, and how the nodes differ from it. */
   readonly drift: (goals: readonly Omit<PlannedGoal, 'commands'>[]) => void;
   /** Prints the final line of a run. JSON output also has `outcome` and the fields of `details`. */
@@ -46,12 +52,12 @@ export function createPrinter(output: PrinterOutput): Printer {
   return output.json ? createJsonPrinter(output) : createTextPrinter(output);
 }
 
-function createTextPrinter({ out, err }: PrinterOutput): Printer {
+function createTextPrinter({ out, err, verbose = false }: PrinterOutput): Printer {
   const line = (text: string) => err(`${text}\n`);
   return {
     hint: line,
     goal: ({ goal, n, of, effects = [] }, state, lacks) => {
-      if (state === 'reached') return;
+      if (state === 'reached' || (state === 'holds' && !verbose)) return;
       line(`${String(n).padStart(2)}/${String(of)} ${goal.title}${goalStateText[state]}`);
       for (const effect of effects) line(`      ${effect}`);
       if (state === 'waits') for (const what of lacks) line(`      needs --restart: ${what}`);
@@ -66,12 +72,11 @@ function createTextPrinter({ out, err }: PrinterOutput): Printer {
       line(heading);
       for (const text of formatFindings(messages)) line(text);
     },
-    notes: ({ accepted, notes }) => {
-      for (const message of accepted) line(`accepted: ${message.code}: ${formatMessage(message).says}`);
-      for (const message of notes)
-        line(`note: ${message.code}: ${formatMessage(message).says}. ${formatMessage(message).todo}`);
+    notes: (findings, region) => {
+      const format = verbose || region?.isNew !== false ? formatNotes : formatRepeatedNotes;
+      for (const text of format(findings)) line(text);
     },
-    plan: (goals, difference) => out(formatPlan(goals, difference)),
+    plan: (goals, difference, region) => out(verbose ? formatPlan(goals, difference) : formatShortPlan(goals, region)),
     drift: (goals) => {
       for (const { goal, lacks } of goals)
         out([`${goal.id}: ${goal.title}`, ...lacks.map((what) => `  lacks: ${what}`), ''].join('\n'));
@@ -99,15 +104,29 @@ const goalStateText: Readonly<Record<GoalState, string>> = {
   waits: ': needs --restart',
 };
 
-function formatPlan(goals: readonly PlannedGoal[], difference: string | undefined): string {
-  const lines = goals.flatMap(({ goal, lacks, restarts, effects = [], commands }) => [
-    `${goal.id}: ${goal.title}`,
-    ...lacks.map((what) => `  lacks: ${what}`),
-    ...(restarts === undefined || restarts.length === 0
-      ? []
-      : [`  restarts (only with --restart): ${restarts.join(', ')}`]),
+function formatConsequences({ restarts = [], effects = [] }: PlannedGoal): readonly string[] {
+  return [
+    ...(restarts.length === 0 ? [] : [`  restarts (only with --restart): ${restarts.join(', ')}`]),
     ...effects.map((effect) => `  effect: ${effect}`),
-    ...commands.map(({ on, summary, run }) => `  ${on}: ${summary}\n      ${shortenCommand(run)}`),
+  ];
+}
+
+function formatShortPlan(goals: readonly PlannedGoal[], region: RegionAge | undefined): string {
+  if (goals.length === 0) return '';
+  const lines = goals.flatMap((one) => [
+    `${one.goal.id}: ${one.goal.title}`,
+    ...(region?.isNew === true ? [] : mergeNodeLines(one.lacks).map((what) => `  lacks: ${what}`)),
+    ...formatConsequences(one),
+  ]);
+  return `${lines.join('\n')}\nTo see the commands, add --verbose.\n`;
+}
+
+function formatPlan(goals: readonly PlannedGoal[], difference: string | undefined): string {
+  const lines = goals.flatMap((one) => [
+    `${one.goal.id}: ${one.goal.title}`,
+    ...one.lacks.map((what) => `  lacks: ${what}`),
+    ...formatConsequences(one),
+    ...one.commands.map(({ on, summary, run }) => `  ${on}: ${summary}\n      ${shortenCommand(run)}`),
   ]);
   return (
     [...lines, ...(difference === undefined ? [] : ['Changes to Pacemaker’s configuration:', difference])].join('\n') +

@@ -14,6 +14,7 @@ import { getClientAddress } from '../inventory/virtual-ips.ts';
 import { describeRegion, type RegionSpec } from '../region-file/schema.ts';
 import type { GoalLoopOutcome } from './goal-loop.ts';
 import { describeHostLoss, survivesHostLoss } from './host-loss.ts';
+import { isNewRegion } from './overview.ts';
 import type { PlannedGoal } from './printer.ts';
 import { listSecrets } from '../secrets.ts';
 import type { Message } from '../messages/messages.ts';
@@ -65,6 +66,7 @@ export async function printPlan<F extends Facts>(
       commands: withReaderTests(one.goal.commands(facts)),
     })),
     pending ? await readCibDifference(context, hosts, facts) : undefined,
+    { isNew: isNewRegion(context, facts) },
   );
   const subject = describeRegion(context.spec);
   request.printer.end(
@@ -159,7 +161,7 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
     waits,
     outcome.objection,
   ];
-  if (context.adoption === undefined) request.printer.hint(describeHostLoss(spec, outcome.facts));
+  printHostLoss(request, context, outcome);
   request.printer.end('done', sentences.filter(Boolean).join('. '), {
     executed: outcome.executed,
     primary,
@@ -170,6 +172,10 @@ function reportSuccess(request: BootstrapRequest, context: RegionContext, outcom
   if (waiting.length > 0) return 3;
   if (outcome.executed > 0) suggestVerification(request, context);
   return 0;
+}
+
+function printHostLoss({ printer }: BootstrapRequest, { spec, adoption }: RegionContext, outcome: Success): void {
+  if (adoption === undefined && outcome.executed > 0) printer.hint(describeHostLoss(spec, outcome.facts));
 }
 
 /** Prints the advice to run `cfha verify`. Prints nothing after `cfha adopt --release`, because cfha no longer manages that cluster. */

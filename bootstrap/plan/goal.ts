@@ -32,6 +32,8 @@ export type Goal<F = Facts> = {
   readonly title: string;
   /** Returns one message for each thing that the nodes lack for this goal; an empty list if the goal is reached. */
   readonly lacks: (facts: F) => readonly string[];
+  /** Says in plain words why the goal is not reached, if `lacks` is too detailed for an administrator who watches. */
+  readonly summarizeLacks?: (facts: F) => readonly string[];
   readonly commands: (facts: F) => readonly Command[];
   /**
    * Returns the resources or servers that the commands restart. If the list is not empty, the commands run only with --restart or
@@ -45,3 +47,10 @@ export type Goal<F = Facts> = {
   /** Returns the attribute `recovery` of each node. `withinSeconds` counts again whenever a recovery advances. */
   readonly recoveries?: (facts: F) => readonly (string | undefined)[];
 };
+
+/** Returns what the nodes lack, in the goal's plainest words; an empty list if the goal is reached. */
+export function describeLacks<F>(goal: Goal<F>, facts: F): readonly string[] {
+  const lacks = goal.lacks(facts);
+  const summary = lacks.length === 0 ? [] : (goal.summarizeLacks?.(facts) ?? []);
+  return summary.length === 0 ? lacks : summary;
+}

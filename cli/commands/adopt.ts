@@ -35,10 +35,20 @@ export const adoptDeclaration = declareCommand({
     3: 'done, and some settings wait for a restart of PostgreSQL',
     130: 'interrupted',
   },
-  run: async ({ file, plan, restart, release, json, accept }, { terminal }) => {
+  run: async ({ file, plan, restart, release, json, verbose, accept }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const adoption = release ? 'release' : 'adopt';
-    const options = { file, plan, restart, json, accept, adoption, check: false, removeForeign: false } as const;
+    const options = {
+      file,
+      plan,
+      restart,
+      json,
+      verbose,
+      accept,
+      adoption,
+      check: false,
+      removeForeign: false,
+    } as const;
     return bootstrapCommand(options, terminal());
   },
 });

@@ -24,7 +24,8 @@ export const bootstrapDeclaration = declareCommand({
     ...planOptions,
   },
   examples: [
-    ['cfha bootstrap region.yaml --plan', 'see the steps'],
+    ['cfha bootstrap region.yaml --plan', 'see what would change'],
+    ['cfha bootstrap region.yaml --plan --verbose', 'also see each command'],
     ['cfha bootstrap region.yaml', 'build the region; after an interruption, run the command again'],
     ['cfha bootstrap region.yaml --check', 'compare a running region with its file'],
     ['cfha bootstrap region.yaml --replace db2', 'db2 is lost for good, and a new machine takes its place'],
@@ -36,10 +37,13 @@ export const bootstrapDeclaration = declareCommand({
     3: 'the region differs from its file: --check has found a difference, or a change waits for --restart',
     130: 'interrupted',
   },
-  run: async ({ file, plan, check, restart, switchover, removeForeign, json, accept, replace }, { terminal }) => {
+  run: async (
+    { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace },
+    { terminal },
+  ) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     return bootstrapCommand(
-      { file, plan, check, restart, switchover, removeForeign, json, accept, replace },
+      { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace },
       terminal(),
     );
   },
@@ -69,10 +73,10 @@ export const sitesBootstrapDeclaration = declareCommand({
     3: 'the pair differs from its file: --check has found a difference, or a setting waits for a restart',
     130: 'interrupted',
   },
-  run: async ({ file, plan, check, removeForeign, json, accept }, { terminal }) => {
+  run: async ({ file, plan, check, removeForeign, json, verbose, accept }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const { bootstrapPair } = await import('../../sites/bootstrap/run.ts');
-    const options = { file, plan, check, restart: false, removeForeign, json, accept };
+    const options = { file, plan, check, restart: false, removeForeign, json, verbose, accept };
     return bootstrapCommand(options, terminal(), bootstrapPair);
   },
 });

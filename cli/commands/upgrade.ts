@@ -22,10 +22,10 @@ export const upgradeDeclaration = declareCommand({
     2: 'invalid region file or failed preflight; nothing was changed',
     130: 'interrupted',
   },
-  run: async ({ file, plan, json, accept }, { terminal }) => {
+  run: async ({ file, plan, json, verbose, accept }, { terminal }) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
     const { upgradeRegion: upgrade } = await import('../../update/cfha-upgrade/rolling.ts');
-    const options = { file, plan, json, accept, upgrade, check: false, restart: false, removeForeign: false };
+    const options = { file, plan, json, verbose, accept, upgrade, check: false, restart: false, removeForeign: false };
     return bootstrapCommand(options, terminal());
   },
 });

@@ -14,6 +14,7 @@ export const jsonLinesOption = declareSwitch('Print JSON lines');
 /** The options that `cfha bootstrap`, `cfha adopt` and `cfha upgrade` share, because these commands perform the steps of a plan. */
 export const planOptions = {
   plan: declareSwitch('Print the steps and change nothing'),
+  verbose: declareSwitch('Also print the goals that hold, every note in full, and the commands of a plan'),
   yes: declareSwitch('Has no effect: this command does not ask for confirmation'),
   accept: {
     type: 'array',

@@ -55,8 +55,35 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
         ),
       ];
     },
+    summarizeLacks: (facts) => describeNextStage(context, facts),
     commands: (facts) => (findPrimary(context, facts) === undefined ? [] : listReplicationRoleRepairs(context, facts)),
   };
+}
+
+/** Names the first stage that a starting region has not passed: a promotion, the virtual IP, replication. */
+function describeNextStage(context: RegionContext, facts: Facts): string[] {
+  const cluster = findClusterFacts(facts);
+  if (cluster === undefined) return [];
+  const primary = findPrimary(context, facts);
+  if (primary === undefined) return [...listAgentFailures(facts), 'Pacemaker has not promoted a node yet'];
+  if (findPrimaryProblems(context, facts, primary).length > 0)
+    return [`the primary ${primary} is not ready for clients at ${getClientAddress(context.spec)} yet`];
+  const standbys = listNodeNames(context).filter((name) => name !== primary);
+  const problems = findStandbyProblems(context, facts, standbys);
+  const { obstacle, data } = buildAttributeNames(context.spec);
+  return standbys
+    .filter((name) => problems.some((problem) => problem.startsWith(`${name}: `)))
+    .map((name) => {
+      const { reboot, forever } = findValueForNode(cluster.status.nodes, name)?.attributes ?? {};
+      const streams = getOwn(forever, data)?.startsWith('STREAMING') === true;
+      const stage = streams ? 'not confirmed as an up-to-date standby yet' : `not streaming from ${primary} yet`;
+      return `${name}: ${getOwn(reboot, obstacle) ?? stage}`;
+    });
+}
+
+function listAgentFailures(facts: Facts): string[] {
+  const reasons = findClusterFacts(facts)?.exitReasons ?? [];
+  return reasons.map(({ node, reason }) => `${node}: the agent has failed: ${reason}`);
 }
 
 /**
@@ -64,11 +91,7 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
  * Pacemaker probe, which `pcs status` does not always show.
  */
 function describeMissingPrimary({ spec }: RegionContext, facts: Facts): string[] {
-  const reasons = findClusterFacts(facts)?.exitReasons ?? [];
-  return [
-    ...reasons.map(({ node, reason }) => `${node}: the agent has failed: ${reason}`),
-    `no node has ${buildAttributeNames(spec).status} = PRI`,
-  ];
+  return [...listAgentFailures(facts), `no node has ${buildAttributeNames(spec).status} = PRI`];
 }
 
 function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string): string[] {

@@ -136,7 +136,7 @@ const refused: Step<Stage> = {
     await shell(stage, standby, `pcs node unstandby ${standby} --wait=90`);
     await untilHealthy(stage, 90);
     const before = await readCib(stage);
-    const plan = await run(stage, 0, ['adopt', '--plan']);
+    const plan = await run(stage, 0, ['adopt', '--plan', '--verbose']);
     expect(plan.includes('password_auth is not set'), 'the plan has no differences');
     expect(!plan.includes(replicator.secret), 'the plan has a password');
     expect((await readCib(stage)) === before, 'the configuration was changed');

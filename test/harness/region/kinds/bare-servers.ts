@@ -56,7 +56,7 @@ async function play(stage: Stage): Promise<void> {
   stage.say(/.*Unable to locate package.*/.exec(without.text)?.[0].trim() ?? '');
 
   await Promise.all(stage.nodes.map((node) => offered(stage, node, names)));
-  const plan = await run('--plan');
+  const plan = await run('--plan', '--verbose');
   expect(plan.code === 0 && plan.text.includes('install PostgreSQL 15'), `--plan:\n${plan.text}`);
   const made = await run();
   expect(made.code === 0, `exit code ${made.code}\n${made.text}`);

@@ -88,7 +88,7 @@ const plans: RegionCase = {
   ends: 'as it began',
   play: async (stage) => {
     const plan = async () => {
-      const { code, stdout, stderr } = await stage.bootstrap('--plan');
+      const { code, stdout, stderr } = await stage.bootstrap('--plan', '--verbose');
       expect(code === 0, `--plan: exit code ${code}\n${stderr}`);
       return { code: 2, text: stdout };
     };

@@ -65,7 +65,7 @@ async function play(stage: Stage): Promise<void> {
   const secrets = [...secretsOf(stage), copier];
   const watch = watchCommandLines(secrets);
   try {
-    for (const [more, expected] of [['--plan', 0], ['--plan --json', 0], ['', 0], ['--check', 0]] as const) {
+    for (const [more, expected] of [['--plan --verbose', 0], ['--plan --json', 0], ['', 0], ['--check', 0]] as const) {
       const { code, text } = await typed(stage, path, more);
       expect(!secrets.some((secret) => text.includes(secret)), `bootstrap ${more} prints a password`);
       expect(code === expected, `bootstrap ${more}: exit code ${code}\n${text}`);

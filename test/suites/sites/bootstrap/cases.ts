@@ -40,7 +40,7 @@ async function leaveForeignData(pair: Pair): Promise<void> {
   await pair.sh('db2', `mkdir -p ${data}; echo precious >${data}/file`);
   await expectRun(pair, { code: 2, says: 'HOST_FOREIGN_DATA: db2' });
   await pair.sh('db2', `grep -q precious ${data}/file; rm -r /var/lib/postgresql/15`);
-  await expectRun(pair, { code: 0, says: 'db1: initdb' }, '--plan');
+  await expectRun(pair, { code: 0, says: 'db1: initdb' }, '--plan', '--verbose');
   for (const node of pair.testbed.nodes()) await pair.sh(node, 'test ! -e /usr/sbin/cfha -a ! -e /etc/cfha');
 }
 

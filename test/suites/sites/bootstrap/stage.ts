@@ -62,7 +62,7 @@ type Expected = Readonly<{ code: number; says: string }>;
 async function runBootstrap(pair: Pair, options: readonly string[]) {
   const found = await pair.on('admin', [...commandOf(pair), ...options], { timeoutMs: 1_200_000 });
   const output = found.stderr + found.stdout;
-  pair.say(`$ cfha sites bootstrap sites.yaml ${options.join(' ')}\n${output.replaceAll(/^.*: holds\n/gm, '')}`);
+  pair.say(`$ cfha sites bootstrap sites.yaml ${options.join(' ')}\n${output}`);
   return { code: found.code, output };
 }
 

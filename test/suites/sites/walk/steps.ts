@@ -59,7 +59,9 @@ const bootstrap: Step<Pair> = {
       site_login: 'create',
       archive: { write: archive, read: mirror },
     });
-    await expectPlanOnHosts(pair, /db1: initdb/, () => expectRun(pair, { code: 0, says: 'db1' }, '--plan'));
+    await expectPlanOnHosts(pair, /db1: initdb/, () =>
+      expectRun(pair, { code: 0, says: 'db1' }, '--plan', '--verbose'),
+    );
     await expectRun(pair, { code: 0, says: 'db1 is the primary, db2 streams from it' });
     await expectPrimary(pair, 'db1');
   },

@@ -45,7 +45,7 @@ describe('a secret option of a fence device', () => {
   it.each([true, false])('is in no printed command (json %s)', (json) => {
     let printed = '';
     const print = (text: string) => void (printed += text);
-    const printer = createPrinter({ json, out: print, err: print });
+    const printer = createPrinter({ json, verbose: true, out: print, err: print });
     const commands = [...creation, ...listEditCommands(differences, editor)].map((run) => ({
       on: 'db1',
       summary: 'pcs',
@@ -76,7 +76,7 @@ describe('a secret option of a fence device', () => {
     await reachGoals(listGoals(withSecret('canary old')), region.facts, region);
     let printed = '';
     const print = (text: string) => void (printed += text);
-    const request = { printer: createPrinter({ json: false, out: print, err: print }) };
+    const request = { printer: createPrinter({ json: false, verbose: true, out: print, err: print }) };
     const run = { request, context, hosts: createHosts('<nvpair name="snmp_priv_passwd" value="canary new"/>') };
     await printPlan(run as BootstrapRunContext, region.facts, listGoals(context));
     expect(printed).toContain('<nvpair name="snmp_priv_passwd" value="***"/>');

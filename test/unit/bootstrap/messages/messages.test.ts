@@ -100,7 +100,12 @@ describe('every message', () => {
 
 function printed(json: boolean) {
   const lines = { out: '', err: '' };
-  const printer = createPrinter({ json, out: (text) => (lines.out += text), err: (text) => (lines.err += text) });
+  const printer = createPrinter({
+    json,
+    verbose: true,
+    out: (text) => (lines.out += text),
+    err: (text) => (lines.err += text),
+  });
   return { lines, printer };
 }
 
@@ -152,8 +157,8 @@ describe('the printer', () => {
   });
 
   it.each([
-    [1, 'Next, check that a failover would work: cfha verify dc1.yaml --static\n'],
-    [0, ''],
+    [1, /^.*runs cfha confirm-off.*\nNext, check that a failover would work: cfha verify dc1.yaml --static\n$/],
+    [0, /^$/],
   ])('names the next command only after a change (%d executed)', async (executed, err) => {
     const { lines, printer } = printed(false);
     const status = {
@@ -168,7 +173,7 @@ describe('the printer', () => {
     expect(
       await reportOutcome(run as unknown as BootstrapRunContext, { ended: 'done', facts, executed, waiting: [] }),
     ).toBe(0);
-    expect(lines.err.split(/(?<=region file\.)\n/)).toEqual([expect.stringContaining('runs cfha confirm-off'), err]);
+    expect(lines.err).toMatch(err);
     expect(lines.out).toMatch(executed === 0 ? /already/ : /configured.*BACKUP_OLD.*To do: take one/);
   });
 

@@ -87,7 +87,12 @@ describe.each(awkward)('the secret %j', (secret) => {
     expect(commands.length).toBeGreaterThan(40);
     for (const { run, summary: says } of commands) expect(isHidden(`${says} ${run.join(' ')}`, secret)).toBe(true);
     const shown: string[] = [];
-    const printer = createPrinter({ json, out: (text) => shown.push(text), err: (text) => shown.push(text) });
+    const printer = createPrinter({
+      json,
+      verbose: true,
+      out: (text) => shown.push(text),
+      err: (text) => shown.push(text),
+    });
     const path = join(mkdtempSync(join(tmpdir(), 'cfha-masked-')), 'log');
     const log = await openLogFile(path, listSecrets(context));
     const failing = {

@@ -1,0 +1,72 @@
+import { describe, expect, it } from '@jest/globals';
+import { reachGoals } from '../../../../bootstrap/apply/goal-loop.ts';
+import { printOverview } from '../../../../bootstrap/apply/overview.ts';
+import { createPrinter, type Printer } from '../../../../bootstrap/apply/printer.ts';
+import { describeLacks } from '../../../../bootstrap/plan/goal.ts';
+import { buildRegionHealthyGoal } from '../../../../bootstrap/plan/goals/region.ts';
+import { listGoals } from '../../../../bootstrap/plan/plan.ts';
+import type { BootstrapRequest } from '../../../../bootstrap/request.ts';
+import { aContext, aFile, aSpec, PretendHosts } from '../pretend-hosts.ts';
+
+function print(use: (printer: Printer) => void, options: { json?: boolean; verbose?: boolean } = {}): string {
+  let text = '';
+  const add = (more: string): void => void (text += more);
+  use(createPrinter({ json: false, out: add, err: add, ...options }));
+  return text;
+}
+
+const context = aContext();
+const change = (keys: object) => aContext(aSpec({ postgres: { ...aFile.postgres, ...keys } }));
+const built = new PretendHosts(context);
+await reachGoals(listGoals(context), built.facts, built);
+
+describe('the short output', () => {
+  const goal = { id: 'a/b', title: 'title' };
+
+  it('leads with the differences, and with nothing if there is none', () => {
+    const lead = (wanted = context, { facts } = built): string =>
+      print((printer) => {
+        const request = { printer, mode: 'apply' } as BootstrapRequest;
+        printOverview({ request, context: wanted }, facts, listGoals(wanted));
+      });
+    expect(lead()).toBe('');
+    expect(lead(context, new PretendHosts(context))).toBe('region dc1 is new: PostgreSQL 15 on db1, db2\n');
+    expect(lead(change({ settings: { work_mem: '8MB' } }))).toMatch(
+      /1 difference.*\n {2}db1, db2: .*cfha.conf differs\n$/,
+    );
+  });
+
+  it('omits a goal that holds, which --verbose and --json have', () => {
+    const use = (printer: Printer): void => printer.goal({ goal, n: 1, of: 2 }, 'holds', []);
+    expect(print(use)).toBe('');
+    expect(print(use, { verbose: true })).toContain('holds');
+    expect(print(use, { json: true })).toContain('holds');
+  });
+
+  it('has a plan with restarts and effects, and without commands', () => {
+    const commands = [{ on: 'db1', summary: 'work', run: ['pg_ctl'] as const }];
+    const planned = { goal, lacks: ['db1: x', 'db2: x'], restarts: ['all'], effects: ['a gap'], commands };
+    const text = print((printer) => printer.plan([planned], undefined));
+    expect(text).toMatch(/lacks: db1, db2: x\n.*restarts.*all\n.*a gap\n.*--verbose/);
+    expect(text).not.toContain('pg_ctl');
+  });
+
+  it('explains a lasting note only for a new region, and other notes always', () => {
+    const notes = [
+      { code: 'WATCHDOG_NONE', host: 'db1' },
+      { code: 'WATCHDOG_NONE', host: 'db2' },
+      { code: 'SIZES_DIFFER', found: '1 and 2' },
+    ] as const;
+    const format = (isNew: boolean): string => print((printer) => printer.notes({ accepted: [], notes }, { isNew }));
+    expect(format(true)).toMatch(/^note: WATCHDOG_NONE: db1, db2: .*\nnote: SIZES_DIFFER.*\n$/);
+    expect(format(false)).toMatch(/^note: SIZES_DIFFER.*\n--verbose explains: WATCHDOG_NONE\n$/);
+  });
+
+  it('names no attribute while it waits for a standby', () => {
+    const sync = change({ replication: { ...aFile.postgres.replication, mode: 'sync' } });
+    expect(describeLacks(buildRegionHealthyGoal(context), built.facts)).toEqual([]);
+    expect(describeLacks(buildRegionHealthyGoal(sync), built.facts)).toEqual([
+      'db2: not confirmed as an up-to-date standby yet',
+    ]);
+  });
+});
