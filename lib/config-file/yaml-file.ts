@@ -68,7 +68,14 @@ export function parseConfigText<S>(
 
 export function listSchemaProblems(result: z.ZodSafeParseResult<unknown>, value: unknown): Problem[] {
   const issues = result.error?.issues.slice(0, limits.fileProblems.max) ?? [];
-  return issues.flatMap((issue) => convertIssueToProblems(issue, value));
+  return issues.flatMap(listInnerIssues).flatMap((issue) => convertIssueToProblems(issue, value));
+}
+
+/** If a key has several forms, and the value has the shape of one, returns what is wrong inside the value. */
+function listInnerIssues(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
+  if (issue.code !== 'invalid_union') return [issue];
+  const inner = issue.errors.find((form) => form.some(({ path }) => typeof path[0] === 'string'));
+  return inner?.map((one) => ({ ...one, path: [...issue.path, ...one.path] })) ?? [issue];
 }
 
 function convertIssueToProblems(issue: z.core.$ZodIssue, file: unknown): Problem[] {
