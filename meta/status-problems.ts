@@ -217,6 +217,14 @@ export const statusWarnings = {
     'the last daily scan of a standby has failed, so damage there may be unknown',
     'Read `journalctl -u cfha-scan` on that node and repair the cause, then run `cfha scan` there.',
   ],
+  READERS_VIP_MISPLACED: [
+    'the virtual IP for readers is on no node, is on an unsuitable standby, or has failed on a node',
+    'Repair what `pcs status` shows for that resource, then follow `cfha status`. During a pause the address does not move.',
+  ],
+  RETURNS_STOPPED: [
+    'cfha has stopped returning the primary to the preferred node, because three returns have not lasted a day',
+    'Repair what `cfha history` shows, then run `cfha switchover --to NODE`.',
+  ],
   FENCING_DEGRADED: [
     'a fence device does not work, so a fencing depends on another level, and takes longer',
     'Repair the device as `cfha status` describes.',

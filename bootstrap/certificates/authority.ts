@@ -9,7 +9,7 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { localExec } from '../../lib/host/processes/local.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
-import { listCertificateNames, findCertificateProblems, type Certificates } from './certificate.ts';
+import { hasOtherHostName, listCertificateNames, findCertificateProblems, type Certificates } from './certificate.ts';
 
 export const authorityFolderPath = (spec: RegionSpec, folder: string): string => join(folder, `${spec.region}-tls`);
 
@@ -37,13 +37,16 @@ const renewBeforeExpiryDays = 30;
 const certificateValidDays = 824;
 const authorityValidDays = 20 * 365;
 
-/** Returns the nodes whose certificate is missing, expires soon, lacks a required name or address, or is invalid for another reason. */
+/** Returns the nodes whose certificate is missing, expires soon, lacks a name or address, has a removed name, or is invalid for another reason. */
 export function findNodesNeedingCertificate(spec: RegionSpec, issued: Certificates): string[] {
   const at = new Date(timeOfDayMs() + renewBeforeExpiryDays * dayMs);
   return spec.nodes.flatMap((node) => {
     const found = getOwn(issued, node.name);
     const wanted = { names: listCertificateNames(spec, node), authorities: [found?.ca ?? ''], at };
-    return found === undefined || findCertificateProblems(found, wanted).length > 0 ? [node.name] : [];
+    if (found === undefined) return [node.name];
+    return hasOtherHostName(found, wanted.names) || findCertificateProblems(found, wanted).length > 0
+      ? [node.name]
+      : [];
   });
 }
 

@@ -1,7 +1,7 @@
 // Checks a server's certificate as libpq does with sslmode=verify-full.
 // https://www.postgresql.org/docs/current/libpq-ssl.html#LIBQ-SSL-CERTIFICATES
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { listVirtualIps } from '../inventory/virtual-ips.ts';
+import { listMovingAddresses } from '../inventory/virtual-ips.ts';
 import { isAddress } from '../../lib/host/network/address.ts';
 import { findKeyFormProblem } from '../../lib/host/network/key-pair.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
@@ -25,7 +25,14 @@ export type Certificates = Readonly<Record<string, NodeCertificate | undefined>>
  */
 export function listCertificateNames(spec: RegionSpec, { name, address, second_address: second }: Node): string[] {
   const own = second === undefined ? [name, address] : [name, address, second];
-  return [...own, ...listVirtualIps(spec).map((one) => one.address)];
+  return [...new Set([...own, ...listMovingAddresses(spec), ...(spec.tls?.names ?? [])])];
+}
+
+/** Whether a certificate is valid for a host name other than `names`. */
+export function hasOtherHostName({ pem }: NodeCertificate, names: readonly string[]): boolean {
+  const entries = parseCertificates(pem)[0]?.subjectAltName?.split(', ') ?? [];
+  const present = entries.flatMap((entry) => /^DNS:(.*)/.exec(entry)?.[1] ?? []);
+  return present.some((name) => !isAddress(name) && !names.some((one) => one.toLowerCase() === name.toLowerCase()));
 }
 
 type CertificateRequirements = {

@@ -5,6 +5,7 @@ import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
+import type { LocationRule } from '../../lib/pacemaker/placement/readers-vip.ts';
 import { listCorosyncTimeouts, listLinkTimers } from '../inventory/corosync-timeouts.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
@@ -26,10 +27,12 @@ type HaClusterInput = { readonly spec: RegionSpec; readonly layout: NodeLayout; 
 
 /** Returns the variables of the Ansible role ha_cluster. An empty list is left out, because an empty list is the role's default. */
 export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput): Variables {
-  const { properties, defaults, resources, clone, constraints, levels } = buildDesiredConfiguration(spec, layout);
+  const { properties, defaults, resources, clone, preference, locations, constraints, levels } =
+    buildDesiredConfiguration(spec, layout);
   const renamed = Object.fromEntries(
     Object.entries(properties).map(([name, value]) => [dialect.property(name), value]),
   );
+  const cloneMeta = toNameValueList({ ...clone.meta, ...preference }).filter(({ value }) => value !== '');
   const all: Variables = {
     ha_cluster_cluster_name: spec.region,
     ha_cluster_hacluster_password: { vault: 'vault_hacluster_password', means: 'password of the user hacluster' },
@@ -41,11 +44,12 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
     ha_cluster_resource_defaults: { meta_attrs: [{ attrs: toNameValueList(defaults) }] },
     ha_cluster_resource_primitives: resources.map((resource) => buildResourceVariables(resource, dialect)),
     ha_cluster_resource_clones: [
-      { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: toNameValueList(clone.meta) }] },
+      { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: cloneMeta }] },
     ],
     ha_cluster_stonith_levels: levels.map(({ index, target, devices }) => {
       return { level: Number(index), target, resource_ids: devices.split(',') };
     }),
+    ha_cluster_constraints_location: locations.map(buildRuleVariables),
     ha_cluster_constraints_colocation: constraints.filter(isColocation).map(buildColocationVariables),
     ha_cluster_constraints_order: constraints.filter((one) => !isColocation(one)).map(buildOrderVariables),
   };
@@ -124,6 +128,11 @@ function buildColocationVariables({
     resource_leader: { id: leader, role },
     options: toNameValueList({ score }),
   };
+}
+
+function buildRuleVariables({ id, rsc, score, tests }: LocationRule): Variables {
+  const rule = tests.map((test) => test.join(' ')).join(' and ');
+  return { resource: { id: rsc }, id, rule, options: toNameValueList({ score }) };
 }
 
 function buildOrderVariables(constraint: Values): Variables {

@@ -1,15 +1,16 @@
 // Locks all nodes, so that only one cfha bootstrap changes a region at a time. A program on each node holds the lock while the ssh
 // connection is open, so the lock is released even if cfha is killed.
 import type { Connections } from '../../lib/host/connections.ts';
+import { regionLockFile, regionLockHolderFile } from '../../lib/change-marks.ts';
 import type { Message } from '../messages/messages.ts';
 
 // Takes the lock and records the holder in a file. `cat` waits until cfha closes the connection. The lock file has mode 0600, because any
 // user who can open the file could take the lock. chmod corrects the mode of a file that an earlier version of cfha created.
 export const holdLockScript = `umask 077
-exec 9>>/run/cfha-region.lock
-chmod 0600 /run/cfha-region.lock
-if flock -n 9; then printf '%s\\n' "$1" >/run/cfha-region.holder; echo held; cat >/dev/null; rm -f /run/cfha-region.holder
-else cat /run/cfha-region.holder; exit 75; fi`;
+exec 9>>${regionLockFile}
+chmod 0600 ${regionLockFile}
+if flock -n 9; then printf '%s\\n' "$1" >${regionLockHolderFile}; echo held; cat >/dev/null; rm -f ${regionLockHolderFile}
+else cat ${regionLockHolderFile}; exit 75; fi`;
 
 export type NodesLock = { readonly release: () => Promise<void> };
 

@@ -1,4 +1,4 @@
-// The virtual IPs of a region. All virtual IPs run on the primary's node.
+// The virtual IPs of a region. All but the one for readers run on the primary's node.
 import { findEnclosingNetwork, isInNetwork, findAddressFamily } from '../../lib/host/network/address.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
@@ -13,6 +13,21 @@ export function listVirtualIps({ vip, postgres, cluster: { resources } }: Region
     ...(own === undefined ? [] : [{ id: resources.replication_vip, ...own }]),
     ...vip.more.map((one, i) => ({ id: `${resources.vip}-${String(i + 2)}`, ...one })),
   ];
+}
+
+/** Returns the virtual IP of `vip.readers`; none without that key. */
+export function listReadersIps({
+  vip,
+  cluster,
+}: RegionSpec): readonly (VirtualIp & { readonly maxLagSeconds: number })[] {
+  if (vip?.readers === undefined) return [];
+  const { address, prefix = vip.prefix, max_lag: maxLagSeconds } = vip.readers;
+  return [{ id: `${cluster.resources.vip}-readers`, address, prefix, maxLagSeconds }];
+}
+
+/** Returns every address that moves between the nodes. */
+export function listMovingAddresses(spec: RegionSpec): readonly string[] {
+  return [...listVirtualIps(spec), ...listReadersIps(spec)].map(({ address }) => address);
 }
 
 /** Returns the virtual IP at which clients reach the primary. Throws for a pair of sites, which has none. */

@@ -5,7 +5,7 @@ import type { Result } from '../../lib/host/processes/exec.ts';
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
 import { parseScriptOutput, type ScriptOutput } from '../inventory/script-output.ts';
-import { listVirtualIps } from '../inventory/virtual-ips.ts';
+import { listMovingAddresses } from '../inventory/virtual-ips.ts';
 import type { RegionContext } from '../context.ts';
 import { formatFenceProbe, parseFenceAnswers, type FenceAnswer } from './fencing/device-probe.ts';
 import { serviceUser } from '../files/data-directory.ts';
@@ -94,9 +94,7 @@ fi
 export function formatProbeScript({ spec, layout, passwords }: RegionContext): string {
   const { quorum } = spec;
   const variables = {
-    vips: listVirtualIps(spec)
-      .map(({ address }) => address)
-      .join(' '),
+    vips: listMovingAddresses(spec).join(' '),
     quorum: quorum?.address ?? '',
     quorumports: quorum === undefined ? '' : '2224 5403',
     port: String(spec.postgres.port),

@@ -1,6 +1,7 @@
 // Checks that the keys of a region file are consistent. The checks run even if some keys are invalid, so that all problems are reported at
 // once.
 import type { Problem } from '../../lib/config-file/yaml-file.ts';
+import { findPlacementKeyProblems } from '../placement/consistency.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
@@ -44,6 +45,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
     ...findSbdProblems(top),
     ...findWatchdogProblems(top),
     ...findResourceIdProblems(top),
+    ...findPlacementKeyProblems(top),
     ...findSecretProblems(top),
     ...findSourceProblems(toMapping(top['postgres'])['source']),
     ...findBackupSourceProblems(top),

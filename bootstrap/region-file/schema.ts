@@ -2,6 +2,7 @@
 // declarations.
 import type * as z from 'zod';
 import { declareSshKeys } from '../../lib/config-file/ssh-values.ts';
+import { preferredPrimaryKey, readersVipKey } from '../placement/schema.ts';
 import { duration } from '../../lib/config-file/unit-values.ts';
 import { defaultStorageLimitSeconds, minStorageLimitSeconds } from '../../meta/watcher.ts';
 import { acceptableCodes } from '../messages/messages.ts';
@@ -95,6 +96,7 @@ export const regionFileSchema = mapping({
     mapping({
       address: key(address, 'the address that clients use: unused, in the network of the nodes'),
       prefix: prefixLengthKey,
+      readers: readersVipKey,
       more: key(
         valueList(virtualIp, 'a list of addresses, each { address, prefix }', [0, 8]).default([]),
         'more virtual IPs that follow the primary',
@@ -151,6 +153,7 @@ export const regionFileSchema = mapping({
         `seconds without progress of the primary’s storage, after which the watcher of a standby [fences the primary](storage.md); at least ${minStorageLimitSeconds}; 0: never`,
         String(defaultStorageLimitSeconds),
       ),
+      preferred_primary: preferredPrimaryKey,
       stickiness: key(
         integer(0, 1_000_000).default(100),
         'resource-stickiness: preference of a resource for its present node; above 0, no resource moves back to a returning node',

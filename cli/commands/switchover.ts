@@ -36,6 +36,7 @@ export const switchoverDeclaration = declareCommand({
     },
     cancel: { type: 'boolean', describe: 'Cancel the scheduled switchover' },
     scheduled: { type: 'number', hidden: true },
+    'to-preferred': { type: 'boolean', hidden: true, conflicts: ['to', 'at', 'cancel', 'force'] },
   },
   examples: [
     ['cfha switchover', 'show the plan, and ask for confirmation'],
@@ -43,13 +44,23 @@ export const switchoverDeclaration = declareCommand({
     ['cfha switchover --at 02:00', 'tonight, or not at all if no standby streams at that time'],
     ['cfha switchover --to db2 --yes', 'promote db2 without confirmation'],
   ],
-  check: ({ plan, scheduled }) => !plan || scheduled === undefined || '--plan and --scheduled exclude each other',
+  check: ({ plan, scheduled, toPreferred }) => {
+    if (plan && toPreferred === true) return '--plan and --to-preferred exclude each other';
+    return !plan || scheduled === undefined || '--plan and --scheduled exclude each other';
+  },
   needsRegion: ({ scheduled }) => scheduled === undefined,
   resolveTimes: ({ at }) => (at === undefined ? {} : { at: resolveStartTime(at) }),
-  run: async ({ to, force, at, cancel, scheduled, resumePoolers, ...options }, { terminal, environment }) => {
+  run: async (
+    { to, force, at, cancel, scheduled, toPreferred, resumePoolers, ...options },
+    { terminal, environment },
+  ) => {
     if (resumePoolers === true) {
       const { resumePoolersCommand } = await import('../../operate/switchover/pooler-pause.ts');
       return resumePoolersCommand(options, terminal());
+    }
+    if (toPreferred === true) {
+      const { runReturn } = await import('../../operate/placement/return-run.ts');
+      return runReturn(options, terminal());
     }
     if (scheduled !== undefined) {
       const { runScheduledSwitchover } = await import('../../operate/switchover/scheduled-run.ts');

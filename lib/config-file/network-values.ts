@@ -79,6 +79,16 @@ export const hostName = checkedText(expectedHostNameText, new RegExp(`^(?=.{1,25
   findFault: (value) => findHostNameFault(value, { must: expectedHostNameText, most: 253 }),
 });
 
+const expectedHostText = 'a host name or an IP address, without a port or wildcard';
+/** A text of digits and dots must be an address. */
+export const hostNameOrAddress = checkedText(expectedHostText, new RegExp(`^(${hostNamePattern}|${ipv6})$`), {
+  findFault: (value) =>
+    /^[\d.]+$|:.*:/.test(value)
+      ? findAddressFault(value)
+      : findHostNameFault(value, { must: expectedHostText, most: 253 }),
+  print: (value) => (findAddressFamily(value) === undefined ? value : normalizeAddress(value)),
+});
+
 /** The agent recognises a standby by its application_name, which is the node name. PostgreSQL truncates an application_name to 63 bytes. */
 const maxNodeNameLength = 63;
 const expectedNodeNameText = `a host name of at most ${maxNodeNameLength} characters: letters, digits, - and dots`;

@@ -1,6 +1,7 @@
 // Declares the region-file keys `backup`, `maintenance` and `scan`, and the file in which bootstrap stores these settings on each node.
 import * as z from 'zod';
 import { duration, megabytes } from '../config-file/unit-values.ts';
+import { hoursPattern } from '../units/time-window.ts';
 import { integer, key, mapping, oneOf, serverPath, text, valueList } from '../config-file/values.ts';
 import { formatFileProblems, parseConfigText } from '../config-file/yaml-file.ts';
 import { readBoundedText } from '../host/files/bounded-read.ts';
@@ -48,7 +49,7 @@ export const backupSchema = mapping({
 
 export const maintenanceSchema = mapping({
   window: key(
-    text('hours and minutes such as 22:00-05:00', /^([01]\d|2[0-3]):[0-5]\d-([01]\d|2[0-3]):[0-5]\d$/).optional(),
+    text('hours and minutes such as 22:00-05:00', hoursPattern).optional(),
     'time of day in which maintenance may run, in the time zone of the nodes',
     'all day',
   ),

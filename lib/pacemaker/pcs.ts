@@ -151,6 +151,16 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
       '--parameter-value=Started',
     ],
     removeConstraint: (id: string) => pcs('constraint', 'delete', id),
+    /** The releases of pcs differ in their syntax for rules. */
+    addLocation: (xml: string): Argv => [
+      'env',
+      `CIB_file=${file}`,
+      'cibadmin',
+      '--create',
+      '--scope',
+      'constraints',
+      `--xml-text=${xml}`,
+    ],
     addLevel: (index: string, node: string, devices: readonly string[]) =>
       pcs('stonith', 'level', 'add', index, node, ...devices),
     removeLevel: (index: string, node: string) => pcs('stonith', 'level', 'remove', index, ...dialect.target(node)),

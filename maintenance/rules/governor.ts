@@ -1,6 +1,7 @@
 // The governor is the rule that allows maintenance only while the region has spare capacity. The same rule applies before a task (one
 // VACUUM or REINDEX) starts and while it runs.
 import type { MaintenanceSettings } from '../../lib/jobs/settings.ts';
+import { isInHours } from '../../lib/units/time-window.ts';
 import { formatSize } from '../../lib/units/size.ts';
 import { minSlotSafeBytes } from '../../meta/status-problems.ts';
 
@@ -52,6 +53,5 @@ export function findObstacle(load: RegionLoad, limits: MaintenanceSettings): str
 }
 
 function isInWindow(time: string, window = '00:00-00:00'): boolean {
-  const [from, to] = [window.slice(0, 5), window.slice(6)];
-  return from < to ? from <= time && time < to : from <= time || time < to;
+  return isInHours(time, window);
 }

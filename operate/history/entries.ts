@@ -1,6 +1,7 @@
 // Builds the history of a region from its logged events: failovers, switchovers, fencings, rejoins, and the agent's refusals to start or
 // promote. Pure.
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { returnCaller } from '../../lib/pacemaker/placement/preference.ts';
 import { asyncmonFailureExplanation } from '../../meta/watcher.ts';
 import { findLoss } from './loss.ts';
 import { isPromotionPlan, parsePlannedPrimary, type LoggedEvent } from './signs.ts';
@@ -187,9 +188,16 @@ function findConfirmedPlan(during: readonly LoggedEvent[], endMs: number): Trigg
   return {
     beganMs: request.atMs,
     isPlanned: true,
-    cause: `an administrator requested the promotion of ${parsePlannedPrimary(request.plan) ?? ''}`,
+    cause: describeRequest(request),
     by: request.by,
   };
+}
+
+function describeRequest({ by, plan }: Readonly<Record<'by' | 'plan', string>>): string {
+  const node = parsePlannedPrimary(plan) ?? '';
+  return by.startsWith(`${returnCaller} `)
+    ? `${node} is the preferred primary`
+    : `an administrator requested the promotion of ${node}`;
 }
 
 const roleLossKinds: readonly LoggedEvent['kind'][] = [

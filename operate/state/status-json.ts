@@ -1,5 +1,6 @@
 // The part of a region's state that leaves the node: the object of `cfha status --json`. Pure.
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { describePreference, describeReaders } from '../placement/status.ts';
 import { isConfirmation } from '../../lib/pacemaker/fencing/history.ts';
 import { describeBackups, listBackupResults } from '../observation/job-findings.ts';
 import type { ReportedNode, StatusObject } from '../observation/status-object.ts';
@@ -22,6 +23,8 @@ export function buildStatusJson(view: View, facts: FactsOutsideCib, status: Regi
     ready_standbys: listReadyStandbys(view, problems),
     primary: findPrimaryNode(view)?.name,
     address: view.vip?.address,
+    readers_vip: describeReaders(view, facts),
+    preferred_primary: describePreference(view, facts),
     loss_bytes: status.lossBytes,
     change: change && { phase: change.phase, node: change.node, says: change.says },
     problems: problems.map(buildFinding),

@@ -1,5 +1,6 @@
 // Every source of the problems and warnings of `cfha status`. Pure.
 import type { View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findReadersWarnings, findReturnWarnings } from '../placement/status.ts';
 import type { Problem, Warning } from '../../meta/status-problems.ts';
 import { findBackupWarnings, findDamagedNodes, findFailedScans } from '../observation/job-findings.ts';
 import { findFeedServiceWarnings } from '../readiness/feed-service.ts';
@@ -68,6 +69,8 @@ const warningFinders: readonly Finder<Warning>[] = [
   findRulesMissingOnPrimary,
   (view, { now }) => findBackupWarnings(view, now),
   findFailedScans,
+  findReadersWarnings,
+  findReturnWarnings,
   findFeedServiceWarnings,
   findFencingWarnings,
 ];

@@ -35,6 +35,8 @@ export function listAnswers(status: StatusObject): readonly Answer[] {
     ...answer('Writable', addCode(status.write ?? describeWritability(status), status.not_writable)),
     ...answer('Lost on a failure now', status.loss ?? describeLoss(status)),
     ...answer('Failover works', ...describeFailover(status)),
+    ...answer('Readers', status.readers_vip?.says),
+    ...answer('Preferred primary', status.preferred_primary?.says),
     ...answer('Backups', status.last_backup),
     ...(status.feeds ?? []).flatMap((one) => answer('Feed', `${one.slot}, backlog ${formatSize(one.backlog_bytes)}`)),
     ...status.warnings.flatMap(({ says, code }) => answer('Warning', addCode(says, code))),

@@ -21,6 +21,6 @@ export function switchoverCommand({ to, force, ...options }: SwitchoverOptions, 
 }
 
 /** Returns what would delay a shutdown of the primary; empty unless this node is the primary and its server answers. */
-async function findShutdownBlockers(view: View, exec: Exec): Promise<readonly string[]> {
+export async function findShutdownBlockers(view: View, exec: Exec): Promise<readonly string[]> {
   return parseShutdownBlockers(await queryLocalServer(shutdownBlockersSql, view, exec), listKnownReceivers(view));
 }

@@ -2,6 +2,9 @@
 // kills a frozen one, and fences a primary whose node is powered off. Pacemaker alone would first wait for the next monitor, or for
 // priority-fencing-delay. See docs/tuning.md.
 import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { createReadersTask } from '../placement/readers-task.ts';
+import { createReturnTask } from '../placement/return-task.ts';
+import { workMeasurer } from '../placement/work-measurer.ts';
 import { getOwnIdentity } from '../../lib/host/identity.ts';
 import { waitForStopSignal } from '../../lib/host/processes/signals.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
@@ -67,10 +70,10 @@ export async function runWatcher(
         ),
     repeat(() => watchPeer(context, !reportOnly)),
     powerOn ? repeat(() => watchFencings(context), powerOnRetryMs) : undefined,
-    // Measurements never act, so they also serve a region that has returned to the pgsql agent.
+    // Measurements also serve a region that has returned to the pgsql agent. The two tasks check the agent before they move anything.
     publishMeasurements(
       { ...context, readRegion: createRegionReader(resource, exec, { anyAgent: true }) },
-      createMeasurers(),
+      [...createMeasurers(), workMeasurer, createReadersTask(context.readRegion), createReturnTask()],
       watcherDirectory,
     ),
   ]);

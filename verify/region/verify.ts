@@ -1,6 +1,7 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
 // drills.
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
+import { withDrillMark } from './drill-mark.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
 import { runScript } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';
@@ -57,7 +58,8 @@ export async function planRegionDrills(
   const server = { data: place.pgdata, bindir: place.bindir, user: place.pgdba };
   const losses = await findUnloggedLossOnHost((command) => context.hosts.run(primary, command), server);
   const heading = `Region ${verification.region}: the primary is ${primary}. These drills will run one after the other.`;
-  return { checked, ready: { heading, losses, run: () => runRegionDrills(verification, checked, baseline) } };
+  const run = () => withDrillMark(context, facts.cib.view, () => runRegionDrills(verification, checked, baseline));
+  return { checked, ready: { heading, losses, run } };
 }
 
 async function runRegionDrills(

@@ -21,7 +21,7 @@ const isVirtualIp = ({ agent }: Primitive): boolean => /:IPaddr2?$/.test(agent);
 
 /** Returns the resource of the virtual IP. */
 export function findVip({ primitives, view }: CibFacts): Primitive | undefined {
-  const addresses = primitives.filter(isVirtualIp);
+  const addresses = primitives.filter((one) => isVirtualIp(one) && one.id !== view.readersVip?.id);
   const named = addresses.find(({ id }) => id === view.vip?.id);
   return named ?? (addresses.length === 1 ? addresses[0] : undefined);
 }

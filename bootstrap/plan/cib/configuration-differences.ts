@@ -2,6 +2,7 @@
 // empty configuration. The comparison ignores what an administrator has added: resources, operations, and options of fence devices and
 // virtual IPs.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { formatLocationRule, isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { hideSecretsInSetting } from '../../../lib/host/log.ts';
 import { isSecretName } from '../../../lib/host/secrets/names.ts';
 import { getOwn } from '../../../lib/own-property.ts';
@@ -36,6 +37,7 @@ export function findCibDifferences(wanted: DesiredConfiguration, found: Configur
     ...wanted.resources.filter(isVirtualIp).flatMap(({ id }) => findMigrationThresholdDifferences(id, found)),
     ...findFencePlacementDifferences(wanted, found),
     ...findCloneDifferences(wanted.clone, found),
+    ...findPlacementDifferences(wanted, found),
     ...wanted.constraints
       .filter((constraint) => !found.constraints.some((other) => hasWantedValues(constraint, other)))
       .map((constraint) => ({
@@ -101,6 +103,8 @@ export function listEditCommands(all: readonly CibDifference[], pcs: CibEditor):
 /** Returns what Pacemaker restarts if the parameters of this resource change; undefined if no client or standby notices the restart. */
 function describeRestart(resource: DesiredResource): string | undefined {
   if (isOwnAgent(resource.agent)) return postgresRestartText;
+  // Readers must expect to be disconnected at any time, because their address moves with the lag.
+  if (isReadersVip(resource)) return undefined;
   return isVirtualIp(resource) ? `the virtual IP ${resource.id} (which interrupts its connections)` : undefined;
 }
 
@@ -242,6 +246,23 @@ function findCloneDifferences({ id, of, meta }: DesiredConfiguration['clone'], f
   if (there === undefined)
     return [{ descriptions: [`no clone ${id}`], commands: (pcs) => [pcs.promotable(id, of, meta)] }];
   return findNvpairDifferences(`clone ${id}: meta`, [meta, there.meta], (pcs, pairs) => pcs.meta(id, pairs));
+}
+
+/** Compares the preferred primary, and the rules of the virtual IP for readers. */
+function findPlacementDifferences(
+  { clone: { id }, preference, locations }: DesiredConfiguration,
+  { clones, constraintIds = [] }: Configuration,
+): CibDifference[] {
+  const meta = getOwn(clones, id)?.meta ?? {};
+  return [
+    ...findNvpairDifferences(`clone ${id}:`, [preference, meta], (pcs, pairs) => pcs.meta(id, pairs)),
+    ...locations
+      .filter((rule) => !constraintIds.includes(rule.id))
+      .map((rule) => ({
+        descriptions: [`no constraint ${rule.id}`],
+        commands: (pcs: CibEditor) => [pcs.addLocation(formatLocationRule(rule))],
+      })),
+  ];
 }
 
 function buildConstraintCommand(pcs: CibEditor, given: Values): Argv {

@@ -1,5 +1,8 @@
 // The Pacemaker configuration that a region file describes: properties, resources, constraints and fencing levels.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import { buildReadersMeta, readersStopOperation } from '../../placement/readers-vip.ts';
+import { formatPreference } from '../../../lib/pacemaker/placement/preference.ts';
+import { listReadersRules, type LocationRule } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { formatHostMap } from '../../../lib/pacemaker/fencing/host-map.ts';
@@ -8,7 +11,7 @@ import type { ResourceOperation } from '../../../lib/pacemaker/pcs.ts';
 import type { ParameterName } from '../../../meta/parameters.ts';
 import { findRestoreCommand } from '../../files/wal-archive.ts';
 import type { NodeLayout } from '../../inventory/node-layout.ts';
-import { findReplicationAddress, listVirtualIps, type VirtualIp } from '../../inventory/virtual-ips.ts';
+import { listReadersIps, findReplicationAddress, listVirtualIps, type VirtualIp } from '../../inventory/virtual-ips.ts';
 import {
   listFenceDevices,
   listFencingLevels,
@@ -44,6 +47,9 @@ export type DesiredConfiguration = {
   readonly defaults: Values;
   readonly resources: readonly DesiredResource[];
   readonly clone: { readonly id: string; readonly of: string; readonly meta: Values };
+  /** Further meta attributes of the clone. An empty value must not be set. */
+  readonly preference: Values;
+  readonly locations: readonly LocationRule[];
   readonly constraints: readonly Values[];
   /** The fencing levels of each node. */
   readonly levels: readonly FencingLevel[];
@@ -64,6 +70,7 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
     resources: [
       ...listFenceDevices(spec).map((device) => buildFenceResource(device, spec, layout)),
       ...listVirtualIps(spec).map((vip) => buildVirtualIpResource(vip, layout)),
+      ...listReadersResources(spec, layout),
       buildPostgresResource(spec, layout),
     ],
     clone: {
@@ -77,6 +84,8 @@ export function buildDesiredConfiguration(spec: RegionSpec, layout: NodeLayout):
         notify: 'true',
       },
     },
+    preference: formatPreference(spec.cluster.preferred_primary),
+    locations: listReadersIps(spec).flatMap(({ id }) => listReadersRules(id, postgresql)),
     constraints: listVirtualIps(spec).flatMap(({ id }) => listVirtualIpConstraints(id, clone)),
     levels: listFencingLevels(spec),
   };
@@ -146,6 +155,17 @@ function buildVirtualIpResource({ id, address, prefix }: VirtualIp, layout: Node
     operations: [{ name: 'monitor', interval: '10s', timeout: '20s' }],
     meta: {},
   };
+}
+
+function listReadersResources(spec: RegionSpec, layout: NodeLayout): DesiredResource[] {
+  return listReadersIps(spec).map((vip) => {
+    const resource = buildVirtualIpResource(vip, layout);
+    return {
+      ...resource,
+      operations: [...resource.operations, readersStopOperation],
+      meta: buildReadersMeta(vip.maxLagSeconds),
+    };
+  });
 }
 
 function buildPostgresResource(spec: RegionSpec, layout: NodeLayout): DesiredResource {

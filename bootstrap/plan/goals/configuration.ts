@@ -1,5 +1,6 @@
 // Goals for Pacemaker's configuration. pcs changes a copy of the CIB, and only the difference is pushed to the cluster.
 import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { listSurplusReadersVips } from '../../placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import { emptyConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
 import * as pcs from '../../../lib/pacemaker/pcs.ts';
@@ -30,16 +31,29 @@ const selectWithoutRestart = (all: readonly CibDifference[]) => all.filter(({ re
 const selectWithRestart = (all: readonly CibDifference[]) => all.filter(({ restarts }) => restarts !== undefined);
 const listDescriptions = (all: readonly CibDifference[]) => all.flatMap(({ descriptions }) => descriptions);
 
+/** pcs stops the resource before it deletes it, so the command runs against the cluster and not against a copy of the CIB. */
+function deleteResourceCommand({ layout }: RegionContext, id: string): Command {
+  return {
+    on: layout.first.name,
+    summary: `stop and delete ${id}, which disconnects its clients`,
+    run: ['pcs', 'resource', 'delete', id],
+  };
+}
+
 export function buildResourcesConfiguredGoal(context: RegionContext): Goal {
+  const open = (facts: Facts) => selectWithoutRestart(findConfigurationDifferences(context, facts));
+  const surplus = (facts: Facts) => listSurplusReadersVips(context.spec, findClusterFacts(facts)?.configuration);
   return {
     id: 'cluster/configured',
     title: 'Pacemaker has the fence device, the virtual IP, PostgreSQL and their constraints',
     lacks: (facts) =>
       findClusterFacts(facts) === undefined
         ? ['Pacemaker does not answer']
-        : listDescriptions(selectWithoutRestart(findConfigurationDifferences(context, facts))),
-    commands: (facts) =>
-      listCibUpdateCommands(context, selectWithoutRestart(findConfigurationDifferences(context, facts))),
+        : [...surplus(facts).map((id) => `resource ${id} is not in the region file`), ...listDescriptions(open(facts))],
+    commands: (facts) => [
+      ...surplus(facts).map((id) => deleteResourceCommand(context, id)),
+      ...(open(facts).length === 0 ? [] : listCibUpdateCommands(context, open(facts))),
+    ],
   };
 }
 

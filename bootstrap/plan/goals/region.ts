@@ -2,7 +2,7 @@
 import { getOwn } from '../../../lib/own-property.ts';
 import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../../meta/attributes.ts';
-import { getClientAddress, listVirtualIps } from '../../inventory/virtual-ips.ts';
+import { listReadersIps, getClientAddress, listVirtualIps } from '../../inventory/virtual-ips.ts';
 import type { RegionContext } from '../../context.ts';
 import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { RegionSpec } from '../../region-file/schema.ts';
@@ -106,6 +106,12 @@ function findPrimaryProblems({ spec }: RegionContext, facts: Facts, name: string
     ...listProblemUnless(data === 'LATEST', `${name}: ${dataName} is ${data}, not LATEST`),
     ...listProblemUnless(server.state === 'primary', `${name}: PostgreSQL is ${server.state}, not a primary`),
     ...missing.map(({ address }) => `${name}: does not have ${address}`),
+    ...listReadersIps(spec).flatMap(({ address }) =>
+      listProblemUnless(
+        Object.values(facts.hosts).some((host) => host.addresses.includes(address)),
+        `no node has ${address}`,
+      ),
+    ),
     ...Object.entries(facts.hosts).flatMap(([from, { vipAnswers }]) =>
       listProblemUnless(vipAnswers, `${from}: no answer from PostgreSQL at ${vip}`),
     ),

@@ -1,7 +1,7 @@
 // Findings about the network: names, addresses, ports, virtual IPs, fence devices.
 import { isInNetwork, isLoopback, isSameAddress, findAddressFamily } from '../../../lib/host/network/address.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { listVirtualIps } from '../../inventory/virtual-ips.ts';
+import { listMovingAddresses } from '../../inventory/virtual-ips.ts';
 import { findClusterFacts, type Facts, type HostFacts } from '../../look/facts.ts';
 import type { PortResult } from '../../look/port-test.ts';
 import type { HostProbe } from '../../look/probe.ts';
@@ -52,9 +52,7 @@ export function listNewVirtualIps(spec: RegionSpec, facts: Facts): readonly stri
   const present = Object.values(resources).flatMap((one) =>
     one !== undefined && isVirtualIp(one) ? (one.attributes['ip'] ?? []) : [],
   );
-  return listVirtualIps(spec)
-    .map(({ address }) => address)
-    .filter((address) => !present.some((one) => isSameAddress(one, address)));
+  return listMovingAddresses(spec).filter((address) => !present.some((one) => isSameAddress(one, address)));
 }
 
 /** Returns a finding for each of these virtual IPs that another host uses, or that is in none of this host's networks. */
@@ -78,7 +76,7 @@ export function listProbeFindings(
   if (probe === undefined) return [];
   const { spec } = context;
   const port = spec.postgres.port;
-  const virtuals = listVirtualIps(spec).map(({ address }) => address);
+  const virtuals = listMovingAddresses(spec);
   return [
     ...listVirtualIpFindings(host, virtuals, isBuilt ? { ...probe, vipsUsed: [] } : probe),
     ...(probe.portUsed && found.server.state === 'stopped' ? [{ code: 'PORT_USED', host, port } as const] : []),

@@ -21,9 +21,11 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
   const vip = toMapping(top['vip']);
   const own = toMapping(toMapping(toMapping(top['postgres'])['replication'])['vip']);
   const more = toList(vip['more']).map((one, i) => [`vip.more[${String(i)}]`, toMapping(one)] as const);
+  const readers = toMapping(vip['readers']);
+  const anywhere = [...more, ['vip.readers', readers] as const];
   const second = nodes.filter((node) => node.second !== undefined).map((node) => ({ ...node, address: node.second }));
   const rings = second.length === 0 ? [nodes] : [nodes, second];
-  const virtuals = [['vip', vip], ['postgres.replication.vip', own], ...more] as const;
+  const virtuals = [['vip', vip], ['postgres.replication.vip', own], ...anywhere] as const;
   return [
     ...findSecondAddressProblems(nodes),
     ...findFamilyProblems(nodes, 'address'),
@@ -32,8 +34,11 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     // The virtual IP for standbys may be in the network of either Corosync ring. The address is checked against both rings, and the ring
     // with fewer problems counts.
     ...selectShortestProblemList(rings.map((ring) => findVirtualIpProblems('postgres.replication.vip', own, ring))),
-    // An address of `vip.more` may be in any network, so the nodes' network is not checked. The address only must not be that of a node.
-    ...more.flatMap(([path, one]) => {
+    ...(readers['prefix'] === undefined
+      ? findVirtualIpProblems('vip.readers', { ...readers, prefix: vip['prefix'] }, nodes)
+      : []),
+    // A further address with its own prefix may be in any network. It only must not be that of a node.
+    ...anywhere.flatMap(([path, one]) => {
       const owners = nodes.filter(({ address }) => isSameKnownAddress(address, one['address']));
       return findVirtualIpProblems(path, one, owners);
     }),

@@ -35,6 +35,7 @@ function listResourceIds(top: UntypedMapping): readonly ResourceId[] {
     read('clone', 'postgresql-clone'),
     vip,
     ...(hasReplicationVip ? [read('replication_vip', 'pgvip-replication')] : []),
+    ...(toMapping(top['vip'])['readers'] === undefined ? [] : [{ path: 'vip.readers', id: `${vip.id}-readers` }]),
     ...toList(toMapping(top['vip'])['more']).map((_, i) => ({
       path: `vip.more[${String(i)}]`,
       id: `${vip.id}-${String(i + 2)}`,

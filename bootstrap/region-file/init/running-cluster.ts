@@ -1,5 +1,7 @@
 // Derives a region file from a running cluster, for `cfha init --from-cluster`.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import { derivePreferenceKey, deriveReadersKey } from '../../placement/running-keys.ts';
+import { isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
@@ -35,7 +37,7 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
       region: running.corosync.name,
       nodes: deriveNodeKeys(running),
       ...deriveQuorumKey(running),
-      vip: deriveVipKeys(parts.vip),
+      vip: { ...deriveVipKeys(parts.vip), ...deriveReadersKey(running.configuration) },
       cluster: deriveClusterKeys(parts, running),
       fencing: deriveFencingKeys(fences, running),
       ...(usesCfhaCa(database) ? { tls: { issue: 'internal' } } : {}),
@@ -73,7 +75,7 @@ function listNotes(
   all: readonly NamedResource[],
   running: RunningCluster,
 ): string[] {
-  const others = all.filter((one) => ![database, vip, replicationVip, ...fences].includes(one));
+  const others = all.filter((one) => ![database, vip, replicationVip, ...fences].includes(one) && !isReadersVip(one));
   return [
     'Written from the running cluster, without passwords. Write each password into the named file, with mode 0600.',
     'To let cfha manage the running cluster, run cfha adopt with this file.',
@@ -127,6 +129,7 @@ function deriveClusterKeys(
     value === undefined || value < 0 ? {} : { [key]: Math.min(value, 1_000_000) };
   return {
     ...deriveFailoverKeys(corosync),
+    ...derivePreferenceKey(configuration, clone),
     ...number('stickiness', parseScore(defaults['resource-stickiness'])),
     ...number('migration_threshold', parseScore(meta('migration-threshold'))),
     ...number('failure_timeout', parseDurationSeconds(meta('failure-timeout'))),

@@ -1,10 +1,16 @@
 // TLS in the region file: certificates that cfha issues, or those of the administrator.
-import { filePath, key, mapping, oneOf } from '../../../lib/config-file/values.ts';
+import { filePath, key, mapping, oneOf, valueList } from '../../../lib/config-file/values.ts';
+import { hostNameOrAddress } from '../../../lib/config-file/network-values.ts';
 
 export const tlsSchema = mapping({
   issue: key(
     oneOf(['internal']),
     'internal: cfha creates a CA in the folder `REGION-tls` beside this file, and issues a certificate to each node; it needs openssl on the host that runs cfha',
+  ),
+  names: key(
+    valueList(hostNameOrAddress, 'a list of host names and addresses', [0, 100]).optional(),
+    'further names and addresses in each certificate, such as a balancer’s or the DNS name of a virtual IP',
+    'none',
   ),
 });
 

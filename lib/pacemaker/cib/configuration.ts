@@ -24,6 +24,7 @@ export type Configuration = {
   readonly clones: Readonly<Record<string, { readonly of: string; readonly meta: Values } | undefined>>;
   /** The attributes of each constraint, without its id. */
   readonly constraints: readonly Values[];
+  readonly constraintIds?: readonly string[];
   /** The fencing levels of the nodes. `devices`: the ids of the fence devices, separated by commas. */
   readonly levels: readonly { readonly target: string; readonly index: string; readonly devices: string }[];
   readonly fenceSetup?: FenceSetup;
@@ -69,6 +70,7 @@ export function parseCibConfiguration(xml: string): Configuration {
         ...normalizeRoleNames(name === 'rsc_order' ? normalizeOrderKind(rest) : rest),
       };
     }),
+    constraintIds: (constraints?.children ?? []).map(getElementId),
     levels: children(child(configuration, 'fencing-topology'), 'fencing-level').map(({ attributes }) => {
       const { target = '', index = '', devices = '' } = attributes;
       return { target, index, devices };

@@ -1,5 +1,6 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
 import { isSameNode } from '../node-name.ts';
+import { findReadersVip, type ReadersVip } from '../placement/readers-vip.ts';
 import type { Reader } from '../node-roles.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
@@ -98,6 +99,7 @@ export type View = {
   readonly fenceSetup: FenceSetup;
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
+  readonly readersVip?: ReadersVip | undefined;
   /** The location constraints on the resource's clone, for all roles or only for the promoted role. Preferences are included. */
   readonly bans: readonly Constraint[];
 };
@@ -144,6 +146,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     stonith: cluster.fencing,
     ...readFencing(cib, nodes, now),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
+    readersVip: findReadersVip(resources, states),
     bans: listLocationConstraints(constraints, cloneId, now),
   };
 }

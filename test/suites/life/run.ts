@@ -1,8 +1,9 @@
 // Plays the life of a region: nodes come and go, readers, backups off site, a stop and an end.
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
+import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 
 await runSuite({
-  cases: [],
+  cases: [placementCase],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

@@ -1,5 +1,6 @@
 // What cfha assumes about the programs that it drives, against these programs.
 import { end, makeServer, type Server } from '../../harness/bootstrap/server.ts';
+import { readersVipCases } from './readers-vip.ts';
 import type { Case } from '../../harness/suite/case.ts';
 import { onServers } from '../../harness/suite/on-servers.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
@@ -14,6 +15,7 @@ const cases: readonly Case<Server>[] = [
   confinedOutputCase,
   ...clusterStackCases,
   ...fencingCases,
+  ...readersVipCases,
   ...systemFileCases,
 ];
 
