@@ -149,7 +149,7 @@ function listDrillNotes(
     ),
     ...listTextIf(
       uncertain > 0,
-      `${String(uncertain)} writes had no answer; ${String(uncertainKept)} of them are in the table`,
+      `writes without an answer: ${String(uncertain)}; of these in the table: ${String(uncertainKept)}`,
     ),
   ];
 }

@@ -10,21 +10,15 @@ import { hideSecretsInSetting } from '../../lib/host/log.ts';
 import { formatElement as e, escapeMarkup } from '../../lib/markup.ts';
 import { getOwn } from '../../lib/own-property.ts';
 import { formatPhases, judgeVerification } from './text.ts';
-import { drawTimeline } from './timeline.ts';
-
-const pageStyle = `body{font:15px/1.45 system-ui,sans-serif;margin:2em auto;max-width:1000px;padding:0 1em;color:#1b1f24;background:#fff}
-h1{font-size:1.6em}h2{margin-top:2em;border-bottom:1px solid #d0d7de}h3{margin:1.6em 0 .3em}
-table{border-collapse:collapse;width:100%;font-size:.9em}td,th{text-align:left;vertical-align:top;padding:.25em .6em;border-bottom:1px solid #e4e8ec}
-.held{color:#116329}.broken-verdict,.bad{color:#a40e26;font-weight:600}.skipped{color:#57606a}.verdict{padding:.8em 1em;border-radius:6px;font-size:1.1em}
-.verdict.ok{background:#dafbe1}.verdict.no{background:#ffebe9}
-svg{width:100%;height:auto;background:#fbfcfd;border:1px solid #e4e8ec}svg text{font:12px system-ui,sans-serif;fill:#1b1f24}svg .small{font-size:10px}
-.writes{fill:#4493f8}.gap{fill:#ffcecb}.writable{fill:#4ac26b}.tick{stroke:#8c959f}.broken{stroke:#a40e26;stroke-width:2}.phase{stroke:#6e40c9;stroke-dasharray:3 2}
-pre{font-size:11px;overflow:auto;background:#f6f8fa;padding:.6em;max-height:24em}code{font-size:.95em}
-@media (prefers-color-scheme:dark){body{color:#e6edf3;background:#0d1117}svg{background:#f6f8fa}.verdict{color:#1b1f24}pre{background:#161b22}}`;
+import { drawLegend, drawTimeline } from './timeline.ts';
+import { regionDrills } from '../region/drills/order.ts';
+import { describeCoverage, listUntestedDrills, type KnownDrill } from './coverage.ts';
+import { reportStyle } from './style.ts';
 
 export function formatTable(rows: readonly (readonly string[])[], head: readonly string[] = []): string {
   const top = head.length === 0 ? '' : e('tr', {}, ...head.map((cell) => e('th', {}, escapeMarkup(cell))));
-  return e('table', {}, top, ...rows.map((row) => e('tr', {}, ...row.map((cell) => e('td', {}, cell)))));
+  const body = rows.map((row) => e('tr', {}, ...row.map((cell) => e('td', {}, cell))));
+  return e('div', { class: 'wide' }, e('table', {}, top, ...body));
 }
 
 function formatList(lines: readonly string[], kind = ''): string {
@@ -54,9 +48,12 @@ function formatMeasurements(
     ],
     [
       'writes',
-      `${String(measure.acknowledged)} acknowledged, ${String(measure.failed)} failed, ${String(measure.uncertain)} uncertain (${String(measure.uncertainKept)} of them are in the table), <b>${measure.lost === undefined ? 'unknown' : String(measure.lost)} lost</b>, ${String(measure.duplicated)} duplicated`,
+      `${String(measure.acknowledged)} acknowledged, ${String(measure.failed)} failed, ${String(measure.uncertain)} uncertain (${String(measure.uncertainKept)} of these in the table), <b>${measure.lost === undefined ? 'unknown' : String(measure.lost)} lost</b>, ${String(measure.duplicated)} duplicated`,
     ],
-    ['primary', escapeMarkup(`${before} → ${primaryAfter ?? 'none'}`)],
+    [
+      'primary',
+      escapeMarkup(before === primaryAfter ? `${before}, as before` : `${before} → ${primaryAfter ?? 'none'}`),
+    ],
     ['healthy without an administrator', describeRecovery(healthyMs, brokenMs)],
   ]);
 }
@@ -81,7 +78,7 @@ function formatDrill(
   const reasons = formatList(because, verdict === 'refused' ? 'skipped' : 'bad');
   if (played === undefined) return head + e('p', {}, escapeMarkup(says)) + reasons;
   const steps = played.steps.map(({ says: step, atMs, failed }) => [
-    `${((atMs - played.beganMs) / 1000).toFixed(1)} s`,
+    `${((atMs - (played.brokenMs ?? played.beganMs)) / 1000).toFixed(1)} s`,
     escapeMarkup(step),
     failed === undefined ? '' : escapeMarkup(failed),
   ]);
@@ -89,13 +86,18 @@ function formatDrill(
     head,
     e('p', {}, escapeMarkup(says)),
     reasons,
-    drawTimeline(played, nodes),
+    e('div', { class: 'wide' }, drawTimeline(played, nodes)),
+    drawLegend(),
     formatMeasurements(played, primaryBefore),
     formatList(notes),
     e(
       'details',
       {},
-      e('summary', {}, 'Steps, and the hosts’ journals (seconds since the failure)'),
+      e(
+        'summary',
+        {},
+        `Steps, and the hosts’ journals (seconds since the ${played.brokenMs === undefined ? 'start' : 'failure'})`,
+      ),
       formatTable(steps),
       e('pre', {}, escapeMarkup(formatLog(played))),
     ),
@@ -117,16 +119,45 @@ function formatCheckTable(checks: readonly JudgedCheck[]): string {
   return formatTable(rows, ['code', 'severity', 'verdict', 'condition', 'evidence']);
 }
 
-function formatProblems({ checks, drills, changed }: VerificationResult): string {
+function formatProblems({ checks, drills, changed, refused }: VerificationResult): string {
   const broken = checks
     .filter(({ verdict }) => verdict === 'broken')
     .map(({ code, evidence, remedy }) => `${code}: ${evidence.join('; ')}. Remedy: ${remedy}`);
   const bad = drills
-    .filter(({ verdict }) => verdict === 'broken')
+    .filter(({ verdict }) => verdict === 'broken' || verdict === 'not played')
     .map(({ name, because }) => `drill ${name}: ${because.join('; ')}`);
-  const all = [...broken, ...bad, ...(changed ?? []).map((line) => `changed: ${line}`)];
+  const all = [
+    ...broken,
+    ...bad,
+    ...(refused === undefined ? [] : [`no drill was run: ${refused}`]),
+    ...(changed ?? []).map((line) => `changed: ${line}`),
+  ];
   return all.length === 0 ? e('p', {}, 'None.') : formatList(all);
 }
+
+function formatVerdict(findings: VerificationResult, known: readonly KnownDrill[]): string {
+  const { code, says } = judgeVerification(findings);
+  const limits = describeCoverage(findings, known).join(' ');
+  const passed = limits === '' ? 'ok' : 'partial';
+  return e(
+    'p',
+    { class: `verdict ${code === 0 ? passed : 'no'}` },
+    escapeMarkup(says),
+    limits === '' ? '' : e('a', { href: '#untested' }, escapeMarkup(limits)),
+  );
+}
+
+function formatUntested(findings: VerificationResult, known: readonly KnownDrill[]): string {
+  const rows = listUntestedDrills(findings, known).map(({ name, says, because }) =>
+    [name, says, because].map(escapeMarkup),
+  );
+  if (rows.length === 0) return '';
+  return e('section', { id: 'untested' }, e('h2', {}, 'Not tested'), formatTable(rows, ['drill', 'subject', 'reason']));
+}
+
+const verdictLegend =
+  'held: passed. broken: failed. refused: skipped, because the drill does not suit these servers. not played: could not run. ' +
+  'A gap is a time in which the client could not write. Lost counts acknowledged writes that are missing afterwards.';
 
 function formatConfiguration({ facts: { cib, nodes } }: RegionVerificationResult): string {
   const versions = nodes.map(({ node, versions: of }) => [
@@ -152,6 +183,8 @@ function formatConfiguration({ facts: { cib, nodes } }: RegionVerificationResult
 /** The parts of the HTML report that differ between a region and a pair of sites. */
 export type ReportPage = {
   readonly title: string;
+  /** All drills that exist for this subject. */
+  readonly drills: readonly KnownDrill[];
   /** The hosts that the timelines show. */
   readonly nodes: readonly string[];
   /** The section about versions and configuration, as HTML. */
@@ -160,14 +193,18 @@ export type ReportPage = {
 
 export function createRegionPage(outcome: RegionVerificationResult, region: string): ReportPage {
   const nodes = outcome.facts.cib.view.nodes.map(({ name }) => name);
-  return { title: `cfha verify: region ${region}`, nodes, configuration: formatConfiguration(outcome) };
+  return {
+    title: `cfha verify: region ${region}`,
+    drills: regionDrills,
+    nodes,
+    configuration: formatConfiguration(outcome),
+  };
 }
 
 export function formatHtmlReport(
   findings: VerificationResult,
-  { title, nodes, configuration: setting }: ReportPage,
+  { title, drills: known, nodes, configuration: setting }: ReportPage,
 ): string {
-  const { code, says } = judgeVerification(findings);
   const { drills, checks, beganMs, endedMs } = findings;
   const when = `${new Date(beganMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${((endedMs - beganMs) / 60_000).toFixed(1)} minutes`;
   const summary = drills.map(({ name, verdict, played }) => [
@@ -179,7 +216,7 @@ export function formatHtmlReport(
   const body = [
     e('h1', {}, escapeMarkup(title)),
     e('p', {}, escapeMarkup(when)),
-    e('p', { class: code === 0 ? 'verdict ok' : 'verdict no' }, escapeMarkup(says)),
+    formatVerdict(findings, known),
     e('h2', {}, 'Problems'),
     formatProblems(findings),
     ...(drills.length === 0
@@ -187,13 +224,15 @@ export function formatHtmlReport(
       : [
           e('h2', {}, 'Drills'),
           formatTable(summary, ['drill', 'verdict', 'longest gap', 'lost']),
+          e('p', { class: 'legend' }, verdictLegend),
           ...drills.map((drill) => formatDrill(drill, nodes)),
         ]),
+    formatUntested(findings, known),
     e('h2', {}, 'Checks'),
     e('p', {}, escapeMarkup(formatVerdictCounts(checks))),
     formatCheckTable(checks),
     e('h2', {}, 'Versions and configuration'),
     setting,
   ];
-  return `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escapeMarkup(title)}</title><style>${pageStyle}</style></head>\n<body>\n${body.join('\n')}\n</body></html>\n`;
+  return `<!doctype html>\n<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escapeMarkup(title)}</title><style>${reportStyle}</style></head>\n<body>\n${body.join('\n')}\n</body></html>\n`;
 }

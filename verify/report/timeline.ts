@@ -7,8 +7,9 @@ const marginLeft = 70;
 /** Leaves room for the label of the last marker. */
 const marginRight = 80;
 const plotArea = { top: 0, height: 90 };
-const nodeRowHeight = 16;
-const labelRowHeight = 12;
+const nodeRowHeight = 26;
+const nodeBarHeight = 8;
+const labelRowHeight = 15;
 
 /** Converts a time, in ms since 1970, to an x coordinate. */
 type TimeScale = (ms: number) => number;
@@ -69,7 +70,7 @@ type Marker = { readonly phase: string; readonly atMs: number; readonly evidence
 
 function listMarkers({ brokenMs, phases, healthyMs }: DrillMeasurements): readonly Marker[] {
   const mark = (phase: string, atMs: number | undefined) => (atMs === undefined ? [] : [{ phase, atMs, evidence: '' }]);
-  return [...mark('broken', brokenMs), ...phases, ...mark('healthy', healthyMs)].toSorted((a, b) => a.atMs - b.atMs);
+  return [...mark('failure', brokenMs), ...phases, ...mark('healthy', healthyMs)].toSorted((a, b) => a.atMs - b.atMs);
 }
 
 /** Draws a line and a label for each marker, as stairs above the bars. Each later line starts one row lower, so it crosses no label. */
@@ -78,7 +79,7 @@ function drawMarkers(markers: readonly Marker[], x: TimeScale): readonly string[
     const at = roundToTenth(x(atMs));
     const top = plotArea.top - (markers.length - n) * labelRowHeight;
     const line = {
-      class: phase === 'broken' ? 'broken' : 'phase',
+      class: phase === 'failure' ? 'broken' : 'phase',
       x1: at,
       x2: at,
       y1: top,
@@ -98,7 +99,7 @@ function drawWritableSpans(
 ): readonly string[] {
   const top = plotArea.top + plotArea.height + 26;
   return nodes.flatMap((node, n) => [
-    drawText([marginLeft - 6, top + n * nodeRowHeight + 10], node, { class: 'small', 'text-anchor': 'end' }),
+    drawText([marginLeft, top + n * nodeRowHeight + 9], node, { class: 'small' }),
     ...all
       .filter((span) => span.node === node)
       .map(({ fromMs, toMs }) =>
@@ -107,14 +108,31 @@ function drawWritableSpans(
           {
             class: 'writable',
             x: roundToTenth(x(fromMs)),
-            y: top + n * nodeRowHeight,
+            y: top + n * nodeRowHeight + 13,
             width: roundToTenth(Math.max(1, x(toMs) - x(fromMs))),
-            height: nodeRowHeight - 4,
+            height: nodeBarHeight,
           },
           formatElement('title', {}, escapeMarkup(`${node} accepted writes`)),
         ),
       ),
   ]);
+}
+
+export function drawLegend(): string {
+  const area = (kind: string, height: number) =>
+    formatElement('rect', { class: kind, y: (14 - height) / 2, width: 14, height });
+  const line = (kind: string) => formatElement('line', { class: kind, x1: 7, x2: 7, y2: 14 });
+  const entries = [
+    [area('writes', 14), 'acknowledged writes per second'],
+    [area('gap', 14), 'a second without one'],
+    [area('writable', nodeBarHeight), 'this server accepts writes'],
+    [line('broken'), 'the drill causes the failure'],
+    [line('phase'), 'a phase ends'],
+  ] as const;
+  const items = entries.map(([shape, label]) =>
+    formatElement('li', {}, formatElement('svg', { width: 14, height: 14, 'aria-hidden': 'true' }, shape), label),
+  );
+  return formatElement('ul', { class: 'legend', 'aria-label': 'Legend' }, ...items);
 }
 
 export function drawTimeline(played: DrillMeasurements, nodes: readonly string[]): string {
@@ -133,6 +151,7 @@ export function drawTimeline(played: DrillMeasurements, nodes: readonly string[]
     {
       xmlns: 'http://www.w3.org/2000/svg',
       viewBox: [0, -above, svgWidth, above + height].join(' '),
+      class: 'timeline',
       role: 'img',
       'aria-label': label,
     },

@@ -2,6 +2,7 @@
 import type { PairSpec } from '../../sites/config/schema.ts';
 import { formatTable, type ReportPage } from '../report/html.ts';
 import { escapeMarkup } from '../../lib/markup.ts';
+import { pairDrills } from './drills.ts';
 import type { PairFacts } from './observation.ts';
 
 type CheckedPair = { readonly facts: PairFacts };
@@ -18,6 +19,7 @@ export function createPairPage({ facts }: CheckedPair, { first, second, failover
   ].map((row) => row.map(escapeMarkup));
   return {
     title: `cfha sites verify: ${first.host} and ${second.host}`,
+    drills: pairDrills,
     nodes: [first.host, second.host],
     configuration: [formatTable(sites, ['site', 'PostgreSQL', 'cfha']), formatTable(settings)].join('\n'),
   };

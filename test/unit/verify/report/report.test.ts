@@ -1,64 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
-import { judgeStaticChecks } from '../../../verify/static/checks.ts';
-import type { DrillResult, DrillMeasurements } from '../../../verify/drills/result.ts';
-import { parseXml } from '../parse-xml.ts';
-import { formatHtmlReport, createRegionPage } from '../../../verify/report/html.ts';
-import { formatJunitReport } from '../../../verify/report/junit.ts';
-import { formatVerificationResult, formatDrillResult, judgeVerification } from '../../../verify/report/text.ts';
-import { drawTimeline } from '../../../verify/report/timeline.ts';
-import type { RegionVerificationResult } from '../../../verify/region/verify.ts';
-import { facts, recorded } from './pretend-nodes.ts';
-
-const beganMs = 1_795_617_060_000;
-// prettier-ignore
-const played: DrillMeasurements = {
-  beganMs, brokenMs: beganMs + 2000, healthyMs: beganMs + 8000, lacks: [], primaryAfter: 'db2', rebooted: [],
-  steps: [{ says: 'the postmaster of db1 is killed <SIGKILL>', atMs: beganMs + 2000, failed: undefined }],
-  measure: { seconds: 9, acknowledged: 250, failed: 1, uncertain: 2, uncertainKept: 1, lost: 0, lostNumbers: [], duplicated: 0, gaps: [{ at: 2, seconds: 5 }], longestGap: 5 },
-  perSecond: [45, 46, 20, 0, 0, 0, 0, 40, 48],
-  overlap: undefined, interrupted: false, spans: [{ node: 'db1', fromMs: beganMs, toMs: beganMs + 2000 }, { node: 'db2', fromMs: beganMs + 6500, toMs: beganMs + 9000 }],
-  phases: [{ phase: 'detected', atMs: beganMs + 3000, tookMs: 1000, evidence: 'db1: <b>' }, { phase: 'promoted', atMs: beganMs + 6000, tookMs: 3000, evidence: '' }, { phase: 'first write', atMs: beganMs + 7000, tookMs: 1000, evidence: '' }],
-  lines: [{ node: 'db1', atMs: beganMs + 3000, text: 'Setting fail-count & more' }],
-};
-const crash: DrillResult = {
-  name: 'crash',
-  says: 'the server dies',
-  verdict: 'held',
-  because: [],
-  notes: [],
-  primaryBefore: 'db1',
-  played,
-};
-const broken: DrillResult = { ...crash, name: 'fence', verdict: 'broken', because: ['db2 did not reboot'] };
-const refused: DrillResult = {
-  ...crash,
-  name: 'panic',
-  verdict: 'refused',
-  because: ['no kernel of its own'],
-  played: undefined,
-};
-const notPlayed: DrillResult = {
-  ...crash,
-  name: 'power',
-  verdict: 'not played',
-  because: ['after the drill fence …'],
-  played: undefined,
-};
-
-function someFindings(changes: Partial<RegionVerificationResult> = {}): RegionVerificationResult {
-  const of = facts();
-  return {
-    subject: 'region',
-    checks: judgeStaticChecks(of),
-    drills: [crash, refused],
-    refused: undefined,
-    changed: [],
-    facts: of,
-    beganMs,
-    endedMs: beganMs + 60_000,
-    ...changes,
-  };
-}
+import { judgeStaticChecks } from '../../../../verify/static/checks.ts';
+import type { DrillMeasurements } from '../../../../verify/drills/result.ts';
+import { parseXml } from '../../parse-xml.ts';
+import { formatHtmlReport, createRegionPage } from '../../../../verify/report/html.ts';
+import { formatJunitReport } from '../../../../verify/report/junit.ts';
+import { formatVerificationResult, formatDrillResult, judgeVerification } from '../../../../verify/report/text.ts';
+import { drawTimeline } from '../../../../verify/report/timeline.ts';
+import type { RegionVerificationResult } from '../../../../verify/region/verify.ts';
+import { regionDrills } from '../../../../verify/region/drills/order.ts';
+import { broken, crash, notPlayed, played, refused, someFindings } from './pretend-drills.ts';
+import { facts, recorded } from '../pretend-nodes.ts';
 
 const pageOf = (findings: RegionVerificationResult, region: string) =>
   formatHtmlReport(findings, createRegionPage(findings, region));
@@ -174,5 +125,26 @@ describe('a drill in the HTML report', () => {
       new RegExp(`<text [^>]* y="([^"]+)"[^>]*>${phases[0]?.phase ?? ''}<`, 'g'),
     );
     expect(new Set([...labels].map(([, y]) => y)).size).toBe(5);
+  });
+});
+
+describe('the limits of the HTML report', () => {
+  it('is green only if every drill has run', () => {
+    const all = regionDrills.map(({ name }) => ({ ...crash, name }));
+    expect(pageOf(someFindings({ drills: all }), 'dc1')).toMatch(/^(?!.*Not tested).*"verdict ok"/s);
+    expect(pageOf(someFindings({ drills: all.slice(1) }), 'dc1')).toMatch(
+      /"verdict partial".*Not tested: 1 of \d+ drills\.</,
+    );
+  });
+
+  it.each([{ drills: [notPlayed] }, { drills: [], refused: 'not confirmed' }])(
+    'names a problem if a drill could not run',
+    (changes) => {
+      expect(pageOf(someFindings(changes), 'dc1')).not.toContain('None.');
+    },
+  );
+
+  it('counts the seconds of the steps from the failure, as its label says', () => {
+    expect(pageOf(someFindings(), 'dc1')).toContain('<td>0.0 s</td><td>the postmaster of db1 is killed');
   });
 });
