@@ -74,6 +74,7 @@ function findRejection(healthRequest: HealthRequest, checkResult: HealthCheckRes
     case 'status':
     case 'history':
     case 'events':
+    case 'page':
       return undefined;
     case 'liveness':
       return findClusterRejection(checkResult);

@@ -51,8 +51,12 @@ export async function proposeInstallation(options: InstallOptions, output: Outpu
       if (problem !== undefined) return printTlsProblem(problem, user, output);
       const files = buildUnitFiles(executable, { ...options, user });
       await installUnits({ files, enable: units, restart: units }, exec);
-      const url = `${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${options.port}/primary`;
-      report('end', { code: 0, units }, `Started ${units.join(' and ')}. To test the endpoint: curl ${url}`);
+      const url = `${options.tlsCert === '' ? 'http://localhost' : `https://${hostname()}`}:${options.port}`;
+      report(
+        'end',
+        { code: 0, units },
+        `Started ${units.join(' and ')}. To test the endpoint: curl ${url}/primary. The status page is ${url}/ui`,
+      );
       return 0;
     },
   };

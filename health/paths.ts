@@ -35,7 +35,10 @@ export type RoleRequest = {
 
 export type HealthRequest =
   | RoleRequest
-  | { readonly asks: 'health' | 'liveness' | 'patroni' | 'cluster' | 'metrics' | 'status' | 'history' | 'events' };
+  | {
+      readonly asks:
+        'health' | 'liveness' | 'patroni' | 'cluster' | 'metrics' | 'status' | 'history' | 'events' | 'page';
+    };
 
 /** An HTTP status, and a body that becomes JSON. */
 export type HealthAnswer = { readonly status: number; readonly body: unknown };
@@ -76,6 +79,7 @@ const requestsByPath: Readonly<Record<string, HealthRequest>> = {
   '/events': { asks: 'events' },
   '/status': { asks: 'status' },
   '/metrics': { asks: 'metrics' },
+  '/ui': { asks: 'page' },
 };
 
 /**

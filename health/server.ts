@@ -11,6 +11,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
+import { monotonicMs, timeOfDayMs } from '../lib/host/clock.ts';
 import { cleanLine } from '../lib/host/foreign-text.ts';
 import { limits } from '../lib/limits.ts';
 import { createConnectionBudget, type ConnectionLimits } from './connection-budget.ts';
@@ -21,6 +22,7 @@ import { allowedMethods, refuseRequest } from './http/invalid-request.ts';
 import { limitPipelining } from './http/pipelining.ts';
 import type { TlsIdentity } from './tls-files.ts';
 import { buildNodeStatusBody } from './node-status.ts';
+import { formatPage, pageHeaders } from './page/page.ts';
 import { describeSystemError } from '../lib/host/system-error.ts';
 
 // HAProxy sends HTTP/1.1 requests without a Host header, so the header is not required.
@@ -141,6 +143,8 @@ function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResu
   switch (healthRequest.asks) {
     case 'metrics':
       return formatTextAnswer(200, formatMetrics(checkResult), metricsContentType);
+    case 'page':
+      return formatPageAnswer(checkResult, own.host);
     case 'status':
       return formatJsonAnswer({ status: 200, body: buildNodeStatusBody(checkResult, own.host) });
     case 'history':
@@ -150,6 +154,12 @@ function formatAnswer(healthRequest: HealthRequest, checkResult: HealthCheckResu
     default:
       return formatJsonAnswer(buildHealthAnswer(healthRequest, checkResult, own));
   }
+}
+
+function formatPageAnswer(checkResult: HealthCheckResult, host: string): TextAnswer {
+  const page = formatPage(checkResult, { host, timeOfDayMs: timeOfDayMs(), monotonicMs: monotonicMs() });
+  const answer = formatTextAnswer(200, page, 'text/html; charset=utf-8');
+  return { ...answer, headers: { ...answer.headers, ...pageHeaders } };
 }
 
 /** Sends the answer. HEAD and OPTIONS have the same status as GET, because most load balancers read only the status. */

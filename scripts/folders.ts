@@ -7,7 +7,7 @@ const features = {
   bootstrap: ['feed'],
   clients: ['bootstrap'],
   feed: [],
-  health: [],
+  health: ['operate'],
   maintenance: [],
   operate: ['agent'],
   sites: ['backup', 'bootstrap', 'wal'],

@@ -69,6 +69,7 @@ export const serveDeclaration = declareCommand({
     ['cfha serve --install', 'on every server, as root'],
     ['cfha serve --install --tls-cert /etc/cfha-serve.pem', 'the same over HTTPS'],
     ['curl -i http://db1:8008/primary', '200 if db1 is a writable primary, otherwise 503 and the cause'],
+    ['xdg-open http://db1:8008/ui', 'the status page, in a browser'],
   ],
   exitCodes: { 0: 'ended by a signal, or installed', 1: 'failed', 2: 'an option or the user is invalid' },
   run: async ({ install, uninstall, sql, ...options }, { output }) => {

@@ -55,5 +55,6 @@ export function buildEntryJson(entry: HistoryEntry) {
     duration_ms: calculateDurationMs(entry) ?? null,
     phases: phases.map(({ phase, atMs: at, tookMs }) => ({ phase, at: new Date(at).toISOString(), took_ms: tookMs })),
     lost_bytes: loss?.bytes ?? null,
+    loss: loss?.says ?? null,
   };
 }

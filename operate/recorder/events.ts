@@ -141,7 +141,7 @@ function createHistoryEvent(entry: HistoryEntry): RegionEvent {
   const todo = adviseOnEntry(entry);
   const title = `${entryKindLabels[kind]}: ${[...new Set([from, node])].join(' to ')}`;
   const text = [`${title}: ${cause}`, loss && `Lost: ${loss}`, todo && `To do: ${todo}`].filter(Boolean).join('. ');
-  return { ...buildEntryJson(entry), id: `${node}-${Math.round(atMs)}`, code, loss, todo, text };
+  return { ...buildEntryJson(entry), id: `${node}-${Math.round(atMs)}`, code, todo, text };
 }
 
 function adviseOnEntry({ kind, code = '' }: HistoryEntry): string | null {

@@ -11,7 +11,7 @@ export type RecordProblem = { readonly at: number; readonly problem: string };
 type RecordSource = { readonly file: string; readonly format: number; readonly writer: string };
 
 /** The age limit of a record. An older record shows that the service that writes the file has stopped or hangs. */
-const maxAgeMs = 20_000;
+export const maxRecordAgeMs = 20_000;
 
 /** Returns the record; undefined if the file is missing. For an unreadable or outdated record, the result has a `problem`. */
 export function readTimedRecord(
@@ -27,7 +27,7 @@ export function readTimedRecord(
       problem: `${file} is unreadable, or another version of cfha wrote it: run cfha serve --install`,
     };
   const seconds = Math.round((nowMs - record.at) / 1000);
-  return nowMs - record.at <= maxAgeMs
+  return nowMs - record.at <= maxRecordAgeMs
     ? record
     : { at: record.at, problem: `${writer} has written no status for ${String(seconds)} s` };
 }
