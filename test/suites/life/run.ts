@@ -2,8 +2,9 @@
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { pageDuringFailover } from './page/failover.ts';
 
 await runSuite({
-  cases: [placementCase],
+  cases: [placementCase, pageDuringFailover],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

@@ -149,6 +149,7 @@ export const parts: readonly Part[] = [
   suite('differential', 'upstream’s agent and ours, side by side'),
   suite('conformance', 'the sentences of the OCF resource agent API'),
   suite('ocft', 'upstream’s own tests (ocft, ocf-tester, schemas) against our agent'),
+  suite('life-page', 'the status page of cfha serve and the report of cfha verify, in Chromium'),
   suite('health', 'cfha serve with real servers and HAProxy: roles, freezes, lag, load'),
   suite(
     'hostile',
