@@ -23,6 +23,8 @@ export type BootstrapOptions = {
   readonly adoption?: AdoptionMode;
   readonly upgrade?: BootstrapRequest['upgrade'];
   readonly replace?: string | undefined;
+  readonly remove?: readonly string[];
+  readonly changeNodes?: BootstrapRequest['changeNodes'];
 };
 
 /**
@@ -54,6 +56,8 @@ export async function bootstrapCommand(
     adoption,
     upgrade,
     replace,
+    remove,
+    changeNodes,
   }: BootstrapOptions,
   terminal: BootstrapProcess,
   build: (request: BootstrapRequest) => Promise<ExitCode> = bootstrapRegion,
@@ -76,6 +80,8 @@ export async function bootstrapCommand(
     adoption,
     upgrade,
     replaced: replace,
+    removed: remove,
+    changeNodes,
     administrator: `${userInfo().username} on ${hostname()}, process ${terminal.pid}, since ${new Date().toISOString()}`,
     acceptedCodes: accept,
     executable: path === undefined ? undefined : await fingerprintFile(path),

@@ -95,6 +95,8 @@ export type RegionContext = {
   readonly adoption?: AdoptionMode | undefined;
   /** The name of the lost node that a new machine replaces (--replace). `layout.first` is then another node. */
   readonly replaced?: string | undefined;
+  /** While the nodes change: those that join. `spec` then also has the nodes that leave. */
+  readonly joining?: readonly string[];
   /** The settings of `cfha wal`, and the systemd service and timer that prune the WAL archive. */
   readonly archiveFiles: readonly WantedFile[];
   /**

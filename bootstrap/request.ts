@@ -29,6 +29,11 @@ export type BootstrapRequest = {
   readonly upgrade: ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<ExitCode>) | undefined;
   /** The name of the lost node that a new machine replaces (--replace). */
   readonly replaced: string | undefined;
+  /** The nodes to whose removal the administrator consents (--remove), each as NODE or NODE=ADDRESS. */
+  readonly removed?: readonly string[] | undefined;
+  /** What `cfha bootstrap` does before its preflight and goals, if the nodes of a running region differ from the region file. */
+  readonly changeNodes?:
+    ((run: BootstrapRunContext, surveyed: readonly Message[]) => Promise<NodeChangeOutcome>) | undefined;
   /** The user, host, process id and start time of this run. A concurrent run prints this text in the message HOST_LOCKED. */
   readonly administrator: string;
   /** Codes of the preflight warnings that the administrator accepts. */
@@ -44,6 +49,9 @@ export type BootstrapRequest = {
   readonly perform: (goals: GoalChange) => Promise<ExitCode>;
 };
 
+/** An exit code ends the run. */
+export type NodeChangeOutcome = ExitCode | 'changed' | 'unchanged';
+
 export type GoalChange = {
   /** The text of the journal line. */
   readonly summary: string;
@@ -56,6 +64,8 @@ export type BootstrapRunContext = {
   readonly request: BootstrapRequest;
   /** Whether this run has installed packages before its preflight (`packages: install`). */
   readonly installedPackages: boolean;
+  /** Whether this run has added or removed nodes before its preflight. */
+  readonly changedNodes?: boolean;
   readonly locateKey: RegionFile['locateKey'];
   readonly certificates: RegionFile['certificates'];
   readonly context: RegionContext;

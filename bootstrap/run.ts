@@ -54,6 +54,7 @@ import { classifyFindings, reportFailedPreflight } from './preflight/classified-
 import { separateOffers } from './defaults/offers.ts';
 import { listUnloggedNotes } from './preflight/unlogged.ts';
 import { addConfigurationFindings } from './preflight/findings/settings/configuration.ts';
+import { findRemovalProblems } from './nodes/removal-option.ts';
 
 /** Builds a region, corrects its differences from the region file, or continues an interrupted run. Returns the exit code. */
 export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCode> {
@@ -79,12 +80,16 @@ export async function bootstrapRegion(request: BootstrapRequest): Promise<ExitCo
   }
 }
 
-/** Returns a problem for each unknown code in --accept, and for an unknown node in --replace. */
-export function findOptionProblems({ acceptedCodes, replaced }: BootstrapRequest, nodes: readonly string[]) {
+/** Returns a problem for each unknown code in --accept, and for a wrong node in --replace or --remove. */
+export function findOptionProblems(
+  { acceptedCodes, replaced, removed = [] }: BootstrapRequest,
+  nodes: readonly string[],
+) {
   return [
     ...acceptedCodes
       .filter((code) => !acceptableCodes.includes(code))
       .map((given) => ({ path: '--accept', given, expected: 'the code of a warning or a note (docs/messages.md)' })),
+    ...findRemovalProblems(removed, nodes),
     ...(replaced === undefined || nodes.includes(replaced)
       ? []
       : [{ path: '--replace', given: replaced, expected: `one of ${nodes.join(', ')}` }]),
@@ -141,10 +146,17 @@ async function surveyAndBootstrap(
   try {
     const run = { request, installedPackages, locateKey, certificates, context, hosts, sideEffects, log };
     if (request.upgrade !== undefined) return await request.upgrade(run, findings);
-    return await runPreflightAndGoals(run, buildRegionRunSteps(run), findings);
+    return await changeRegion(run, findings);
   } finally {
     await log.close();
   }
+}
+
+async function changeRegion(given: BootstrapRunContext, surveyed: readonly Message[]): Promise<ExitCode> {
+  const outcome = await given.request.changeNodes?.(given, surveyed);
+  if (typeof outcome === 'number') return outcome;
+  const run = { ...given, changedNodes: outcome === 'changed' };
+  return runPreflightAndGoals(run, buildRegionRunSteps(run), surveyed);
 }
 
 /** Returns the findings that follow from the region file and from each node's distribution, programs and versions (its survey). */
@@ -264,7 +276,7 @@ async function issueMissingCertificates({
 }
 
 /** Returns RESTART_NEEDED if changed parameters would make Pacemaker restart a resource, and --restart is not given. */
-function findUnapprovedRestart({ request, context }: BootstrapRunContext, facts: Facts): Message | undefined {
+export function findUnapprovedRestart({ request, context }: BootstrapRunContext, facts: Facts): Message | undefined {
   // `cfha adopt` changes the parameters of PostgreSQL in maintenance mode, without a restart.
   if (request.mayRestart || request.adoption !== undefined) return undefined;
   const goal = findUnreachedGoals(listGoals(context), facts).find((one) => one.goal.id === 'cluster/parameters');

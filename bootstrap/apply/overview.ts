@@ -20,6 +20,8 @@ export function printOverview<F extends Facts>(
   facts: F,
   goals: readonly Goal<F>[],
 ): void {
+  // A change of the nodes has printed its steps.
+  if (context.joining !== undefined) return;
   const subject = describeRegion(context.spec);
   if (isNewRegion(context, facts)) {
     const nodes = context.spec.nodes.map(({ name }) => name).join(', ');

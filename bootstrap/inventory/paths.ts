@@ -17,6 +17,8 @@ export const firewallScriptPath = '/etc/cfha/firewall';
 export const firewallUnit = 'cfha-firewall.service';
 export const firewallUnitPath = `/etc/systemd/system/${firewallUnit}`;
 export const fenceDirectoryDropInPath = '/etc/systemd/system/pacemaker.service.d/cfha-fence-agents.conf';
+/** The file that marks a node which `cfha bootstrap --remove` has taken out of service. */
+export const removalMarkerPath = '/etc/cfha/removed';
 /** The script that adds a node's static routes. */
 export const routesScriptPath = '/etc/cfha/routes';
 export const routesUnit = 'cfha-routes.service';
@@ -53,6 +55,7 @@ export function listComparedFiles(spec: RegionSpec, layout: NodePaths): string[]
     ...(spec.monitoring === undefined ? [] : [monitoringFile]),
     layout.passfile,
     adoptionFiles.former,
+    removalMarkerPath,
     authorityFilePath(layout),
     certificateFilePath(layout),
     settingsFilePath(layout),

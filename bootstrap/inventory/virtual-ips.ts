@@ -52,7 +52,7 @@ export function listNodeSourceAddresses(spec: RegionSpec): readonly string[] {
     .filter(({ address }) => findAddressFamily(address) === 'ipv6')
     .map(({ address, prefix }) => findEnclosingNetwork(`${address}/${prefix}`));
   const all = [
-    ...spec.nodes.flatMap(({ address, second_address: second }) =>
+    ...(spec.admittedNodes ?? spec.nodes).flatMap(({ address, second_address: second }) =>
       second === undefined ? [address] : [address, second],
     ),
     ...virtuals.map(({ address }) => address),

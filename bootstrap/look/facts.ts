@@ -60,6 +60,8 @@ export type ReplicationUse = {
   readonly receivers: readonly string[];
   /** The names of the replication origins, from which this server receives changes by logical replication. */
   readonly origins: readonly string[];
+  /** The words of synchronous_standby_names and synchronized_standby_slots. */
+  readonly awaited?: readonly string[];
 };
 
 /** A line in PostgreSQL's configuration files: either a line outside cfha.conf, or a line of cfha.conf that PostgreSQL refuses. */

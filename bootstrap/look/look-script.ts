@@ -105,6 +105,7 @@ SELECT json_build_object(
     'slots', ARRAY(SELECT json_build_object('name', slot_name, 'logical', slot_type = 'logical', 'inUse', active OR coalesce(to_jsonb(s)->>'synced', '') = 'true')
                    FROM pg_replication_slots s ORDER BY slot_name),
     'receivers', ARRAY(SELECT application_name FROM pg_stat_replication WHERE state <> 'backup' ORDER BY 1),
+    'awaited', regexp_split_to_array(concat_ws(',', current_setting('synchronous_standby_names'), current_setting('synchronized_standby_slots', true)), '[", ()]+'),
     'origins', ARRAY(SELECT external_id FROM pg_replication_origin_status ORDER BY 1)),
   'unloaded', (SELECT json_agg(file ORDER BY file) FROM (
       SELECT sourcefile AS file FROM pg_file_settings UNION SELECT current_setting('config_file') UNION SELECT current_setting('hba_file')

@@ -56,7 +56,11 @@ export const preflightErrors = {
   ],
   NODES_DIFFER: (r: HostDetails & { nodes: string }): MessageText => [
     `the region's cluster has other nodes than the region file: ${r.nodes}`,
-    'Restore the key nodes. Bootstrap cannot add or remove a node, or change its address. For other nodes, build a new region with postgres.source.clone.',
+    'Restore the key nodes, or consent to the removal of each node that the file lacks: --remove NODE. The nodes can change only while the region runs.',
+  ],
+  NODE_CHANGE_BLOCKED: (r: { because: string; remedy: string }): MessageText => [
+    `the nodes cannot change: ${r.because}`,
+    `${r.remedy} See docs/nodes.md.`,
   ],
   BUILT_BY_HAND: (r: { region: string; resource: string; agent: string; data: string }): MessageText => [
     `the cluster "${r.region}" already runs and was not built by cfha bootstrap: its PostgreSQL resource is ${r.resource} (${r.agent}), and ${r.data} has no cfha.conf of a region`,
@@ -128,7 +132,7 @@ export const preflightErrors = {
   ],
   VIP_USED: (r: HostDetails & { address: string }): MessageText => [
     `another host already answers at ${r.address}`,
-    'Set vip.address to an unused address.',
+    'Set vip.address to an unused address. To move a running region to these hosts, add --remove NODE for each of its nodes.',
   ],
   PORT_USED: (r: HostDetails & { port: number }): MessageText => [
     `another program listens on port ${String(r.port)}`,
@@ -368,6 +372,10 @@ export const preflightErrors = {
 
 /** Messages that end the preflight unless an administrator accepts their code. */
 export const preflightWarnings = {
+  FORMER_ADDRESS_USED: (r: HostDetails & { address: string }): MessageText => [
+    `this node still connects from its former address ${r.address}, whose access bootstrap would withdraw`,
+    'Remove that address from the node, and run the same command again.',
+  ],
   SYSTEM_UNKNOWN: (r: HostDetails & { system: string }): MessageText => [
     `the distribution is ${r.system || 'unknown'}, which is in neither the Debian nor the Red Hat family`,
     'Use a distribution of one of the two families.',

@@ -24,13 +24,20 @@ export function classifyFindings(findings: readonly Message[], codes: readonly s
   };
 }
 
-/** Prints the findings, and what the run has changed before the preflight. Returns exit code 2. */
+/** Prints the findings, and what the run has changed before the preflight. Returns exit code 2, or 1 if nodes have changed. */
 export function reportFailedPreflight(
-  { request, installedPackages }: Pick<BootstrapRunContext, 'request' | 'installedPackages'>,
+  {
+    request,
+    installedPackages,
+    changedNodes = false,
+  }: Pick<BootstrapRunContext, 'request' | 'changedNodes' | 'installedPackages'>,
   findings: ClassifiedFindings,
 ): ExitCode {
   const changed = installedPackages ? 'packages were installed, and nothing else was changed' : 'nothing was changed';
   request.printer.notes(findings);
-  request.printer.messages(`${request.file.name}: the preflight failed; ${changed}`, findings.blocking);
-  return 2;
+  const heading = changedNodes
+    ? 'the nodes have changed, but the rest of the file is not applied yet'
+    : `the preflight failed; ${changed}`;
+  request.printer.messages(`${request.file.name}: ${heading}`, findings.blocking);
+  return changedNodes ? 1 : 2;
 }

@@ -26,6 +26,7 @@ import { selectStartersForData } from '../look/postgres-starters.ts';
 import { findSourceLocation } from '../region-file/schema.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import { listAutomaticInstallations, listAutomaticRestarts, type AutomaticUpdates } from '../look/automatic-updates.ts';
+import { listFormerAddressFindings } from '../nodes/former-address.ts';
 
 export type PreflightInput = {
   readonly facts: Facts;
@@ -37,7 +38,8 @@ export type PreflightInput = {
 /** Returns the findings about the nodes, their data, the cluster and the network. */
 export function listRegionFindings(context: RegionContext, { facts, probes, ports }: PreflightInput): Message[] {
   const isBuilt = isRegionBuilt(context, facts);
-  const mustBeMember = (host: string): boolean => isBuilt && host !== context.replaced;
+  const mustBeMember = (host: string): boolean =>
+    isBuilt && host !== context.replaced && context.joining?.includes(host) !== true;
   const isEmptyReplacement = (host: string, { data }: HostFacts): boolean =>
     !mustBeMember(host) && data.state !== 'ours';
   const hosts = Object.entries(facts.hosts);
@@ -47,6 +49,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
   return [
     ...hosts.flatMap(([host, found]) => [
       ...listNameAndAddressFindings(context.spec, host, found),
+      ...listFormerAddressFindings(context.spec, host, found),
       ...listClusterFindings(context, host, { found, isBuilt: mustBeMember(host) }),
       ...listDataFindings(context, host, { found, isBuilt: mustBeMember(host), facts }),
       ...listStorageAndMountFindings(context, host, found),

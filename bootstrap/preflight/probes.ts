@@ -27,13 +27,20 @@ export async function probeRunningCluster(
   const machine = getOwn(facts.hosts, replaced);
   if (machine === undefined || isRegionCluster(context, machine.corosync)) return { probes: {}, ports: {} };
   const { probes, ports } = await probeAndCheckPorts(context, hosts, facts);
-  // Only connections to the new machine are evaluated. On the remaining nodes Corosync occupies the tested UDP port, so the test cannot
-  // listen there, and the port would seem closed.
-  const inbound = Object.entries(ports).map(
-    ([from, all]) =>
-      [from, all === undefined || 'untried' in all ? all : all.filter(({ to }) => to === replaced)] as const,
+  return { probes, ports: selectInboundPorts(ports, [replaced]) };
+}
+
+/** Keeps the connections to new machines. On a member Corosync occupies the tested UDP port, so that port would seem closed. */
+export function selectInboundPorts(
+  ports: PreflightInput['ports'],
+  machines: readonly string[],
+): PreflightInput['ports'] {
+  return Object.fromEntries(
+    Object.entries(ports).map(([from, all]) => [
+      from,
+      all === undefined || 'untried' in all ? all : all.filter(({ to }) => machines.includes(to)),
+    ]),
   );
-  return { probes, ports: Object.fromEntries(inbound) };
 }
 
 /** Runs the slow tests of look/probe.ts on each node, and tests the ports between the nodes. */

@@ -299,6 +299,8 @@ export type RegionFileSpec = z.infer<typeof regionFileSchema>;
  */
 export type RegionSpec = Omit<RegionFileSpec, 'vip'> & {
   readonly vip?: RegionFileSpec['vip'];
+  /** While the nodes change: the present and the future nodes, which the firewall and pg_hba.conf admit in place of `nodes`. */
+  readonly admittedNodes?: RegionFileSpec['nodes'];
   readonly pair?: {
     readonly name: string;
     /**

@@ -21,6 +21,13 @@ export const bootstrapDeclaration = declareCommand({
     switchover: declareSwitch('For settings that need a restart: restart the standbys, then switch over'),
     'remove-foreign': buildRemoveForeignOption('region file'),
     replace: declareText('Lost node to replace by a new machine with the same name and address'),
+    remove: {
+      type: 'array',
+      string: true,
+      requiresArg: true,
+      default: [],
+      describe: 'Node to remove, which the file no longer has: NODE or NODE=ADDRESS; it keeps its data',
+    },
     ...planOptions,
   },
   examples: [
@@ -29,6 +36,7 @@ export const bootstrapDeclaration = declareCommand({
     ['cfha bootstrap region.yaml', 'build the region; after an interruption, run the command again'],
     ['cfha bootstrap region.yaml --check', 'compare a running region with its file'],
     ['cfha bootstrap region.yaml --replace db2', 'db2 is lost for good, and a new machine takes its place'],
+    ['cfha bootstrap region.yaml --remove db1 --remove db2', 'move the region to the new nodes in the file'],
   ],
   exitCodes: {
     0: 'done',
@@ -38,12 +46,13 @@ export const bootstrapDeclaration = declareCommand({
     130: 'interrupted',
   },
   run: async (
-    { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace },
+    { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace, remove },
     { terminal },
   ) => {
     const { bootstrapCommand } = await import('../../bootstrap/command.ts');
+    const { changeNodes } = await import('../../bootstrap/nodes/run.ts');
     return bootstrapCommand(
-      { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace },
+      { file, plan, check, restart, switchover, removeForeign, json, verbose, accept, replace, remove, changeNodes },
       terminal(),
     );
   },

@@ -49,6 +49,27 @@ export const clusterSetupArgv = (name: string, nodes: readonly NodeAddress[], to
   ...formatTotem(totem),
   '--force',
 ];
+export const nodeAddArgv = (nodes: readonly NodeAddress[]): Argv => [
+  'pcs',
+  'cluster',
+  'node',
+  'add',
+  ...formatRingAddresses(nodes),
+  '--enable',
+  '--start',
+];
+
+/** For a node that is down. pcs needs --force, because it cannot ask that node whether the quorum would remain. */
+export const nodeRemoveArgv = (node: string): Argv => [
+  'pcs',
+  'cluster',
+  'node',
+  'remove',
+  node,
+  '--skip-offline',
+  '--force',
+];
+
 /** Returns the command that changes options of Corosync on all nodes, while the cluster runs. */
 export const totemUpdateArgv = (totem: TotemOptions): Argv => [
   'pcs',

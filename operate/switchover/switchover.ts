@@ -31,6 +31,7 @@ import { quorumRemedy } from '../../meta/status-problems.ts';
 import { findDamagedNodes } from '../observation/job-findings.ts';
 import { isRecordedEligible } from '../status/promotion-loss.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
+import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';
 
 /** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
@@ -184,6 +185,11 @@ function listSwitchoverRefusals(
       view.parameters['rep_mode'] === 'sync' && !demotesToStandby(view) && !isRecordedEligible(view, target),
       `${name} is not a synchronous standby, so the agent would not promote it`,
       'name a synchronous standby with --to; cfha status lists them',
+    ),
+    refuseIf(
+      others.some(({ id }) => parseNodeChangeId(id) !== undefined),
+      'a change of the nodes is unfinished',
+      nodeChangeAdvice,
     ),
     refuseIf(
       others.length > 0,

@@ -12,13 +12,10 @@ export type PortOpening = {
 
 /** Returns the ports of pcs, Corosync, PostgreSQL and the health endpoint, each with the addresses that may connect. */
 export function listPortOpenings(spec: RegionSpec): readonly PortOpening[] {
-  const { nodes, postgres, firewall, monitoring, pair } = spec;
+  const { admittedNodes: nodes = spec.nodes, postgres, firewall, monitoring, pair } = spec;
   if (pair !== undefined) return listSitePortOpenings(spec, pair);
   // Corosync sends only from the addresses of its rings, so its ports need not be open to the virtual IPs.
-  const rings = [
-    ...nodes.map(({ address }) => address),
-    ...listSecondRingAddresses(spec).map(({ address }) => address),
-  ];
+  const rings = [...new Set([...nodes, ...listSecondRingAddresses({ ...spec, nodes })].map(({ address }) => address))];
   const sources = listNodeSourceAddresses(spec);
   const peers = sources.filter((source) => rings.some((address) => isInNetwork(address, source)));
   return [

@@ -146,11 +146,25 @@ export function findParameterDifferences(wanted: DesiredResource, found: Configu
   return findNvpairDifferences(
     `resource ${wanted.id}:`,
     [
-      { ...listParametersToRemove(wanted, found), ...wanted.attributes, ...selectPresentTmpdir(wanted, found) },
+      {
+        ...listParametersToRemove(wanted, found),
+        ...wanted.attributes,
+        ...selectPresentTmpdir(wanted, found),
+        ...selectPresentNodeOrder(wanted, found),
+      },
       found.attributes,
     ],
     (pcs, pairs) => pcs.update(wanted, pairs),
   );
+}
+
+/** Another order of the same nodes is not worth a restart. */
+function selectPresentNodeOrder(
+  wanted: DesiredResource,
+  { attributes: { node_list: present } }: ConfiguredResource,
+): Values {
+  const sort = (list = ''): string => list.split(' ').toSorted().join(' ');
+  return present !== undefined && sort(present) === sort(wanted.attributes['node_list']) ? { node_list: present } : {};
 }
 
 /**

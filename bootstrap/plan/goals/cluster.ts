@@ -34,8 +34,12 @@ export function buildDefaultClusterRemovedGoal(context: RegionContext): Goal {
   };
 }
 
-/** Whether a node's corosync.conf has the name and the nodes of the region. */
-export function isRegionCluster({ spec }: Pick<RegionContext, 'spec'>, found: CorosyncFacts | undefined): boolean {
+/** Whether a node's corosync.conf has the name and the nodes of the region. While the nodes change, only the name counts. */
+export function isRegionCluster(
+  { spec, joining }: Pick<RegionContext, 'spec' | 'joining'>,
+  found: CorosyncFacts | undefined,
+): boolean {
+  if (joining !== undefined) return found?.name === spec.region;
   // A node's name is accepted as its address, because pcs writes the name into corosync.conf if `addr=` is not given. The preflight checks
   // that the name resolves to the right address.
   const has = (name: string, address: string) =>

@@ -50,18 +50,29 @@ chown -h -- "$2" "$1.cfha-new"; chmod -- "$3" "$1.cfha-new"; sync -- "$1.cfha-ne
 const removeCibScript =
   'systemctl stop pacemaker corosync; runuser -u hacluster -- find /var/lib/pacemaker/cib -maxdepth 1 -type f -delete';
 
+export function removeCibCommand(on: string): Command {
+  return { on, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] };
+}
+
+export function copyClusterFileCommand(
+  file: ClusterFile,
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+): Command {
+  return {
+    on: to,
+    summary: `copy ${file[0]} from ${from}`,
+    run: ['sh', '-euc', receiveFileScript, 'receive', ...file],
+    inputFrom: { on: from, run: ['sh', '-euc', printFileScript, 'print', file[0]] },
+  };
+}
+
 /**
  * The goal that the new machine has the cluster's keys and corosync.conf. Bootstrap checks this goal only by corosync.conf, so the file is
  * copied last. After an interruption, the next run repeats all commands.
  */
 export function buildReplacementJoinedGoal(context: RegionContext, name: string): Goal {
   const { spec, layout } = context;
-  const copyFile = (file: ClusterFile): Command => ({
-    on: name,
-    summary: `copy ${file[0]} from ${layout.first.name}`,
-    run: ['sh', '-euc', receiveFileScript, 'receive', ...file],
-    inputFrom: { on: layout.first.name, run: ['sh', '-euc', printFileScript, 'print', file[0]] },
-  });
+  const copyFile = (file: ClusterFile): Command => copyClusterFileCommand(file, { from: layout.first.name, to: name });
   const quorumDeviceCommands: readonly Command[] = [
     ...quorumDeviceFiles.map(copyFile),
     { on: name, summary: `enable ${quorumDeviceUnit}`, run: ['systemctl', 'enable', quorumDeviceUnit] },
@@ -72,7 +83,7 @@ export function buildReplacementJoinedGoal(context: RegionContext, name: string)
     lacks: (facts) =>
       isRegionCluster(context, getHostFacts(facts, name).corosync) ? [] : [`${name}: no cluster "${spec.region}"`],
     commands: (facts) => [
-      { on: name, summary: 'remove an earlier CIB', run: ['env', '-C', '/', 'sh', '-euc', removeCibScript] },
+      removeCibCommand(name),
       setHaclusterPasswordCommand(context, name),
       // The pcs token of the lost machine is invalid for the new machine. `pcs host auth` also sends the tokens of all hosts to the new
       // machine.

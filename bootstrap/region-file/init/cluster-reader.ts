@@ -78,7 +78,7 @@ async function resolveNodeAddresses(conf: CorosyncConf): Promise<CorosyncConf> {
 }
 
 /** Returns the first address of a host that is not a loopback address; undefined if there is none. */
-async function resolveAddress(host: string): Promise<string | undefined> {
+export async function resolveAddress(host: string): Promise<string | undefined> {
   const found = await lookup(host, { all: true }).catch(() => []);
   return found.find(({ address }) => !isLoopback(address))?.address;
 }

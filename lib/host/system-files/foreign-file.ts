@@ -35,6 +35,19 @@ export function addHostArgv(address: string, name: string): Argv {
   return ['sh', '-euc', addHostScript, 'hosts', address, name];
 }
 
+/** Prints /etc/hosts with `name` at `address`. The other names of a line stay, as do the addresses of the other IP family. */
+const setHostAwk = `{ kept = ""; found = 0; comment = index($0, "#") ? " " substr($0, index($0, "#")) : ""; entry = $0; sub(/#.*/, "", entry)
+  count = split(entry, word)
+  for (i = 2; i <= count; i++) if (tolower(word[i]) == tolower(name)) found = 1; else kept = kept " " word[i]
+  if (!found || (word[1] ~ /:/) != (address ~ /:/)) print; else if (kept != "") print word[1] kept comment }
+END { print address " " name }`;
+
+const setHostScript = `${editFileFunctions}edit_file "$1" env LC_ALL=C awk -v address="$2" -v name="$3" "$4"`;
+
+export function setHostArgv(address: string, name: string, file = '/etc/hosts'): Argv {
+  return ['sh', '-euc', setHostScript, 'hosts', file, address, name, setHostAwk];
+}
+
 // The input is incomplete if cfha is killed.
 const replaceContentScript = `${editFileFunctions}new_content() { cat <&3; [ "$(stat -c %s -- "$draft")" = "$1" ]; }
 edit_file "$1" new_content "$2" 3<&0`;

@@ -7,6 +7,7 @@ import { parseCib, readPrimitive } from './sections.ts';
 import { streamsFromOtherSite } from './site-role.ts';
 import { parseScore } from './values.ts';
 import { readFenceSetup, type FenceSetup } from '../fencing/setup.ts';
+import { parseNodeChangeId } from '../node-change.ts';
 
 export type ConfiguredOperation = { readonly name: string; readonly interval: string } & Values;
 
@@ -35,6 +36,8 @@ export type Configuration = {
    * from the other site (`setUpstreamArgv`).
    */
   readonly followsSite?: true;
+  /** The nodes that `cfha bootstrap` has begun to add or remove; undefined if there are none. */
+  readonly changingNodes?: readonly string[];
 };
 
 export const emptyConfiguration: Configuration = {
@@ -53,6 +56,9 @@ export function parseCibConfiguration(xml: string): Configuration {
   if (configuration === undefined) throw new OperationalError('the CIB has no configuration');
   const clones = children(resources, 'clone');
   const primitives = [...children(resources, 'primitive'), ...clones.flatMap((clone) => children(clone, 'primitive'))];
+  const changingNodes = children(constraints, 'rsc_location').flatMap(
+    (one) => parseNodeChangeId(getElementId(one)) ?? [],
+  );
   return {
     resources: Object.fromEntries(
       primitives.map((primitive) => [getElementId(primitive), readConfiguredResource(primitive)]),
@@ -80,6 +86,7 @@ export function parseCibConfiguration(xml: string): Configuration {
     properties: normalizePropertyNames(properties),
     resourceDefaults,
     ...(streamsFromOtherSite(resources) ? { followsSite: true } : {}),
+    ...(changingNodes.length > 0 ? { changingNodes } : {}),
   };
 }
 

@@ -1,6 +1,7 @@
 // The advice for steps and states that several problems share. Pure.
 import type { NodeView, View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
+import { nodeChangeAdvice, parseNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
 
 /** Pacemaker ends an operation at its timeout. If the operation stays pending, Pacemaker itself or the node's disk hangs. */
 export function adviseOnOperation({ name, pendingOperation: operation = '' }: NodeView, facts: StepFacts): string {
@@ -14,6 +15,7 @@ export function adviseOnOperation({ name, pendingOperation: operation = '' }: No
 
 /** A command of cfha removes its constraint when it ends. The constraint expires after ten minutes, but stays in the CIB. */
 export function adviseOnOwnConstraint(id: string, facts: StepFacts): string {
+  if (parseNodeChangeId(id) !== undefined) return nodeChangeAdvice;
   return adviseOnStep(
     facts,
     { key: `constraint ${id}`, step: `the command that has set ${id}`, limitSeconds: 600 },

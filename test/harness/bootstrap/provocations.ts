@@ -311,3 +311,6 @@ export const ofBackups = [
 
 /** Findings about `--replace`: provoked in replacement.ts. */
 export const ofReplacement = ['REPLACED_IS_MEMBER', 'REPLACED_WITHOUT_PRIMARY'] as const;
+
+/** Findings about a change of the nodes: provoked in the suite life. */
+export const ofNodeChanges = ['NODE_CHANGE_BLOCKED', 'FORMER_ADDRESS_USED'] as const;

@@ -2,9 +2,10 @@
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
 
 await runSuite({
-  cases: [placementCase, pageDuringFailover],
+  cases: [...nodeCases, placementCase, pageDuringFailover],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

@@ -180,7 +180,8 @@ export const constraintChecks: readonly Check[] = [
         'no such constraint',
       );
     },
-    remedy: 'pcs resource clear CLONE, or pcs constraint delete ID',
+    remedy:
+      'pcs resource clear CLONE, or pcs constraint delete ID; for cfha-node-change-NODE, repeat cfha bootstrap instead',
   },
   {
     code: 'CONSTRAINTS_PREFERENCE',

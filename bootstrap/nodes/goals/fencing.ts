@@ -1,0 +1,107 @@
+// Keeps every member fenceable by every other while the nodes change.
+import { findMachine } from '../../../lib/pacemaker/fencing/device.ts';
+import {
+  fencePasswordPath,
+  fencePasswordScriptPath,
+  listFenceDevices,
+  listFencingLevels,
+} from '../../inventory/fence-devices.ts';
+import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
+import {
+  findCibDifferences,
+  findFencingLevelDifferences,
+  findNvpairDifferences,
+  type CibDifference,
+} from '../../plan/cib/configuration-differences.ts';
+import { buildDesiredConfiguration } from '../../plan/cib/desired-configuration.ts';
+import type { Command, Goal } from '../../plan/goal.ts';
+import { listCibUpdateCommands } from '../../plan/goals/configuration.ts';
+import { listNodeNames } from '../../plan/goals/nodes.ts';
+import { copyClusterFileCommand } from '../../plan/goals/replacement.ts';
+import type { StepContext } from './step.ts';
+
+function requireConfiguration(
+  { all }: StepContext,
+  compare: (found: Configuration) => CibDifference[],
+): Omit<Goal, 'id' | 'title'> {
+  const find = (facts: Facts): CibDifference[] | undefined => {
+    const cluster = findClusterFacts(facts);
+    return cluster && compare(cluster.configuration);
+  };
+  return {
+    withinSeconds: 30,
+    lacks: (facts) => find(facts)?.flatMap(({ descriptions }) => descriptions) ?? ['Pacemaker does not answer'],
+    commands: (facts) => listCibUpdateCommands(all, find(facts) ?? []),
+  };
+}
+
+export function buildFenceableGoal(step: StepContext): Goal {
+  const { spec, layout } = step.all;
+  const desired = buildDesiredConfiguration(spec, layout);
+  const wanted = { ...desired, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
+  return {
+    id: 'configured',
+    title: `Pacemaker knows how to fence ${step.node}, and its role`,
+    ...requireConfiguration(step, (found) => [
+      ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
+      // With the short wait of two nodes, the first two of three would fence the third at each start.
+      ...(found.properties['dc-deadtime'] === '3s' && spec.nodes.length > 2
+        ? findNvpairDifferences('property', [{ 'dc-deadtime': '' }, found.properties], (pcs, pairs) =>
+            pcs.properties(pairs),
+          )
+        : []),
+    ]),
+  };
+}
+
+/** pcs accepts a level only for a node of the cluster. */
+export function buildFencingLevelsGoal(step: StepContext): Goal {
+  const levels = listFencingLevels(step.change.wanted).filter(({ target }) => target === step.node);
+  return {
+    id: 'levels',
+    title: `${step.node} has its fencing levels`,
+    ...requireConfiguration(step, (found) => levels.flatMap((level) => findFencingLevelDifferences(level, found))),
+  };
+}
+
+/** Returns the devices that can fence one of these nodes, and that the region file no longer has. */
+function listFormerDevices({ all, change }: StepContext, nodes: readonly string[]): string[] {
+  const wanted = listFenceDevices(change.wanted).map(({ name }) => name);
+  const pacemaker = all.layout.pacemakerVersion;
+  return Object.entries(change.region.configuration.resources)
+    .filter(
+      ([id, device]) =>
+        device?.agent.startsWith('stonith:') === true &&
+        !wanted.includes(id) &&
+        nodes.some((node) => findMachine({ ...device, pacemaker }, node) !== undefined),
+    )
+    .map(([id]) => id);
+}
+
+/** A new node must be able to fence a node that has yet to leave, although the region file has lost the password of its device. */
+export function listFencePasswordCopies(step: StepContext): Command[] {
+  const route = { from: step.on, to: step.node };
+  return listFormerDevices(step, listNodeNames(step.others)).flatMap((name) => [
+    copyClusterFileCommand([fencePasswordPath({ name }), 'root:root', '0600'], route),
+    copyClusterFileCommand([fencePasswordScriptPath({ name }), 'root:root', '0700'], route),
+  ]);
+}
+
+/** Returns the commands that delete the devices which only the leaving node has needed, with their passwords. */
+export function listDeviceRemovals(step: StepContext, found: Configuration): Command[] {
+  const { node, on, others, change } = step;
+  const needed = listFormerDevices(step, [...listNodeNames(others), ...change.wanted.nodes.map(({ name }) => name)]);
+  return listFormerDevices(step, [node])
+    .filter((name) => !needed.includes(name))
+    .flatMap((name): Command[] => [
+      ...(Object.hasOwn(found.resources, name)
+        ? [{ on, summary: `delete the fence device ${name}`, run: ['pcs', 'stonith', 'delete', name] as const }]
+        : []),
+      ...listNodeNames(others).map((host): Command => ({
+        on: host,
+        summary: `remove the password of ${name}`,
+        run: ['rm', '-f', fencePasswordPath({ name }), fencePasswordScriptPath({ name })],
+      })),
+    ]);
+}

@@ -1,0 +1,67 @@
+// The goals with which a running node hands its duties to the nodes that stay, so that clients do not notice its stop.
+import { getOwn } from '../../../lib/own-property.ts';
+import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { isSynchronousStatus } from '../../../meta/attributes.ts';
+import { executablePath } from '../../inventory/paths.ts';
+import { getHostFacts, type Facts } from '../../look/facts.ts';
+import type { Goal } from '../../plan/goal.ts';
+import { buildJobsInstalledGoal } from '../../plan/goals/jobs.ts';
+import { buildMonitoringRunningGoals } from '../../plan/goals/monitoring.ts';
+import { buildExecutableInstalledGoal } from '../../plan/goals/nodes.ts';
+import { findPrimary } from '../../plan/goals/region.ts';
+import {
+  buildStreamingGoal,
+  lackUnless,
+  readDataStatus,
+  selectNodes,
+  uninterruptedArgv,
+  type StepContext,
+} from './step.ts';
+
+export function listHandoverGoals(step: StepContext): Goal[] {
+  const staying = selectNodes(
+    step.others,
+    step.change.wanted.nodes.map(({ name }) => name),
+  );
+  const successors = staying.spec.nodes.filter(({ role }) => role !== 'reader').map(({ name }) => name);
+  return [
+    buildExecutableInstalledGoal(step.others),
+    buildStreamingGoal(staying, successors),
+    ...buildMonitoringRunningGoals(staying),
+    buildJobsInstalledGoal(staying),
+    buildStandbyGoal(step, successors),
+  ];
+}
+
+function buildStandbyGoal({ node, all }: StepContext, successors: readonly string[]): Goal {
+  return {
+    id: 'switchover',
+    title: `another node than ${node} is the primary`,
+    withinSeconds: 180,
+    effects: () => [`the primary moves away from ${node}: clients are disconnected, and wait some seconds`],
+    lacks: (facts) => {
+      const primary = findPrimary(all, facts);
+      return primary === undefined ? ['there is no primary'] : lackUnless(primary !== node, `${node} is the primary`);
+    },
+    commands: (facts) => {
+      const to = successors.find((name) => isSynchronousStatus(readDataStatus(all, facts, name))) ?? successors[0];
+      if (to === undefined || findPrimary(all, facts) !== node) return [];
+      const run = uninterruptedArgv(executablePath, 'switchover', '--to', to, '--yes');
+      return [{ on: node, summary: `switch over to ${to}`, run }];
+    },
+  };
+}
+
+/** Returns the name that the agent gives the slot of the node; undefined in a region without slots. */
+export function findSlotName({ node, all, change }: StepContext): string | undefined {
+  const resource = getOwn(change.region.configuration.resources, all.spec.cluster.resources.postgresql);
+  const prefix = resource?.attributes['replication_slot_name'] ?? '';
+  return prefix === '' ? undefined : `${prefix}_${node.toLowerCase().replaceAll(/[.-]/g, '_')}`;
+}
+
+/** Whether commits or logical replication may wait for the node. */
+export function mayBeAwaited(step: StepContext, facts: Facts): boolean {
+  const primary = findPrimary(step.all, facts);
+  const awaited = primary === undefined ? undefined : getHostFacts(facts, primary).replicationUse?.awaited;
+  return awaited?.some((name) => isSameNode(name, step.node) || name === findSlotName(step)) ?? true;
+}

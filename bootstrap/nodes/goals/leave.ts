@@ -1,0 +1,152 @@
+// The goals with which a node leaves a running region. The agent counts the node until no commit and no election depends on it. The node
+// keeps its vote, and can be fenced, until it is down.
+import { formatNodeChangeId } from '../../../lib/pacemaker/node-change.ts';
+import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { nodeRemoveArgv } from '../../../lib/pacemaker/pcs.ts';
+import { findClusterFacts, getHostFacts, type Facts, type HostFacts } from '../../look/facts.ts';
+import type { Command, Goal } from '../../plan/goal.ts';
+import { buildNodesAuthenticatedGoal, buildNodesOnlineGoal } from '../../plan/goals/cluster.ts';
+import { runSqlArgv } from '../../plan/goals/data/standby-data.ts';
+import { buildPcsdRunningGoal, listNodeNames, listProblemsOnNodes, requireOnEachNode } from '../../plan/goals/nodes.ts';
+import { findPrimary } from '../../plan/goals/region.ts';
+import { listAgentParameters } from '../../region-file/schema.ts';
+import { findByName, includesNode, isChanging, isPresent } from '../change.ts';
+import { listDeviceRemovals } from './fencing.ts';
+import { buildNodeListGoal, readNodeList } from './node-list.ts';
+import { buildRetiredGoal, stopClusterScript } from './retirement.ts';
+import { buildBannedGoal, lackUnless, readDataStatus, uninterruptedArgv, type StepContext } from './step.ts';
+import { findSlotName, listHandoverGoals, mayBeAwaited } from './handover.ts';
+
+export function listLeaveGoals(step: StepContext): Goal[] {
+  const { node, all, others, change } = step;
+  const isRemoved = findByName(change.wanted.nodes, node) === undefined;
+  return [
+    buildPcsdRunningGoal(others),
+    buildNodesAuthenticatedGoal(others),
+    ...(isPresent(change.region, node) ? listHandoverGoals(step) : []),
+    buildBannedGoal(step),
+    buildReleasedGoal(step),
+    buildNodeListGoal(step, false),
+    buildNodesOnlineGoal(others),
+    ...(findByName(change.leavers, node) === undefined ? [] : [buildRetiredGoal(all, node)]),
+    buildDownGoal(step, isRemoved),
+    buildNoMemberGoal(step),
+    ...(isRemoved ? [buildSlotDroppedGoal(step), buildForgottenGoal(step)] : []),
+  ];
+}
+
+/** The agent never ends a wait for a node that node_list lacks. */
+function buildReleasedGoal(step: StepContext): Goal {
+  const { node, all } = step;
+  const hasStopped = (facts: Facts): boolean =>
+    findValueForNode(findClusterFacts(facts)?.status.nodes, node)?.role === undefined &&
+    readDataStatus(all, facts, node) === 'DISCONNECT';
+  return {
+    id: 'released',
+    title: `PostgreSQL has stopped on ${node}, and the primary continues without it`,
+    withinSeconds: 300,
+    lacks: (facts) => {
+      const primary = findPrimary(all, facts);
+      if (primary === undefined) return ['there is no primary'];
+      if (!includesNode(readNodeList(all.spec, facts), node)) return [];
+      return lackUnless(hasStopped(facts) && !mayBeAwaited(step, facts), `${primary} still counts on ${node}`);
+    },
+    commands: () => [],
+  };
+}
+
+function buildDownGoal({ node }: StepContext, isRemoved: boolean): Goal {
+  return {
+    id: 'down',
+    title: `${node} is shut down or fenced for the cluster`,
+    withinSeconds: 120,
+    lacks: (facts) => {
+      const cluster = findClusterFacts(facts);
+      if (cluster === undefined) return ['Pacemaker does not answer'];
+      const isDown = !isPresent(cluster, node) && findValueForNode(cluster.status.nodes, node)?.expected !== 'member';
+      return lackUnless(isDown, `the cluster may still run on ${node}`);
+    },
+    commands: () =>
+      isRemoved
+        ? []
+        : [
+            {
+              on: node,
+              summary: 'stop the cluster on this node',
+              run: uninterruptedArgv('sh', '-euc', stopClusterScript),
+            },
+          ],
+  };
+}
+
+const isInCib = (facts: Facts, node: string): boolean =>
+  findValueForNode(findClusterFacts(facts)?.status.nodes, node) !== undefined;
+
+function buildNoMemberGoal({ node, on, others, change }: StepContext): Goal {
+  const name = findByName(change.region.corosync.nodes, node)?.name ?? node;
+  const isConfigured = ({ corosync }: HostFacts): boolean => findByName(corosync?.nodes ?? [], node) !== undefined;
+  const completion: Command[] = [
+    { on, summary: 'send corosync.conf to all nodes', run: ['pcs', 'cluster', 'sync'] },
+    { on, summary: 'reload corosync.conf', run: ['corosync-cfgtool', '-R'] },
+    { on, summary: `remove ${node} from Pacemaker`, run: ['crm_node', '--force', '--remove', name] },
+  ];
+  return {
+    id: 'no-member',
+    title: `${node} has no vote and no attributes`,
+    withinSeconds: 60,
+    effects: () =>
+      findByName([...change.leavers, ...change.wanted.nodes], node) === undefined
+        ? [`${node} is not reached: if it returns with its services, repeat this command to take it out of service`]
+        : [],
+    lacks: (facts) => [
+      ...listProblemsOnNodes(listNodeNames(others), facts, (host) =>
+        lackUnless(!isConfigured(host), `corosync.conf has ${node}`),
+      ),
+      ...lackUnless(!isInCib(facts, node), `Pacemaker knows ${node}`),
+    ],
+    commands: (facts) =>
+      isConfigured(getHostFacts(facts, on)) || isPresent(findClusterFacts(facts), node)
+        ? [{ on, summary: `remove ${node} from the cluster`, run: uninterruptedArgv(...nodeRemoveArgv(name)) }]
+        : completion,
+  };
+}
+
+function buildSlotDroppedGoal(step: StepContext): Goal {
+  const { node, others } = step;
+  const slot = findSlotName(step) ?? '';
+  const run = runSqlArgv(others, listAgentParameters(others.spec)['socketdir']);
+  return {
+    id: 'slot',
+    title: `no replication slot retains WAL for ${node}`,
+    ...requireOnEachNode(
+      others,
+      ({ replicationUse }) =>
+        lackUnless(replicationUse?.slots.some(({ name }) => name === slot) !== true, `the slot ${slot} exists`),
+      (_, on) => [{ on, summary: `drop the slot ${slot}`, run, input: `SELECT pg_drop_replication_slot('${slot}')` }],
+    ),
+  };
+}
+
+/** The constraint of the change goes last, so that an interrupted run finds the change again. */
+function buildForgottenGoal(step: StepContext): Goal {
+  const { node, on, change } = step;
+  const xpath = `//fencing-level[@target='${node}'] | //rsc_location[@node='${node}' or @id='${formatNodeChangeId(node)}']`;
+  return {
+    id: 'forgotten',
+    title: `no constraint, fencing level or fence device remains for ${node}`,
+    withinSeconds: 30,
+    lacks: (facts) =>
+      lackUnless(
+        !isChanging(findClusterFacts(facts), node) && !isInCib(facts, node),
+        `the configuration names ${node}`,
+      ),
+    commands: (facts) => [
+      ...listDeviceRemovals(step, (findClusterFacts(facts) ?? change.region).configuration),
+      {
+        on,
+        summary: `delete the constraints and fencing levels of ${node}`,
+        run: ['cibadmin', '--delete-all', '--force', `--xpath=${xpath}`],
+      },
+    ],
+  };
+}

@@ -1,0 +1,80 @@
+// What the goals of a joining node and those of a leaving node share.
+import type { Argv } from '../../../lib/host/processes/exec.ts';
+import { getOwn } from '../../../lib/own-property.ts';
+import { beginNodeChangeArgv } from '../../../lib/pacemaker/node-change.ts';
+import { findValueForNode } from '../../../lib/pacemaker/node-name.ts';
+import { attributes } from '../../../meta/attributes.ts';
+import type { RegionContext } from '../../context.ts';
+import { findClusterFacts, type Facts } from '../../look/facts.ts';
+import type { Goal } from '../../plan/goal.ts';
+import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
+import { isChanging, type NodeChange } from '../change.ts';
+
+export type StepContext = {
+  /** The node that joins or leaves. */
+  readonly node: string;
+  /** The node that runs the commands for the whole cluster. */
+  readonly on: string;
+  /** The region with all hosts of the change. */
+  readonly all: RegionContext;
+  /** The region with the nodes that are online before and after the step. */
+  readonly others: RegionContext;
+  readonly change: NodeChange;
+};
+
+/** Returns a context whose goals concern only these nodes. */
+export function selectNodes(context: RegionContext, names: readonly string[]): RegionContext {
+  return {
+    ...context,
+    spec: { ...context.spec, nodes: context.spec.nodes.filter(({ name }) => names.includes(name)) },
+  };
+}
+
+export const lackUnless = (holds: boolean, what: string): string[] => (holds ? [] : [what]);
+
+const uninterruptedScript = `said=$("$@" 2>&1) || { code=$?; printf '%s\\n' "$said" >&2; exit "$code"; }`;
+
+/** Returns a command that runs to its end if cfha is killed: it gets no signal of cfha's terminal, and writes to no connection. */
+export const uninterruptedArgv = (...argv: Argv): Argv => [
+  'setsid',
+  '--wait',
+  'sh',
+  '-c',
+  uninterruptedScript,
+  'uninterrupted',
+  ...argv,
+];
+
+export function readDataStatus({ spec }: RegionContext, facts: Facts, name: string): string {
+  const node = findValueForNode(findClusterFacts(facts)?.status.nodes, name);
+  return getOwn(node?.attributes.forever, attributes.dataStatus.name(spec.cluster.resources.postgresql)) ?? '';
+}
+
+export function buildBannedGoal({ node, on, all }: StepContext): Goal {
+  return {
+    id: 'banned',
+    title: `Pacemaker keeps PostgreSQL off ${node} during the change`,
+    withinSeconds: 30,
+    lacks: (facts) => lackUnless(isChanging(findClusterFacts(facts), node), `${node}: no constraint`),
+    commands: () => [
+      { on, summary: `ban PostgreSQL from ${node}`, run: beginNodeChangeArgv(all.spec.cluster.resources.clone, node) },
+    ],
+  };
+}
+
+export function buildStreamingGoal(context: RegionContext, names: readonly string[]): Goal {
+  return {
+    id: 'streaming',
+    title: `the data on ${names.join(', ')} are up to date`,
+    withinSeconds: 600,
+    recoveries: (facts) => buildRegionHealthyGoal(context).recoveries?.(facts) ?? [],
+    lacks: (facts) =>
+      names.flatMap((name) =>
+        lackUnless(
+          /^(STREAMING|LATEST)/.test(readDataStatus(context, facts, name)),
+          `${name} does not stream from the primary`,
+        ),
+      ),
+    commands: () => [],
+  };
+}
