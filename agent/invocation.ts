@@ -6,6 +6,7 @@ import {
   type ParameterValues,
 } from '../meta/parameters.ts';
 import { parameterTypes } from '../meta/parameter-types.ts';
+import { parseReaders, readersAttribute, type Reader } from '../lib/pacemaker/node-roles.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -32,6 +33,8 @@ export type AgentCall = {
   readonly serverMajor?: number | undefined;
   /** The directory of the agent's own state files, for all resources. The directory belongs to root. */
   readonly stateFolder: string;
+  /** Set if this node was a reader when Pacemaker scheduled the action. The CIB has the present role. */
+  readonly reader?: Reader | undefined;
   /** The names in node_list, in lower case. */
   readonly members: readonly string[];
   /** True for a probe: a monitor without an interval. */
@@ -88,6 +91,7 @@ export function readAgentCall(
     instance,
     parameters,
     stateFolder: env['CFPGSQL_STATE'] ?? '/var/lib/cfha/cfpgsql',
+    reader: readOwnReader(env),
     members: splitNodeNames(parameters.node_list),
     probe: parseNumberOrZero(readMetaVariable(env, 'interval')) === 0,
     promotable:
@@ -158,4 +162,9 @@ export function isReplicated(call: Pick<AgentCall, 'parameters'>): boolean {
 /** Returns the other nodes of node_list, in the order of that list. */
 export function listPeers(call: AgentCall): readonly string[] {
   return call.members.filter((name) => name !== call.node);
+}
+
+function readOwnReader(env: Environment): Reader | undefined {
+  const readers = parseReaders({ [readersAttribute]: env['OCF_RESKEY_CRM_meta_cfha_readers'] ?? '' });
+  return readers.get((env['OCF_RESKEY_CRM_meta_on_node'] ?? '').toLowerCase());
 }

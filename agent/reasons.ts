@@ -117,6 +117,7 @@ export const reasons = {
     `${r.place}: delete that line. The line sets synchronized_standby_slots to "${r.slots}", which overrides the agent's logical_wait.conf, so subscribers may stop or get ahead of a new primary`,
   NO_LSN: () => 'the server reported no position in the WAL',
   // Messages about elections and promotions
+  READER: () => 'not promotable: this node is a reader',
   OUT_OF_DATE: (r: { dataStatus: string }) => `not promotable: the last primary recorded this node as ${r.dataStatus}`,
   COUNTING: (r: { round: number; of: number }) =>
     `no primary: the end of WAL of each node is unchanged in round ${r.round} of ${r.of}`,

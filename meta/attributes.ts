@@ -1,5 +1,6 @@
 // The agent's node attributes in Pacemaker. Scripts and monitoring systems read the names, lifetimes and values that ClusterLabs' pgsql
-// agent uses. New information therefore goes into new attributes, never into new values of the pgsql agent's attributes.
+// agent uses. New information therefore goes into new attributes, never into new values of the pgsql agent's attributes. The exception is the
+// data status of a reader, which every agent must take for out of date.
 
 /**
  * `reboot`: Pacemaker deletes the attribute when the node leaves the cluster. `forever`: the attribute is stored in the cluster
@@ -24,7 +25,7 @@ export const attributes = {
   dataStatus: {
     name: (r) => `${r}-data-status`,
     lifetime: 'forever',
-    means: 'state of the data: LATEST, DISCONNECT, or STATE|SYNC_STATE of pg_stat_replication',
+    means: 'state of the data: LATEST, DISCONNECT, or STATE|SYNC_STATE of pg_stat_replication; STATE|READER for a reader',
   },
   xlogLoc: {
     name: (r) => `${r}-xlog-loc`,
@@ -143,6 +144,12 @@ export const attributes = {
     lifetime: 'reboot',
     means:
       'request of an administrator to restart PostgreSQL in place: first ID (the number of the request), then ID from PID (the postmaster to stop), finally ID done',
+  },
+  replayDelay: {
+    name: (r) => `${r}-replay-delay`,
+    lifetime: 'reboot',
+    means:
+      'replay delay of a reader in seconds, and its effect: waiting (the replay is on time), free (no commit is held back) or overridden (by another setting)',
   },
   receiverLost: {
     name: (r) => `${r}-receiver-lost`,

@@ -26,6 +26,7 @@ import { buildPreservedWalName } from '../rules/rejoin/divergence.ts';
 import { needsStandbyDivergenceCheck } from '../rules/rejoin/follow-failure.ts';
 import { needsDivergenceEvidence, mayNeedBaseBackup } from '../rules/rejoin/rejoin.ts';
 import type { PreservedWal, Snapshot, BaseBackupFacts } from '../snapshot.ts';
+import { readOwnDelaySeconds } from '../rules/settings/replay-delay.ts';
 
 /**
  * Returns the path of the folder in which the agent saves a copy of diverged WAL (the preserved WAL) before a rewind or clone. The folder
@@ -81,7 +82,7 @@ export async function addRejoinFacts(context: ActionContext, seen: Snapshot): Pr
 export async function addStartFacts(context: ActionContext, seen: Snapshot): Promise<Snapshot> {
   if (context.action !== 'start' || seen.postmaster !== undefined || seen.job?.state === 'runs') return seen;
   const evidence = needsDivergenceEvidence(context.action, seen, context.call)
-    ? await gatherDivergenceEvidence(context)
+    ? await gatherDivergenceEvidence(limitComparison(context, seen))
     : undefined;
   const snapshot = {
     ...seen,
@@ -90,6 +91,15 @@ export async function addStartFacts(context: ActionContext, seen: Snapshot): Pro
     ...((await hasUnarchivedWal(seen, evidence, context)) ? { unarchivedWal: true as const } : {}),
   };
   return addBaseBackupFacts(snapshot, context);
+}
+
+/**
+ * A comparison reads all WAL that is not replayed yet, which may be that of days on a delayed reader. Such a reader keeps half of the
+ * action's time for its start. If it has diverged, a monitor finds that at the end of its WAL.
+ */
+function limitComparison(context: ActionContext, snapshot: Snapshot): ActionContext {
+  const isLimited = context.job !== true && !snapshot.lock && readOwnDelaySeconds({ snapshot, call: context.call }) > 0;
+  return isLimited ? { ...context, deadline: context.deadline - timeLeftMs(context) / 2 } : context;
 }
 
 /** Returns the files before the LSN `before` that this node should have archived; none if archive_mode is off. */

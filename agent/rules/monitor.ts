@@ -29,6 +29,7 @@ import { banRoguePrimary, findNoQuorumReason, findPromotedPeer, findRogueReason 
 import { dropLeftoverSlots, recordLogicalSlots, recordSynchronisedSlots, repairSlots } from './sync/slots.ts';
 import { hasHiddenStandbyStates, recordStandbys, awaitStandbys, type StandbyRecordPlan } from './sync/standbys.ts';
 import { hasUnloadedSyncNames, formatRepModeConf } from './sync/sync-names.ts';
+import { holdsReplayBack, maintainReplayDelay } from './settings/replay-delay.ts';
 
 /** Returns why monitor_sql failed; undefined if it succeeded or was not run. */
 export function findMonitorSqlFailure(snapshot: Snapshot): Reason | undefined {
@@ -183,6 +184,7 @@ export function monitorStandby(snapshot: Snapshot, call: AgentCall): Decision {
     ...recordReceiverStatus(answer.walReceiver ? 'normal' : 'ERROR', snapshot, call),
     ...recordStandbyObstacle({ snapshot, call }),
     ...recordLostReceiver(answer, { snapshot, call }),
+    ...maintainReplayDelay(answer, { snapshot, call }),
   ];
   if (hasPromotedNode(snapshot)) return monitorStandbyWithPrimary(answer, first, { snapshot, call });
   const seen = call.probe ? applyOwnBan({ snapshot, call }) : snapshot;
@@ -229,7 +231,7 @@ function finishStandbyMonitor(
       ...(isDisconnected ? recordStandbyAlone(snapshot, call) : []),
       ...dropping.steps,
       ...recordSynchronisedSlots(answer, context),
-      ...(answer.walReceiver ? recordRestartEnd(context) : []),
+      ...(answer.walReceiver || holdsReplayBack(answer) ? recordRestartEnd(context) : []),
     ],
     because ?? findStandbyObstacle(context) ?? dropping.because,
   );

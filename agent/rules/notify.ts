@@ -10,6 +10,7 @@ import { formatWalEnd, deletePublishedPosition } from './election/published-wal-
 import { hasCandidateNode } from './promotion-score.ts';
 import { isNodeRecovering } from './recovery/progress.ts';
 import { recordStandbys, awaitStandbys } from './sync/standbys.ts';
+import { countsInElection } from './readers.ts';
 
 type NotificationName = `${Notification['type']}-${Notification['operation']}`;
 
@@ -47,11 +48,11 @@ function recordStandbysIfPrimary(snapshot: Snapshot, call: AgentCall): Decision 
 
 /**
  * Bans this node from the resource if its data are newer than those of the node that is being promoted. The ban is a location constraint,
- * and applies only in synchronous mode with three or more nodes.
+ * and applies only in synchronous mode with three or more nodes. A reader that is ahead has no acknowledged commit of its own, and rejoins.
  */
 function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision {
   const node = call.notification?.promoting[0];
-  if (!needsBaselineComparison(call) || node === undefined || node === call.node) return exit('success');
+  if (!needsBaselineComparison({ snapshot, call }) || node === undefined || node === call.node) return exit('success');
   const mine = readAttribute(snapshot, call, { node: call.node, key: 'baseline' });
   const other = readAttribute(snapshot, call, { node, key: 'baseline' });
   if (mine === undefined || other === undefined || mine <= other) return exit('success');
@@ -59,8 +60,8 @@ function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision
 }
 
 /** Returns true if the nodes compare their attribute `baseline`, the end of WAL after a demotion, before another node is promoted. */
-function needsBaselineComparison(call: AgentCall): boolean {
-  return call.members.length > 2 && call.parameters.rep_mode === 'sync';
+function needsBaselineComparison({ snapshot, call }: RuleArguments): boolean {
+  return call.members.length > 2 && call.parameters.rep_mode === 'sync' && countsInElection(call.node, { snapshot, call });
 }
 
 function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision {

@@ -11,6 +11,7 @@ import type { Step } from '../steps.ts';
 import { applyAttributeChange, findNode, setAttribute, setOwnAttribute, readAttribute } from './attributes.ts';
 import { isNodeRecovering } from './recovery/progress.ts';
 import { countNeededConfirmations } from './sync/sync-names.ts';
+import { isReaderNode } from './readers.ts';
 
 const bannedScore = '-INFINITY' satisfies PromotionScore;
 const candidateScore = '100' satisfies PromotionScore;
@@ -44,7 +45,8 @@ export function hasPromotableNode(context: RuleArguments): boolean {
 }
 
 function listOnlineScores({ snapshot, call }: RuleArguments): readonly (string | undefined)[] {
-  const online = call.members.filter((node) => findNode(snapshot, node)?.online === true);
+  const promotable = call.members.filter((node) => !isReaderNode(node, { snapshot }));
+  const online = promotable.filter((node) => findNode(snapshot, node)?.online === true);
   return online.map((node) => readAttribute(snapshot, call, { node, key: 'score' }));
 }
 
@@ -85,9 +87,10 @@ export function setStandbyScore(peer: string, record: StandbyRecord, context: Ru
   const isRecovering = isNodeRecovering(peer, context);
   const obstacle = readAttribute(context.snapshot, context.call, { node: peer, key: 'obstacle' });
   const isLockedOut = obstacle?.startsWith('LOGIN_REFUSED:') === true;
+  const members = context.call.members.filter((node) => !isReaderNode(node, context));
   return setPeerScore(
     peer,
-    isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, context.call),
+    isRecovering || isLockedOut ? bannedScore : calculateStandbyScore(record, { ...context.call, members }),
     context,
   );
 }

@@ -21,6 +21,7 @@ import { prepareDataForStart } from './rejoin/rejoin.ts';
 import { resetLogicalWait } from './sync/logical-wait.ts';
 import { dropLeftoverSlots } from './sync/slots.ts';
 import { formatRepModeConf } from './sync/sync-names.ts';
+import { readOwnDelaySeconds, recordReplayDelay } from './settings/replay-delay.ts';
 
 /**
  * Returns the steps that write the files with which the server starts as a standby. `isolated`: the standby follows no primary. The order
@@ -29,13 +30,15 @@ import { formatRepModeConf } from './sync/sync-names.ts';
  * recovery.conf without standby.signal, which looks like a standby that was promoted by hand.
  */
 function buildStandbyFileSteps(
-  { standbySignal, ranAsStandby }: Snapshot,
+  snapshot: Snapshot,
   call: AgentCall,
   isolated = false,
 ): readonly Step[] {
+  const { standbySignal, ranAsStandby } = snapshot;
+  const delaySeconds = readOwnDelaySeconds({ snapshot, call });
   const signal: Step = { do: 'write file', file: 'standby.signal', content: '' };
   const settings: readonly Step[] = [
-    { do: 'write file', file: 'recovery.conf', content: formatRecoveryConf(call, { isolated }) },
+    { do: 'write file', file: 'recovery.conf', content: formatRecoveryConf(call, { isolated, delaySeconds }) },
     { do: 'include in configuration', file: 'recovery.conf' },
   ];
   return !standbySignal && ranAsStandby === false ? [signal, ...settings] : [...settings, signal];
@@ -129,6 +132,7 @@ export function prepareStandbyStart(snapshot: Snapshot, call: AgentCall): readon
     ...buildStandbyFileSteps(snapshot, call, needsIsolatedStart(snapshot, call)),
     ...setOwnAttribute(snapshot, call, { key: 'xlogLoc', value: undefined }),
     ...setOwnAttribute(snapshot, call, { key: 'lineage', value: undefined }),
+    ...recordReplayDelay(undefined, { snapshot, call }),
     ...buildRepModeSteps(call),
     ...resetLogicalWait({ snapshot, call }),
   ];

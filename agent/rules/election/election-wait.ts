@@ -8,6 +8,7 @@ import { hasPromotableNode } from '../promotion-score.ts';
 import { findRecoveringRival } from '../recovery/recovering-peer.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
+import { listElectionPeers } from '../readers.ts';
 
 /**
  * How long a monitor waits for the other nodes' positions. The wait exceeds the default interval of a standby's monitor, so every running
@@ -27,7 +28,7 @@ const pollMs = 100;
  */
 export function listNodesWithoutPosition(context: RuleArguments): readonly string[] {
   const { snapshot, call } = context;
-  return listPeers(call).filter((node) => {
+  return listElectionPeers(context).filter((node) => {
     const { online = false, inMembership = false } = findNode(snapshot, node) ?? {};
     return (
       (online || inMembership) &&

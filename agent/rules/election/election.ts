@@ -2,7 +2,7 @@
 // Each monitor is one round. When several rounds have found the same positions, the node with the highest position gets the promotion score
 // 1000. The rounds and their files (xlog_note.N) are the same as in the pgsql agent, so that nodes with either agent can take part.
 import type { ServerStatus } from '../../../lib/postgres/server/queries.ts';
-import { listPeers, type AgentCall } from '../../invocation.ts';
+import type { AgentCall } from '../../invocation.ts';
 import { exit, exitAfter, type RuleArguments, type Decision } from '../../decision.ts';
 import type { Reason } from '../../reasons.ts';
 import type { Snapshot } from '../../snapshot.ts';
@@ -14,10 +14,19 @@ import { formatTimelineId, parseTimelineId } from './timeline-record.ts';
 import { findIneligibility, findMissingNodesReason } from './eligibility.ts';
 import { formatWalEnd, readPublishedPosition, deletePublishedPosition } from './published-wal-end.ts';
 import { awaitPositions, findElectionObstacle, listNodesWithoutPosition } from './election-wait.ts';
-import { electThisNode } from '../promotion-score.ts';
+import { banThisNode, electThisNode } from '../promotion-score.ts';
+import { countsInElection, isReaderNode, listElectionPeers } from '../readers.ts';
 
 /** Runs one round of the election, on a standby that sees no primary. */
 export function holdElection(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision {
+  const decision = countsInElection(call.node, { snapshot, call })
+    ? takePartInElection(answer, snapshot, call)
+    : exitAfter('success', deletePublishedPosition(snapshot, call), { code: 'READER' });
+  const ban = isReaderNode(call.node, { snapshot }) ? banThisNode({ snapshot, call }) : [];
+  return { ...decision, steps: [...ban, ...decision.steps] };
+}
+
+function takePartInElection(answer: ServerStatus, snapshot: Snapshot, call: AgentCall): Decision {
   const position = formatWalEnd(answer);
   const compare = publishHistory({ snapshot, call });
   const ineligibility = findIneligibility(answer, { snapshot, call });
@@ -118,6 +127,7 @@ function countElectionRound(candidate: Candidate, { snapshot, call }: RuleArgume
  * this node may have to be one of them.
  */
 function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments): Decision {
+  if (isReaderNode(call.node, { snapshot })) return exit('success', { code: 'READER' });
   const { position } = candidate;
   const missing = findMissingNodesReason({ snapshot, call });
   if (missing !== undefined) return exit('success', missing);
@@ -140,7 +150,7 @@ function decideElection(candidate: Candidate, { snapshot, call }: RuleArguments)
  * has published its timeline, a higher timeline wins over a higher LSN. The pgsql agent ignores timelines.
  */
 function findWinningPosition(candidate: Candidate, { snapshot, call }: RuleArguments): string {
-  const rivals = listPeers(call).flatMap((node) => {
+  const rivals = listElectionPeers({ snapshot, call }).flatMap((node) => {
     const position = readPublishedPosition(node, { snapshot, call });
     return position === undefined
       ? []

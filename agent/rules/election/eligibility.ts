@@ -12,12 +12,14 @@ import { readAcceptedLoss, findExcessiveLag, hasLastWalRecord } from './lag.ts';
 import { readPublishedPosition } from './published-wal-end.ts';
 import { findHistoryMismatch } from './timeline-record.ts';
 import { hasAllPeerWal } from './wal-completeness.ts';
+import { isReaderNode } from '../readers.ts';
 
 /**
  * Returns why this node must not be promoted, whatever its promotion score; undefined if the node is eligible. `findMissingDemotionWal`
  * checks separately that this node has all WAL of a demoted primary.
  */
 export function findPromotionRefusal(answer: ServerStatus, context: RuleArguments): Reason | undefined {
+  if (isReaderNode(context.call.node, context)) return { code: 'READER' };
   return findIneligibility(answer, context) ?? findMissingNodesReason(context);
 }
 

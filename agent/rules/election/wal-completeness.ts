@@ -1,15 +1,16 @@
 // Compares the WAL of all nodes if the node attributes forbid a promotion. When all nodes in node_list run as standbys, one node might have
 // the WAL of all others, byte for byte. A promotion of that node loses no commit, whatever its data status is. docs/decisions/0013.
+// Readers are not compared.
 import { getOwn } from '../../../lib/own-property.ts';
 import { compareTimelineHistories, type EarlierTimeline } from '../../../lib/postgres/wal/timeline-history.ts';
 import { formatLsn, formatLsnDigits } from '../../../lib/postgres/wal/lsn.ts';
-import { listPeers } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import { getServerStatus, type HistoryComparison, type PublishedHistory } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
 import { findNode, setOwnAttribute, readAttribute } from '../attributes.ts';
 import { formatTimelineId, parseTimelineId, findHistoryMismatch, type TimelineId } from './timeline-record.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
+import { countsInElection, listElectionPeers } from '../readers.ts';
 
 /**
  * Returns true if the WAL of all nodes must be compared. The comparison is needed if all nodes are standbys without a primary, and the node
@@ -21,14 +22,15 @@ export function needsWalComparison(action: string, context: RuleArguments): bool
   return (
     isRelevantAction &&
     isStandbyWithoutPrimary(context) &&
-    listPeers(call).every((peer) => isPeerStandby(peer, context)) &&
+    countsInElection(call.node, context) &&
+    listElectionPeers(context).every((peer) => isPeerStandby(peer, context)) &&
     hasDisqualifyingAttribute(context)
   );
 }
 
 function isStandbyWithoutPrimary({ snapshot, call }: RuleArguments): boolean {
   const answer = getServerStatus(snapshot);
-  return answer?.inRecovery === true && !answer.walReceiver && listPeers(call).length > 0;
+  return answer?.inRecovery === true && !answer.walReceiver && listElectionPeers({ snapshot, call }).length > 0;
 }
 
 function isPeerStandby(peer: string, { snapshot }: RuleArguments): boolean {
@@ -45,8 +47,8 @@ function hasDisqualifyingAttribute(context: RuleArguments): boolean {
   const hasPublishedHistory = (node: string): boolean =>
     readAttribute(snapshot, call, { node, key: 'lineage' }) !== undefined;
   return (
-    call.members.some(isOutOfDate) ||
-    listPeers(call).some(hasPublishedHistory) ||
+    [call.node, ...listElectionPeers(context)].some(isOutOfDate) ||
+    listElectionPeers(context).some(hasPublishedHistory) ||
     (answer !== undefined && findHistoryMismatch(answer, context) !== undefined)
   );
 }
@@ -94,7 +96,7 @@ function parseAncestorTimeline(text: string): EarlierTimeline | undefined {
 
 /** Returns the timeline histories that the other nodes have published, by the name of the node. */
 export function readPublishedHistories({ snapshot, call }: RuleArguments): Readonly<Record<string, PublishedHistory>> {
-  const found = listPeers(call).flatMap((node): [string, PublishedHistory][] => {
+  const found = listElectionPeers({ snapshot, call }).flatMap((node): [string, PublishedHistory][] => {
     const published = parsePublishedHistory(readAttribute(snapshot, call, { node, key: 'lineage' }));
     return published === undefined ? [] : [[node, published]];
   });
@@ -116,7 +118,7 @@ export function publishHistory({ snapshot, call }: RuleArguments): readonly Step
 export function findPromotionLosses(context: RuleArguments): readonly string[] | undefined {
   const { comparison } = context.snapshot;
   const others = Object.entries(readPublishedHistories(context));
-  if (comparison === undefined || others.length < listPeers(context.call).length) return undefined;
+  if (comparison === undefined || others.length < listElectionPeers(context).length) return undefined;
   return others.flatMap(([node, other]) => {
     const loss = describeNodeWalLoss(node, other, comparison);
     return loss === undefined ? [] : [loss];

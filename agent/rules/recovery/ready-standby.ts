@@ -6,6 +6,7 @@ import { findNode, readAttribute } from '../attributes.ts';
 import { isEligibleDataStatus, isSynchronousNode } from '../sync/standby-record.ts';
 import { countNeededConfirmations } from '../sync/sync-names.ts';
 import { isNodeRecovering } from './progress.ts';
+import { isReaderNode } from '../readers.ts';
 
 /** Returns true if enough eligible standbys run for an election without this node. */
 export function hasReadyStandby(context: RuleArguments): boolean {
@@ -25,6 +26,7 @@ function isRunningStandby(name: string, context: RuleArguments): boolean {
 }
 
 function isEligible(node: string, { snapshot, call }: RuleArguments): boolean {
+  if (isReaderNode(node, { snapshot })) return false;
   const dataStatus = readAttribute(snapshot, call, { node, key: 'dataStatus' }) ?? '';
   const obstacle = readAttribute(snapshot, call, { node, key: 'obstacle' });
   return dataStatus.startsWith('STREAMING|') && isEligibleDataStatus(dataStatus, call) && !preventsPromotion(obstacle);

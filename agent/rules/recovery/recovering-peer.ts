@@ -1,12 +1,12 @@
 // Decides what this node waits for while the server of another node recovers.
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import type { RuleArguments } from '../../decision.ts';
-import { listPeers } from '../../invocation.ts';
 import { findPromotedNode } from '../../snapshot.ts';
 import { readAttribute } from '../attributes.ts';
 import { hasRogueData } from '../election/timeline-record.ts';
 import { isEligibleDataStatus } from '../sync/standby-record.ts';
 import { isNodeRecovering, isTimeUp } from './progress.ts';
+import { listElectionPeers } from '../readers.ts';
 
 /**
  * Returns a recovering node that may have commits which this node lacks, so that an election must wait. The last primary and a
@@ -19,7 +19,7 @@ export function findRecoveringRival(context: RuleArguments): string | undefined 
   const own = readDataStatus(call.node);
   const acceptsLoss = readAttribute(snapshot, call, { node: call.node, key: 'acceptLoss' }) === 'all';
   if (own === 'LATEST' || isSynchronousStatus(own) || acceptsLoss) return undefined;
-  return listPeers(call).find(
+  return listElectionPeers(context).find(
     (node) => isNodeRecovering(node, context) && isEligibleDataStatus(readDataStatus(node), call),
   );
 }

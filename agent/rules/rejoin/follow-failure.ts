@@ -12,6 +12,7 @@ import {
   mayNeedBaseBackup,
   chooseRejoinMethod,
 } from './rejoin.ts';
+import { holdsReplayBack } from '../settings/replay-delay.ts';
 
 /**
  * Returns true if this node must compare its data with the primary's: this standby does not stream, and a rejoin is allowed.
@@ -21,6 +22,7 @@ export function needsStandbyDivergenceCheck(action: string, snapshot: Snapshot, 
   const isRecurringMonitor = action === 'monitor' && !call.probe && isReplicated(call);
   return (
     isRecurringMonitor &&
+    !holdsReplayBack(getServerStatus(snapshot)) &&
     isRecordedAsNotStreaming(snapshot, call) &&
     readAllowedRejoinMethods({ snapshot, call }).methods.length > 0
   );

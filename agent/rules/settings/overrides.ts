@@ -17,6 +17,7 @@ import type { Snapshot } from '../../snapshot.ts';
 import type { SettingOverride } from '../../steps.ts';
 import { formatPrimaryConninfo, formatReceiverConninfo } from './primary-conninfo.ts';
 import { buildOwnSlotName } from './recovery-conf.ts';
+import { readOwnDelaySeconds } from './replay-delay.ts';
 
 /** The server's configured settings, for the case that all configuration files could be read. */
 export type KnownSettings = Extract<NonNullable<Snapshot['configured']>, { settings: unknown }>;
@@ -84,10 +85,15 @@ export function formatSettingPlace({ file, line }: SettingSource): string {
 export function findOverridingSettings(known: KnownSettings, call: AgentCall): readonly SettingOverride[] {
   return buildRequiredSettings(call).flatMap(({ name, value, fits }) => {
     const found = getOwn(known.settings, name);
-    return found === undefined || found.value === value || fits?.(found.value) === true
+    if (found === undefined || isAgentsDelay(name, found, call)) return [];
+    return found.value === value || fits?.(found.value) === true
       ? []
       : [{ name, value, instead: formatSettingPlace(found) }];
   });
+}
+
+function isAgentsDelay(name: string, { file }: SettingSource, { parameters: { tmpdir } }: AgentCall): boolean {
+  return name === 'recovery_min_apply_delay' && file === `${tmpdir}/recovery.conf`;
 }
 
 /** Returns the limits, such as max_connections, that are lower than the primary's. A hot standby needs at least the primary's values. */
@@ -115,8 +121,10 @@ export function buildSettingOverrides({ snapshot, call }: RuleArguments): {
 } {
   const known = getKnownSettings(snapshot);
   if (known === undefined) return {};
+  // A delay on the command line could not be changed by a reload. The status reports a delayed reader with another delay.
+  const exempt = readOwnDelaySeconds({ snapshot, call }) > 0 ? 'recovery_min_apply_delay' : undefined;
   const overrides = [...findOverridingSettings(known, call), ...findLowLimits(known)].filter(
-    (one) => !showsPassword(one),
+    (one) => !showsPassword(one) && one.name !== exempt,
   );
   return overrides.length === 0 ? {} : { overrides };
 }

@@ -7,6 +7,7 @@ import { readAttribute } from '../attributes.ts';
 import { isArchiveUnresponsive } from './recovery-archive.ts';
 import { hasUnloadedAwaitedSlots } from '../sync/logical-wait.ts';
 import { hasUnloadedSyncNames } from '../sync/sync-names.ts';
+import { holdsReplayBack } from './replay-delay.ts';
 
 type SettingsReadCondition = (snapshot: Snapshot, call: AgentCall) => boolean;
 
@@ -55,7 +56,7 @@ function hasReplicationProblem(snapshot: Snapshot, call: AgentCall): boolean {
   const answer = getServerStatus(snapshot);
   if (answer === undefined) return false;
   return answer.inRecovery
-    ? isReplayPaused(snapshot) || isRecordedDisconnected(snapshot, call)
+    ? isReplayPaused(snapshot) || (isRecordedDisconnected(snapshot, call) && !holdsReplayBack(answer))
     : hasUnloadedSyncNames(answer, snapshot, call) || hasUnloadedAwaitedSlots(answer, snapshot);
 }
 

@@ -2,6 +2,7 @@
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
 import type { AgentCall } from '../../invocation.ts';
 import { formatReceiverConninfo, buildSlotName } from './primary-conninfo.ts';
+import { listReplayDelaySettings } from '../../../lib/postgres/recovery/replay-delay.ts';
 
 /** Returns the name of this node's replication slot; empty if it has none. */
 export function buildOwnSlotName(call: AgentCall): string {
@@ -14,13 +15,14 @@ export function buildOwnSlotName(call: AgentCall): string {
  */
 export function formatRecoveryConf(
   call: AgentCall,
-  { isolated }: { readonly isolated: boolean } = { isolated: false },
+  { isolated = false, delaySeconds = 0 }: { readonly isolated?: boolean; readonly delaySeconds?: number } = {},
 ): string {
   const p = call.parameters;
   const optional: readonly (readonly [string, string])[] = [
     ['archive_cleanup_command', p.archive_cleanup_command],
     ['recovery_end_command', p.recovery_end_command],
     ['primary_slot_name', buildOwnSlotName(call)],
+    ...listReplayDelaySettings(delaySeconds),
   ];
   const lines = [
     `primary_conninfo = ${quoteConfigValue(isolated ? '' : formatReceiverConninfo(call))}`,

@@ -13,6 +13,7 @@ import { isEligibleDataStatus } from './standby-record.ts';
 import { listAbsentAwaitedPeers, isSlotSyncEnabled } from './logical-wait.ts';
 import { getSyncNames } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
+import { isReaderNode } from '../readers.ts';
 
 /** Returns true if commits wait for a lost standby until every online node's CIB marks that standby as out of date. */
 export function needsRecordProof(call: AgentCall): boolean {
@@ -218,13 +219,13 @@ function canEndLogicalWait(action: string, context: RuleArguments): boolean {
 
 /**
  * Returns the nodes whose standbys stream. Nodes that Pacemaker reports as down are left out, because PostgreSQL notices a lost standby
- * later than Pacemaker.
+ * later than Pacemaker. Readers are left out, because nothing may wait for them.
  */
 export function listStreamingPeers(context: RuleArguments): readonly string[] {
   return (getServerStatus(context.snapshot)?.senders ?? [])
     .filter(({ state }) => state === 'STREAMING')
     .map(({ applicationName }) => applicationName.toLowerCase())
-    .filter((peer) => !isKnownDown(peer, context));
+    .filter((peer) => !isKnownDown(peer, context) && !isReaderNode(peer, context));
 }
 
 /** For a primary that gives the agent no session, returns the nodes whose standbys cannot be streaming. Returns none for other servers. */

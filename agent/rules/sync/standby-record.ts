@@ -14,6 +14,7 @@ export function selectStandbyStatus(dataStatus: string): string | undefined {
     case 'STREAMING|QUORUM':
       return 'HS:sync';
     case 'STREAMING|ASYNC':
+    case 'STREAMING|READER':
       return 'HS:async';
     case 'STREAMING|POTENTIAL':
       return 'HS:potential';

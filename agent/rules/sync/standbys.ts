@@ -61,6 +61,7 @@ import {
   setSyncNamesToKnownStandbys,
 } from './sync-names.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
+import { isReaderNode } from '../readers.ts';
 
 /** Returns true if the server hides the states of its standbys from monitor_user, because that user lacks the role pg_monitor. */
 export function hasHiddenStandbyStates(answer: ServerStatus): boolean {
@@ -155,6 +156,7 @@ function updateStandbyRecord(peer: string, answer: ServerStatus, context: RuleAr
   // PostgreSQL may need a minute to notice a lost standby (wal_sender_timeout). Pacemaker is faster.
   const sender = isKnownDown(peer, context) ? undefined : findStandbySender(peer, answer);
   const seen = { answer, ...context };
+  if (isReaderNode(peer, context)) return updateReader(peer, sender, seen);
   const admission = admitToLogicalWait(peer, sender, seen);
   if (admission !== undefined) return admission;
   if (context.call.parameters.rep_mode !== 'sync')
@@ -163,6 +165,14 @@ function updateStandbyRecord(peer: string, answer: ServerStatus, context: RuleAr
     (needsRecordProof(context.call) ? keepCommitsWaitingForLostStandby(peer, sender, seen) : undefined) ??
     updateSyncStandby(peer, sender, seen)
   );
+}
+
+/** A reader is out even while it streams. If it was a synchronous standby, it leaves as a lost one does. */
+function updateReader(peer: string, sender: StandbySender | undefined, seen: PrimaryContext): StandbyUpdate {
+  const dataStatus = formatDataStatus(sender && { ...sender, syncState: 'READER' });
+  return seen.call.parameters.rep_mode === 'sync'
+    ? updateNonStreamingStandby(peer, dataStatus, seen)
+    : { steps: recordStandby(peer, dataStatus, seen) };
 }
 
 function formatDataStatus(sender: StandbySender | undefined): string {

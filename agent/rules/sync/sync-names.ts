@@ -5,6 +5,7 @@ import type { AgentCall } from '../../invocation.ts';
 import type { RuleArguments } from '../../decision.ts';
 import type { Snapshot } from '../../snapshot.ts';
 import type { Step } from '../../steps.ts';
+import { isReaderNode } from '../readers.ts';
 
 /**
  * Returns the content of rep_mode.conf for these standbys, exactly as the pgsql agent writes it. `any`: how many of them must confirm a
@@ -85,7 +86,8 @@ export function setSyncNamesToKnownStandbys(
   if (!hasExternalStandbys(call)) return [];
   const known = listKnownStandbys(call);
   const streaming = senders.filter((sender) => sender.state === 'STREAMING').map((sender) => sender.applicationName);
-  const wanted = [...new Set([...streaming.filter((name) => known.has(name)), ...awaited])];
+  const admitted = streaming.filter((name) => known.has(name) && !isReaderNode(name, { snapshot }));
+  const wanted = [...new Set([...admitted, ...awaited])];
   const current = getSyncNames(snapshot);
   const same = wanted.length === current.length && wanted.every((name) => current.includes(name));
   return same ? [] : changeSyncNames(wanted, call);

@@ -30,7 +30,7 @@ export type ClusterNode = {
   /** True while Pacemaker waits for the start of the instance. */
   readonly isStarting?: true;
   /** Set if the node is never promoted and never synchronous. */
-  readonly reader?: Reader;
+  readonly reader?: Reader | undefined;
 };
 
 type AttributeChange = {

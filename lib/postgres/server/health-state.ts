@@ -2,6 +2,7 @@
 import { requireRow, readBoolean, readCount, readList, readOptionalNumber, readText, type Row } from '../client/row.ts';
 import { archiveStallSql, isArchivingSql } from './archiver.ts';
 import { healthRole, testWriteFunction } from './health-role.ts';
+import { readReplayDelay, replayDelayColumn, type ReplayDelay } from '../recovery/replay-delay.ts';
 
 export type HealthState = {
   readonly inRecovery: boolean;
@@ -21,6 +22,7 @@ export type HealthState = {
   readonly connections: { readonly used: number; readonly max: number };
   /** max_slot_wal_keep_size, such as `4GB` or `-1`. */
   readonly slotLimit: string;
+  readonly replayDelay?: ReplayDelay;
   readonly server: ServerDetails;
   readonly wal: WalPositions;
   /** The standbys that stream from this server. */
@@ -135,7 +137,7 @@ export const healthStateSql = `with s as (select pg_is_in_recovery() as in_recov
  exists (select from pg_settings where pending_restart) as restart_pending,
  (written - '0/0')::float8 as written, (received - '0/0')::float8 as received, (replayed - '0/0')::float8 as replayed,
  to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', ${utcFormat}) as replayed_at,
- case when in_recovery then pg_is_wal_replay_paused() else false end as replay_paused,
+ case when in_recovery then pg_is_wal_replay_paused() else false end as replay_paused, ${replayDelayColumn},
  (select coalesce(json_agg(json_build_array(usename, application_name, client_addr, state, sync_state, sync_priority,
    ${bytesAfterSql('flush_lsn')}, ${bytesAfterSql('replay_lsn')},
    extract(epoch from replay_lag), extract(epoch from flush_lag)) order by application_name, pid), '[]')::text from pg_stat_replication
@@ -189,6 +191,7 @@ export function readHealthState(answer: Row | undefined): HealthState {
     waiting: { count: readCount(row, 'waits'), seconds: readOptionalNumber(row, 'wait_seconds') ?? 0 },
     connections: { used: readCount(row, 'connections'), max: readCount(row, 'max_connections') },
     slotLimit: readText(row, 'slot_limit'),
+    ...readReplayDelay(row),
     server: {
       version: readCount(row, 'version'),
       started: readText(row, 'started'),

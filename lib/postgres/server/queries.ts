@@ -13,6 +13,7 @@ import {
   type Row,
 } from '../client/row.ts';
 import { selectOneSenderPerName } from './senders.ts';
+import { readReplayDelay, replayDelayColumn, type ReplayDelay } from '../recovery/replay-delay.ts';
 
 /** One standby in pg_stat_replication. `state` is undefined if the agent's role (parameter monitor_user) lacks pg_monitor. */
 export type StandbySender = {
@@ -70,6 +71,7 @@ export type ServerStatus = {
    * one of these values is lower than the primary's.
    */
   readonly pausedWith?: StandbyLimits | undefined;
+  readonly replayDelay?: ReplayDelay;
   /** Undefined unless the row comes from `serverStatusWithSlotsSql`. */
   readonly logicalSlots?: LogicalSlotStatus;
 };
@@ -99,7 +101,8 @@ const statusColumns = `pg_is_in_recovery() as in_recovery,
  case when pg_is_in_recovery() or current_setting('synchronous_standby_names') = '' then false else exists
  (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and wait_event in ('CheckpointerMain', 'CheckpointWriteDelay'))
  end as checkpointer_idle,
- case when pg_is_in_recovery() then case when pg_is_wal_replay_paused() then ${limitsSql} end end as paused_with
+ case when pg_is_in_recovery() then case when pg_is_wal_replay_paused() then ${limitsSql} end end as paused_with,
+ ${replayDelayColumn}
  from pg_stat_get_wal_receiver() receiver,
  (select coalesce(json_agg(slot_name) filter (where slot_type = 'physical'), '[]') as physical,
  coalesce(json_agg(slot_name) filter (where slot_type = 'physical' and not active and to_jsonb(s)->>'wal_status' = 'lost'), '[]') as lost,
@@ -137,6 +140,7 @@ export function readServerStatus(answer: Row | undefined): ServerStatus {
     systemIdentifier: readText(row, 'system_identifier'),
     checkpointerIdle: readBoolean(row, 'checkpointer_idle'),
     ...readPausedLimits(row),
+    ...readReplayDelay(row),
     ...readLogicalSlots(row),
   };
 }

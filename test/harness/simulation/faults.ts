@@ -11,6 +11,7 @@ import { interrupted, resume } from './postgres/replication.ts';
 import { crash, promoteByHand, restartAfterCrash } from './postgres/server.ts';
 import { inWords, type Fault, type Target } from './schedule.ts';
 import { later, nodeAt, tell, type Node, type World } from './world.ts';
+import { makeReader } from './cluster/roles.ts';
 
 function isPrimary(node: Node): boolean {
   return node.power && node.server.up && !node.server.recovery;
@@ -58,6 +59,8 @@ function strike(world: World, fault: Fault): void {
       return promoteByHand(world, node);
     case 'restart requested':
       return write(world, node, { node: node.name, lifetime: 'reboot', name: 'pg-restart', value: `${world.now}` });
+    case 'made a reader':
+      return makeReader(world, node, fault.ms);
     case 'storage hangs':
       return hangStorage(world, node, fault.ms);
     case 'frozen':

@@ -2,6 +2,7 @@
 import type { Step } from '../../../agent/steps.ts';
 import { attributes, isSynchronousStatus, type AttributeKey } from '../../../meta/attributes.ts';
 import { broken, isLive, nodeAt, tell, type Node, type World } from './world.ts';
+import { isLastingReader } from './cluster/roles.ts';
 
 export const rules = {
   twoPrimaries: 'two primaries acknowledge',
@@ -16,6 +17,7 @@ export const rules = {
   aborted: 'an action fails although the recovery advances',
   noSuccessor: 'a primary gives up its recovery although no standby runs',
   lockout: 'a monitor fails because it cannot log in',
+  reader: 'a reader is promoted or synchronous',
   endless: 'the schedule does not end',
   stuck: 'the faults have stopped, and it does not recover',
 } as const;
@@ -54,11 +56,17 @@ function adopt(world: World, node: Node): void {
 /** A commit is acknowledged: true if a client can have got the answer. */
 export function reachesClient(world: World, node: Node): boolean {
   if (!node.vip || !isLive(node)) return false;
+  checkSyncNames(world, node);
   const { incarnation } = node.server;
   if (incarnation < world.truth.ackedBy)
     broken(world, rules.twoPrimaries, `${node.name} acknowledges after a later primary did`);
   world.truth.ackedBy = Math.max(world.truth.ackedBy, incarnation);
   return true;
+}
+
+function checkSyncNames(world: World, { name, files }: Node): void {
+  const reader = world.nodes.find((node) => isLastingReader(world, node) && files.names?.includes(node.name) === true);
+  if (reader !== undefined) broken(world, rules.reader, `the commits of ${name} wait for ${reader.name}`);
 }
 
 function missing(world: World, node: Node, records: readonly number[]): readonly number[] {
@@ -69,6 +77,7 @@ function missing(world: World, node: Node, records: readonly number[]): readonly
 /** A node is about to be promoted, with this WAL. */
 export function checkPromotion(world: World, node: Node): void {
   const { truth } = world;
+  if (isLastingReader(world, node)) broken(world, rules.reader, `${node.name} is promoted`);
   checkLosses(world, node);
   if (hasDiverged(world, node)) broken(world, rules.diverged, `${node.name} has what the last primary had not`);
   if (node.server.timeline < truth.highest)

@@ -47,6 +47,7 @@ export type Fault = { readonly at: number } & (
   | { readonly kind: 'clock jumps'; readonly node: Target; readonly by: number }
   | { readonly kind: 'promoted by hand' | 'restart requested'; readonly node: Target }
   | { readonly kind: 'power lost, started by a unit'; readonly node: Target; readonly ms: number }
+  | { readonly kind: 'made a reader'; readonly node: Target; readonly ms: number }
   | { readonly kind: 'promotion fails'; readonly node: Target; readonly ms: number }
 );
 
@@ -62,12 +63,15 @@ export type Schedule = {
   readonly subscriber?: boolean;
   /** True if the nodes run the watcher. */
   readonly watcher?: boolean;
+  /** True if the last node is a reader for the whole time. */
+  readonly reader?: boolean;
 };
 
 export type Wanted = {
   readonly nodes?: number | undefined;
   readonly mode?: Mode | undefined;
   readonly subscriber?: boolean | undefined;
+  readonly readers?: boolean | undefined;
   /** False keeps the events of a seed that was found without such faults. */
   readonly longRecoveries?: boolean;
 };
@@ -248,7 +252,17 @@ export function scheduleOf(seed: number, wanted: Wanted = {}): Schedule {
   faults.push(...drawLockouts(random, nodes, at));
   faults.push(...drawUnseenCut(random, { seed, nodes }, at), ...drawLongCrash(random, { seed, nodes }, at));
   const options = { subscriber: hasSubscriber(seed, wanted), watcher: seed % 3 !== 0 };
-  return { seed, jitter: drawn.jitter, mode, nodes, faults, ...options };
+  return addReaders({ seed, jitter: drawn.jitter, mode, nodes, faults, ...options }, wanted, random);
+}
+
+/** Every seventeenth schedule has a reader, if it has the nodes: a lasting one, or one whose role changes just before a fault. */
+function addReaders(schedule: Schedule, { readers = schedule.seed % 17 === 9 }: Wanted, random: Random): Schedule {
+  const { nodes, faults } = schedule;
+  if (!readers || nodes < 3) return schedule;
+  if (chance(random, 0.4)) return { ...schedule, reader: true };
+  const at = pick(random, faults).at - between(random, 0, 5000);
+  const node = pick<Target>(random, ['a standby', between(random, 0, nodes - 1)]);
+  return { ...schedule, faults: [...faults, { at, kind: 'made a reader', node, ms: 2 * duration(random) }] };
 }
 
 function whom(target: Target): string {

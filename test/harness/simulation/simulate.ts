@@ -112,7 +112,7 @@ function aNode(place: Place, schedule: Schedule, variant: Variant): Node {
     ...off,
     ...not,
     ...rogue,
-    copy: firstCopy(place.names),
+    copy: firstCopy(place.names, schedule.reader === true ? place.names.at(-1) : undefined),
     files: {
       standbySignal: true,
       hasPrimary: true,

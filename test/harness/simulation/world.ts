@@ -117,6 +117,7 @@ export type Copy = {
 };
 
 export type Change =
+  | { readonly node: string; readonly reader: boolean }
   | {
       readonly node: string;
       readonly lifetime: 'reboot' | 'forever';

@@ -8,7 +8,7 @@ import { runAll } from '../../harness/simulation/threads.ts';
 import { shrink } from './shrink.ts';
 
 const usage = `scripts/simulate (--seed N | --schedules N) [--from SEED] [--jobs N] [--rules NAME]
-                 [--nodes 2..5] [--mode sync|async|quorum|any2] [--subscriber] [--shrink] [--json]
+                 [--nodes 2..5] [--mode sync|async|quorum|any2] [--subscriber] [--readers] [--shrink] [--json]
 
 Plays the agent's own rules in simulated regions, with faults, and checks after every step that nothing is lost.
 
@@ -21,6 +21,7 @@ Plays the agent's own rules in simulated regions, with faults, and checks after 
     .map(([name, what]) => `${name.padEnd(20)}${what}`)
     .join('\n                 ')}
   --nodes, --mode  instead of what the seed draws; quorum and any2 are sync with synchronous_standbys=1 and 2
+  --readers      all regions of three or more nodes have a reader, not only every seventeenth
   --subscriber   all regions have a subscriber outside, not only every fourth
   --json         the result as JSON
 
@@ -37,6 +38,7 @@ const options = {
   rules: { type: 'string', default: 'ours' },
   nodes: { type: 'string' },
   mode: { type: 'string' },
+  readers: { type: 'boolean', default: false },
   subscriber: { type: 'boolean', default: false },
   shrink: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
@@ -68,12 +70,13 @@ function modeOf(text: string): Mode {
   throw new UsageError(`--mode "${text}" is none of sync, async, quorum, any2`);
 }
 
-type WantedText = { nodes?: string | undefined; mode?: string | undefined; subscriber: boolean };
+type WantedText = { nodes?: string | undefined; mode?: string | undefined; subscriber: boolean; readers: boolean };
 
-function wantedOf({ nodes, mode, subscriber }: WantedText): Wanted {
+function wantedOf({ nodes, mode, subscriber, readers }: WantedText): Wanted {
   return {
     nodes: nodes === undefined ? undefined : number('nodes', nodes, [2, 5]),
     mode: mode === undefined ? undefined : modeOf(mode),
+    readers: readers ? true : undefined,
     subscriber: subscriber ? true : undefined,
   };
 }

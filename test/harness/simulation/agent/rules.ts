@@ -12,6 +12,7 @@ export const variants = {
   'sends-at-once': 'subscribers get commits before the standbys have them (logical_slots=keep)',
   'keeps-namesakes': 'a former primary keeps its logical slot, which stops the synchronisation',
   'waits-for-all': 'logical replication waits for a standby for ever',
+  'no-roles': 'a reader is taken for a standby',
 } as const;
 
 export type Variant = keyof typeof variants;
@@ -35,6 +36,8 @@ export function shown(snapshot: Snapshot, variant: Variant, self: string): Snaps
       return withoutNamesakes(snapshot);
     case 'running-is-primary':
       return asIfPromoted(snapshot, self);
+    case 'no-roles':
+      return withoutRoles(snapshot);
     default:
       return snapshot;
   }
@@ -50,6 +53,13 @@ function withoutHistory(snapshot: Snapshot): Snapshot {
   });
   const answer = { ...session.answer, timeline: 1 };
   return { ...snapshot, session: { ...session, answer }, cluster: { ...cluster, nodes: Object.fromEntries(nodes) } };
+}
+
+function withoutRoles(snapshot: Snapshot): Snapshot {
+  const { cluster } = snapshot;
+  if (cluster === undefined) return snapshot;
+  const nodes = Object.entries(cluster.nodes).map(([name, node]) => [name, { ...node, reader: undefined }] as const);
+  return { ...snapshot, cluster: { ...cluster, nodes: Object.fromEntries(nodes) } };
 }
 
 function asIfCaughtUp(snapshot: Snapshot): Snapshot {

@@ -6,11 +6,12 @@ import { span, type Node, type World } from '../world.ts';
 /** Returns the region as the node's copy of the CIB shows it. */
 export function buildView(world: World, { copy }: Node): View {
   const nodes = world.nodes.map(({ name, lrm }): NodeView => {
-    const { online = false, role, attributes } = copy.nodes[name] ?? {};
+    const { online = false, role, reader, attributes } = copy.nodes[name] ?? {};
     return {
       name,
       online,
       role,
+      reader,
       standby: false,
       attributes: { ...attributes?.forever, ...attributes?.reboot },
       failures: Number(lrm.failed),

@@ -7,6 +7,8 @@ import { enqueue, fail, take, unwatch, watch } from './executor.ts';
 import { fence, isUnclean } from './fencing.ts';
 import { controllerOf, isQuorate, membersOf } from './membership.ts';
 import { endStack } from './power.ts';
+import { isLastingReader } from './roles.ts';
+import { isReader } from '../../../../lib/pacemaker/node-roles.ts';
 
 type Operation = Notification['operation'];
 type Work = { readonly do: Operation | 'probe' | 'vip'; readonly on: readonly Node[] };
@@ -92,7 +94,9 @@ function best(controller: Node, nodes: readonly Node[]): Node | undefined {
 
 function roles(world: World, controller: Node, able: readonly Node[]): Work | undefined {
   const promoted = able.filter((node) => node.lrm.role === 'promoted');
-  const chosen = best(controller, [...promoted, ...able.filter((node) => node.lrm.role === 'started')]);
+  // A lasting reader has no constraint here, so that the agent's rules alone must prevent its promotion.
+  const isPermitted = (node: Node): boolean => isLastingReader(world, node) || !isReader(controller.copy.nodes[node.name]);
+  const chosen = best(controller, [...promoted, ...able.filter((node) => node.lrm.role === 'started')].filter(isPermitted));
   const demote = promoted.filter((node) => node !== chosen);
   if (demote.length > 0) return { do: 'demote', on: demote };
   // A lost node may be a primary until it is fenced.

@@ -15,9 +15,13 @@ import {
 } from '../world.ts';
 
 /** The copy of a cluster that has just been set up. */
-export function firstCopy(names: readonly string[]): Copy {
-  const nodes = names.map((name): [string, NodeState] => [name, unseen(name)]);
+export function firstCopy(names: readonly string[], reader?: string): Copy {
+  const nodes = names.map((name): [string, NodeState] => [name, withRole(unseen(name), name === reader)]);
   return { epoch: 1, updates: 0, nodes: Object.fromEntries(nodes) };
+}
+
+function withRole(node: NodeState, isReader: boolean): NodeState {
+  return { ...node, reader: isReader ? { delaySeconds: 0 } : undefined };
 }
 
 function unseen(name: string): NodeState {
@@ -28,6 +32,7 @@ function unseen(name: string): NodeState {
 function applied(copy: Copy, change: Change): Copy {
   const node = copy.nodes[change.node];
   if (node === undefined) return copy;
+  if ('reader' in change) return withNode(copy, withRole(node, change.reader), 'configuration');
   if ('state' in change) return withNode(copy, { ...node, ...change.state }, 'status');
   return withNode(copy, changeNodeAttribute(node, change), change.lifetime === 'forever' ? 'configuration' : 'status');
 }
@@ -128,19 +133,19 @@ export function merged(members: readonly Node[], keeper: Node): Copy {
 
 function away(configured: NodeState, known: NodeState): NodeState {
   const attributes = { forever: configured.attributes.forever, reboot: {} };
-  return { ...known, attributes, online: false, inMembership: false, role: undefined };
+  return { ...known, attributes, reader: configured.reader, online: false, inMembership: false, role: undefined };
 }
 
 function present(configured: NodeState, known: NodeState): NodeState {
   const attributes = { forever: configured.attributes.forever, reboot: known.attributes.reboot };
-  return { ...known, attributes, online: true, inMembership: true, expected: 'member' };
+  return { ...known, attributes, reader: configured.reader, online: true, inMembership: true, expected: 'member' };
 }
 
 /** A node that starts has its configuration from disk, and no status. */
 export function fromDisk(copy: Copy): Copy {
   const nodes = Object.values(copy.nodes).map((node): [string, NodeState] => {
     const attributes = { forever: node.attributes.forever, reboot: {} };
-    return [node.name, { ...unseen(node.name), attributes }];
+    return [node.name, { ...unseen(node.name), attributes, reader: node.reader }];
   });
   return { epoch: copy.epoch, updates: 0, nodes: Object.fromEntries(nodes) };
 }
