@@ -137,7 +137,8 @@ export const remedies: Readonly<Record<keyof typeof reasons, string>> = {
   ELECTED: runningElectionRemedy,
   OUTVOTED:
     "Nothing if the other node is promoted. If the other node cannot be promoted, decide whether to use this node's older data.",
-  READER: 'Nothing: another standby is promoted. If there is none, see [Only a reader is left](node-roles.md#only-a-reader-is-left).',
+  READER:
+    'Nothing: another standby is promoted. If there is none, see [Only a reader is left](node-roles.md#only-a-reader-is-left).',
   OUT_OF_DATE:
     'Nothing while there is a primary. If there is no primary, bring the last primary back: this node may lack acknowledged commits. To use its data and lose the difference: `cfha failover --to NODE --accept-loss all`.',
   PROMOTING:

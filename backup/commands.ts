@@ -7,7 +7,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import { queryServerStatus } from '../lib/jobs/server.ts';
-import { isStreaming, findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode } from '../lib/pacemaker/cib/region-view.ts';
 import { findNewestJobResult, type JobName } from '../meta/job-results.ts';
 import { buildBackupJson, formatBackup, formatEndTime } from './backup-text.ts';
 import { checkStore } from './check.ts';
@@ -18,6 +18,7 @@ import { findDueWork, type DueWork } from './rules/schedule.ts';
 import { isInTimelineHistory } from './rules/target.ts';
 import { getBackupSettings } from './store.ts';
 import { addBackup, prepareBackup, type BackupRequest } from './take.ts';
+import { listUndelayedStandbys } from '../lib/pacemaker/standbys.ts';
 
 /**
  * Runs `work`. If `work` throws, stores the error in the cluster as the job's result, and throws it again. An interruption is not stored.
@@ -137,7 +138,7 @@ function readDueWork(job: Job): DueWork & { readonly mayRotate: boolean } {
   if (job.cluster === undefined)
     throw new OperationalError('the cluster does not answer, so the role of this node is unknown. See cfha status');
   const { view, node } = job.cluster;
-  const standbys = view.nodes.filter((one) => isStreaming(view, one)).map(({ name }) => name);
+  const standbys = listUndelayedStandbys(view).map(({ name }) => name);
   const findResult = (name: JobName) => findNewestJobResult(view.nodes, name, timeOfDayMs());
   const results = { backup: findResult('backup'), proof: findResult('proof') };
   const due = findDueWork(

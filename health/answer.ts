@@ -106,7 +106,7 @@ function findRoleRejection(
     return primary ? findPrimaryRejection(state, checkResult) : buildRejection('PRIMARY', 'the server is a primary');
   return standby === undefined
     ? buildRejection('STANDBY', 'the server is a standby')
-    : (findStandbyRejection(state, standby) ?? findSyncRejection(standby, checkResult));
+    : (findDelayRejection(state) ?? findStandbyRejection(state, standby) ?? findSyncRejection(standby, checkResult));
 }
 
 function findPrimaryRejection(
@@ -135,6 +135,13 @@ function findManualPromotionRejection(record: StatusRecord | undefined): Rejecti
         'PROMOTED_BY_HAND',
         `the primary is ${primary.name} according to Pacemaker, which will stop this server when maintenance mode ends`,
       );
+}
+
+/** A lag limit in bytes would admit the old data of a delayed reader while little is written. */
+function findDelayRejection({ replayDelay }: HealthState): Rejection | undefined {
+  return (
+    replayDelay && buildRejection('DELAYED', `the server is a reader with a replay delay of ${replayDelay.seconds} s`)
+  );
 }
 
 function findStandbyRejection(state: HealthState, condition: StandbyCondition): Rejection | undefined {

@@ -3,6 +3,8 @@ import { selectRegion } from '../lib/pacemaker/status-record.ts';
 import { listRecordedProblems, selectSite } from '../lib/pair/site-record.ts';
 import { findCurrentMissingBytes, type HealthState } from '../lib/postgres/server/health-state.ts';
 import { findServerWarnings } from '../lib/postgres/server/warnings.ts';
+import { isSameNode } from '../lib/pacemaker/node-name.ts';
+import type { Warning } from '../meta/status-problems.ts';
 import { isWritable, type HealthCheckResult } from './answer.ts';
 
 /** Returns the body of /status. `host` is used as the node's name if cfha-status.service has saved no status of the region. */
@@ -26,10 +28,19 @@ function buildServerFields(checkResult: HealthCheckResult, node: string) {
       : buildRoleLagAndWarnings(state, node);
   return {
     ...own,
-    warnings: [...own.warnings, ...listRecordedProblems(siteRecord, node)],
+    warnings: [
+      ...own.warnings.filter((one) => !isIntendedLag(one, checkResult)),
+      ...listRecordedProblems(siteRecord, node),
+    ],
     failure: failure?.says ?? null,
     writable: gateOpen && isWritable(checkResult),
   };
+}
+
+/** The primary cannot tell a reader's delay from a lag, but the region's status can. */
+function isIntendedLag({ code, node = '' }: Warning, { record }: HealthCheckResult): boolean {
+  const nodes = selectRegion(record)?.nodes ?? [];
+  return code === 'STANDBY_LAGGING' && nodes.some((one) => one.replay_on_time === true && isSameNode(one.name, node));
 }
 
 function buildRoleLagAndWarnings(state: HealthState, node: string) {

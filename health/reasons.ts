@@ -29,6 +29,10 @@ export const healthReasons = {
     'the request limits the lag, which is unknown because the standby does not stream',
     'Run `cfha status`, and read the standby’s log.',
   ],
+  DELAYED: [
+    'the server is a reader with a replay delay, so its data are old',
+    'Nothing. `/health` shows whether it runs.',
+  ],
   NOT_STREAMING: ['the standby does not stream from a primary', 'Run `cfha status`, and read the standby’s log.'],
   NO_TAGS: ['the request asks for a tag of Patroni, and cfha has no tags', 'Remove `tag_…` from the request.'],
   ABSENT: ['PostgreSQL does not run', 'Run `cfha status`.'],

@@ -15,6 +15,7 @@ import { buildMessageKey, createUnreadAdvice, listAdvice, type Advice } from './
 import { blockedSessionObstacle, findObstacle } from './rules/governor.ts';
 import { formatTaskName, planTasks, type Task } from './rules/tasks.ts';
 import { pause, runGovernedStatement, runTask, type Governor } from './task-run.ts';
+import { getReplayDelaySeconds } from '../lib/pacemaker/node-roles.ts';
 
 const getMaintenanceSettings = ({ settings }: Job) => settings.maintenance ?? maintenanceSchema.parse({});
 const isPrimaryNode = async ({ settings }: Job): Promise<boolean> =>
@@ -111,7 +112,8 @@ type Round = {
  */
 function runTasks(job: Job, tasks: readonly Task[], round: Round): Promise<string | undefined> {
   return withSession({ data: job.settings.data, timeoutMs: 10_000 }, async (session) => {
-    const measure = createLoadMeter(session, job.settings.standbys);
+    const delayed = job.cluster?.view.nodes.filter((node) => getReplayDelaySeconds(node) > 0).map(({ name }) => name);
+    const measure = createLoadMeter(session, job.settings.standbys, delayed);
     const governor: Governor = async (pid) => findObstacle(await measure(pid), getMaintenanceSettings(job));
     let { blocked } = round;
     for (const task of tasks) {

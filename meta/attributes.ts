@@ -25,7 +25,8 @@ export const attributes = {
   dataStatus: {
     name: (r) => `${r}-data-status`,
     lifetime: 'forever',
-    means: 'state of the data: LATEST, DISCONNECT, or STATE|SYNC_STATE of pg_stat_replication; STATE|READER for a reader',
+    means:
+      'state of the data: LATEST, DISCONNECT, or STATE|SYNC_STATE of pg_stat_replication; STATE|READER for a reader',
   },
   xlogLoc: {
     name: (r) => `${r}-xlog-loc`,

@@ -241,6 +241,10 @@ export const statusWarnings = {
     'a standby has much WAL to replay, so its promotion takes long',
     'Look for long queries, a slow disk or a slow network on that standby.',
   ],
+  READER_UNFIT: [
+    'a reader is absent, does not follow the primary, or lacks its replay delay; a failover does not need it',
+    'Run the command that `cfha status` prints. See [Readers](node-roles.md).',
+  ],
   FEED_STOPPED: [
     'no subscriber reads a logical slot of the primary',
     'Run `cfha feed status`, which names the cause: a lost connection, a conflict, or a table with a different schema.',

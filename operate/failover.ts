@@ -27,6 +27,14 @@ import {
 import { findStandbySiteObjection } from './status/advice/remedies.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
 import { awaitsFencing, describeConfirmOff } from './status/fencing/failed-fencing.ts';
+import {
+  buildReaderConstraintId,
+  formatReaders,
+  isReader,
+  parseReaders,
+  readersAttribute,
+} from '../lib/pacemaker/node-roles.ts';
+import { quoted } from '../lib/host/processes/shell.ts';
 
 const promotionLimitSeconds = 120;
 
@@ -110,11 +118,18 @@ function listFailoverRefusals(view: View, node: NodeView | undefined, to: string
       `the nodes are ${view.nodes.map((n) => n.name).join(', ')}`,
     ),
     objection && buildRefusal(objection.says, objection.todo),
+    refuseIf(isReader(node), `${to} is a reader, which is never promoted`, describeLastResort(view, to)),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(node?.online !== true, `${to} is not online`, `pcs cluster start ${to}`),
     refuseUnfencedNode(view),
     refuseIf(node?.role === undefined, `PostgreSQL does not run on ${to}`, 'see cfha status for the remedy'),
   ];
+}
+
+/** Bootstrap needs all nodes, so it cannot change the role of the only one that is left. */
+function describeLastResort({ meta, resource, clone }: View, reader: string): string {
+  const others = new Map([...parseReaders(meta)].filter(([name]) => !isSameNode(name, reader)));
+  return `start another node. If all others are lost, make ${reader} a standby, which ends any replay delay: pcs resource meta ${resource} ${quoted(`${readersAttribute}=${formatReaders(others)}`)}; pcs constraint delete ${buildReaderConstraintId(clone, reader)}`;
 }
 
 function refuseUnfencedNode({ nodes, stonith }: View): CommandPlan | undefined {

@@ -3,7 +3,6 @@ import { deleteOptionArgv, endPauseArgv, pauseArgv, type Pause } from '../lib/pa
 import {
   findNode,
   isPrimary,
-  isStreaming,
   getNodeName,
   findPrimaryNode,
   type NodeView,
@@ -22,6 +21,7 @@ import {
   type RegionCommand,
   refuseIf,
 } from './region-command.ts';
+import { isFollowing } from '../lib/pacemaker/standbys.ts';
 
 /**
  * Begins a pause: Pacemaker's maintenance mode for a limited time. In a region that is paused already, the command changes the end time and
@@ -169,7 +169,7 @@ function nextResumeStep(view: View, progress: CommandProgress): CommandStep {
   if (
     isPrimary(view, primary) &&
     isReady(primary) &&
-    standbys.every((node) => !canRunPostgres(node) || (isReady(node) && isStreaming(view, node)))
+    standbys.every((node) => !canRunPostgres(node) || (isReady(node) && isFollowing(view, node)))
   )
     return endCommand(0, `the region is managed again: ${getNodeName(primary)} is the primary`);
   return waitUntilLimit(progress, 'Pacemaker monitors a primary and its standbys', 'see cfha status for the remedy');

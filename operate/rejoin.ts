@@ -28,12 +28,12 @@ import {
   getNodeName,
   findNode,
   findPrimaryNode,
-  isStreaming,
   getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 import { quorumRemedy } from '../meta/status-problems.ts';
+import { describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
 
 /** The ID of the temporary location constraint that stops PostgreSQL on the node. */
 const constraintId = 'cfha-rejoin';
@@ -59,8 +59,8 @@ export function rejoinNode(request: RejoinRequest): RegionCommand {
 
 function planRejoin(view: View, { name, way }: RejoinRequest): CommandPlan {
   const node = findNode(view, name);
-  if (way === undefined && isStreaming(view, node) && !isRejoining(view, node))
-    return { nothing: `${name} streams from ${getNodeName(findPrimaryNode(view))}` };
+  if (way === undefined && isFollowing(view, node) && !isRejoining(view, node))
+    return { nothing: `${name} ${describeFollowing(view, node)}` };
   return firstDefined(...listRejoinRefusals(view, node, name)) ?? buildRejoinPlan(view, node, way);
 }
 
@@ -214,10 +214,10 @@ export function nextClearFailuresStep(
  */
 export function waitForStreaming(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
-  if (isStreaming(view, node) && !isRejoining(view, node))
+  if (isFollowing(view, node) && !isRejoining(view, node))
     return nextConsentDeletionStep(view, progress, {
       name,
-      last: endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`),
+      last: endCommand(0, `${name} ${describeFollowing(view, node)}`),
     });
   if (progress.done.length > 0 && hasFailedAgain(view, progress, name)) return retryOrFail(view, progress, name);
   if (progress.stopping)

@@ -29,6 +29,7 @@ import {
   refuseIf,
   buildRunStep,
 } from './region-command.ts';
+import { describeFollowing, isFollowing } from '../lib/pacemaker/standbys.ts';
 
 const statusAdvice = 'see cfha status for the remedy';
 
@@ -143,14 +144,14 @@ const requestPickupTimeoutMs = 60_000;
 function hasReplicationRecovered(view: View, before: View): boolean {
   const standbys = before.nodes.filter((node) => isStreaming(before, node));
   return (
-    isPrimary(view, findPrimaryNode(view)) && standbys.every(({ name }) => isStreaming(view, findNode(view, name)))
+    isPrimary(view, findPrimaryNode(view)) && standbys.every(({ name }) => isFollowing(view, findNode(view, name)))
   );
 }
 
 function describeSuccess(view: View, name: string): string {
   return isPrimary(view, findNode(view, name))
     ? `PostgreSQL has restarted on ${name}, which is still the primary`
-    : `PostgreSQL has restarted on ${name}, and streams from ${getNodeName(findPrimaryNode(view))}`;
+    : `PostgreSQL has restarted on ${name}, and ${describeFollowing(view, findNode(view, name))}`;
 }
 
 function restartRequestArgv({ resource }: View, node: NodeView | undefined, value: string | undefined): Argv {

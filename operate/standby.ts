@@ -17,12 +17,17 @@ import {
   getNodeName,
   findNode,
   findPrimaryNode,
-  isStreaming,
   getAttribute,
   type NodeView,
   type View,
 } from '../lib/pacemaker/cib/region-view.ts';
 import { findMaintenanceObjection } from './status/pause-text.ts';
+import {
+  describeFollowing,
+  isFollowing,
+  listPromotableNodes,
+  listStreamingSuccessors,
+} from '../lib/pacemaker/standbys.ts';
 
 /**
  * Returns a refusal in maintenance mode. Pacemaker would stop or start PostgreSQL only when that mode ends, perhaps while no administrator
@@ -35,7 +40,7 @@ function refuseInMaintenance(view: View): CommandPlan | undefined {
 
 /** Returns a streaming standby that could replace the primary, whose name is `without`; undefined if there is none. */
 function findSuccessor(view: View, without: string): NodeView | undefined {
-  return view.nodes.find((node) => node.name !== without && isStreaming(view, node));
+  return listStreamingSuccessors(view).find((node) => node.name !== without);
 }
 
 /**
@@ -65,7 +70,7 @@ function planStandby(view: View, node: NodeView | undefined, name: string): Comm
     );
   return {
     plan: [
-      `${view.nodes.length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
+      `${listPromotableNodes(view).length > 2 ? 'a standby' : next.name} becomes the primary with all WAL of ${node.name}`,
       stops,
     ],
     wait: describeRoleChangeWait(view),
@@ -105,7 +110,7 @@ function planStandbyEnd(view: View, node: NodeView | undefined, name: string): C
 function nextStandbyEndStep(view: View, progress: CommandProgress, name: string): CommandStep {
   const node = findNode(view, name);
   if (!progress.done.includes('unstandby')) return buildStandbyModeStep('unstandby', getNodeName(node), 'off');
-  if (isStreaming(view, node)) return endCommand(0, `${name} streams from ${getNodeName(findPrimaryNode(view))}`);
+  if (isFollowing(view, node)) return endCommand(0, `${name} ${describeFollowing(view, node)}`);
   if (isPrimary(view, node)) return endCommand(0, `${name} is the primary`);
   const now = getAttribute(view, node, 'status') === 'STOP' ? 'PostgreSQL is stopped' : 'it does not stream';
   return waitUntilLimit(progress, `${name} streams`, `${now}; see cfha status for the remedy`);

@@ -3,14 +3,7 @@ import { timeOfDayMs } from '../lib/host/clock.ts';
 import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
-import {
-  findNode,
-  isPrimary,
-  isStreaming,
-  findPrimaryNode,
-  getAttribute,
-  type View,
-} from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, isPrimary, findPrimaryNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { cloneResourceArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
@@ -27,6 +20,7 @@ import {
   type Installation,
   type ConnectedRegion,
 } from './region.ts';
+import { isFollowing } from '../lib/pacemaker/standbys.ts';
 
 /**
  * Throws if a node is absent, or if the region is paused. An absent node could return as a primary with the data from before the upgrade or
@@ -178,7 +172,7 @@ async function setResourcePaths(
 /** Lets the agent fill the node's data directory with a base backup of the primary, and waits until the node streams. */
 async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
   const before = await readView(region);
-  if (!isStreaming(before, findNode(before, node)))
+  if (!isFollowing(before, findNode(before, node)))
     await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent', 'clone']));
   await runOn(region, node, cloneResourceArgv(before, '--cleanup', `--node=${node}`));
   await runOn(region, node, setStandbyModeArgv(node, undefined));
@@ -186,7 +180,7 @@ async function cloneNode(region: ConnectedRegion, node: string): Promise<void> {
     const view = await readView(region);
     const [rejoin] = listRejoins(view, new Date(timeOfDayMs() - (timeOfDayMs() % 10_000)));
     if (rejoin !== undefined) return formatRejoinProgress(rejoin);
-    return isStreaming(view, findNode(view, node)) || describeReplay(region, node, readAgentParameters(view).pgdata);
+    return isFollowing(view, findNode(view, node)) || describeReplay(region, node, readAgentParameters(view).pgdata);
   });
   await runOn(region, node, setAttributeArgv(before, node, ['rejoinConsent']));
 }

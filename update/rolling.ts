@@ -1,7 +1,7 @@
 // The steps of a minor update of PostgreSQL or of the operating system. The standbys are updated first, then a switchover follows, then the
 // former primary is updated.
 import { OperationalError } from '../lib/host/processes/exec.ts';
-import { findNode, isPrimary, isStreaming, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { findNode, isPrimary, findPrimaryNode, type View } from '../lib/pacemaker/cib/region-view.ts';
 import { createStep, type Procedure, type Step } from './procedure.ts';
 import {
   clientArgv,
@@ -13,6 +13,7 @@ import {
   waitUntil,
   type ConnectedRegion,
 } from './region.ts';
+import { isFollowing } from '../lib/pacemaker/standbys.ts';
 
 export type RollingOptions = {
   /** The administrator's shell command that installs the packages; undefined if they are installed already. */
@@ -28,7 +29,7 @@ export function expectStreaming(view: View, except = ''): void {
   const others = view.nodes.filter((node) => node !== findNode(view, except));
   if (
     !others.some((node) => isPrimary(view, node)) ||
-    !others.every((node) => node === findPrimaryNode(view) || isStreaming(view, node))
+    !others.every((node) => node === findPrimaryNode(view) || isFollowing(view, node))
   )
     throw new OperationalError(
       `${others.map(({ name }) => name).join(' or ')} must be the primary, and each standby must stream. See cfha status`,

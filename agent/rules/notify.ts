@@ -61,7 +61,9 @@ function banIfAheadOfPromotedNode(snapshot: Snapshot, call: AgentCall): Decision
 
 /** Returns true if the nodes compare their attribute `baseline`, the end of WAL after a demotion, before another node is promoted. */
 function needsBaselineComparison({ snapshot, call }: RuleArguments): boolean {
-  return call.members.length > 2 && call.parameters.rep_mode === 'sync' && countsInElection(call.node, { snapshot, call });
+  return (
+    call.members.length > 2 && call.parameters.rep_mode === 'sync' && countsInElection(call.node, { snapshot, call })
+  );
 }
 
 function deleteElectionAttributes(snapshot: Snapshot, call: AgentCall): Decision {

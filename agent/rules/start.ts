@@ -29,11 +29,7 @@ import { readOwnDelaySeconds, recordReplayDelay } from './settings/replay-delay.
  * file may name a primary. If neither file exists, standby.signal is written first. In the opposite order, a killed agent would leave
  * recovery.conf without standby.signal, which looks like a standby that was promoted by hand.
  */
-function buildStandbyFileSteps(
-  snapshot: Snapshot,
-  call: AgentCall,
-  isolated = false,
-): readonly Step[] {
+function buildStandbyFileSteps(snapshot: Snapshot, call: AgentCall, isolated = false): readonly Step[] {
   const { standbySignal, ranAsStandby } = snapshot;
   const delaySeconds = readOwnDelaySeconds({ snapshot, call });
   const signal: Step = { do: 'write file', file: 'standby.signal', content: '' };

@@ -76,7 +76,7 @@ function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayo
   return {
     data,
     programs,
-    standbys: spec.nodes.length - 1,
+    standbys: spec.nodes.filter((node) => node.replay_delay === undefined).length - 1,
     resource: spec.cluster.resources.postgresql,
     backup,
     scan,

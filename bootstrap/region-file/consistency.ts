@@ -26,6 +26,7 @@ import { findSecretProblems } from './consistency/secrets.ts';
 import { findSettingProblems } from './consistency/settings.ts';
 import { hasTls, findTlsProblems } from './consistency/tls.ts';
 import { findRepositoryProblems } from '../repository/consistency.ts';
+import { findNodeRoleProblems } from './consistency/node-roles.ts';
 
 /** Returns all contradictions between keys of a region file. `file`: the parsed YAML, whose types are not checked yet. */
 export function findConsistencyProblems(file: unknown): Problem[] {
@@ -54,6 +55,7 @@ export function findConsistencyProblems(file: unknown): Problem[] {
       hasFirewall: top['firewall'] !== undefined,
       isEncrypted: hasTls(top),
     }),
+    ...findNodeRoleProblems(top),
     ...findTlsProblems(top),
     ...findPackageProblems(top),
     ...findArchiveProblems(toMapping(top['postgres'])),

@@ -3,10 +3,11 @@ import { readText } from '../../lib/host/files/disk.ts';
 import { OperationalError, type Exec } from '../../lib/host/processes/exec.ts';
 import { createSpawnExec } from '../../lib/host/processes/spawn.ts';
 import { readLocalName } from '../../lib/pacemaker/attributes.ts';
-import { findPrimaryNode, isStreaming } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import { readRegion } from '../../operate/cib-query.ts';
 import type { Greeting } from '../../lib/host/relay/messages.ts';
+import { listUndelayedStandbys } from '../../lib/pacemaker/standbys.ts';
 
 /** The region's name comes from Corosync's file, because backups are restored while the cluster is down too. */
 export async function readGreeting(resource: string): Promise<Greeting> {
@@ -19,7 +20,7 @@ async function readCluster(resource: string, exec: Exec): Promise<Greeting['clus
   try {
     const view = await readRegion(exec, resource);
     const primary = findPrimaryNode({ ...view, nodes: view.nodes.filter(({ online }) => online) });
-    const standby = view.nodes.find((node) => isStreaming(view, node));
+    const [standby] = listUndelayedStandbys(view);
     return { quorate: view.quorate, primary: primary?.name, standby: standby?.name };
   } catch (error) {
     if (error instanceof OperationalError) return undefined; // a command that needs the cluster reports this error

@@ -43,7 +43,7 @@ groups:
           description: "Run cfha status on a node of the region. The remedy: cfha explain CLUSTER_SILENT"
           runbook: docs/messages.md#CLUSTER_SILENT
       - alert: CfhaStandbyLagging
-        expr: "cfha_standby_lag_bytes > 268435456"
+        expr: "cfha_standby_lag_bytes > 268435456 unless cfha_replay_on_time == 1"
         for: 60s
         labels: { severity: warning }
         annotations:
@@ -51,7 +51,7 @@ groups:
           description: "Run cfha status on a node of the region. The remedy: cfha explain STANDBY_LAGGING"
           runbook: docs/messages.md#STANDBY_LAGGING
       - alert: CfhaStandbyNotStreaming
-        expr: "cfha_standby_streams == 0"
+        expr: "cfha_standby_streams == 0 unless cfha_replay_on_time == 1"
         for: 30s
         labels: { severity: warning }
         annotations:

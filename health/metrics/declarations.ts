@@ -89,6 +89,16 @@ export const metrics = {
     help: 'Upper bound of the time by which the data of this standby are behind the primary',
     read: createServerReader(({ lagSeconds }) => lagSeconds),
   },
+  cfha_replay_delay_seconds: {
+    type: 'gauge',
+    help: 'Intended replay delay of this server; 0 unless it is a delayed reader',
+    read: createServerReader(({ replayDelay }) => replayDelay?.seconds ?? 0),
+  },
+  cfha_replay_on_time: {
+    type: 'gauge',
+    help: '1 if this server is a delayed reader that waits only for its delay',
+    read: createServerReader(({ replayDelay }) => replayDelay?.state === 'waiting'),
+  },
   cfha_member_missing_bytes: {
     type: 'gauge',
     help: 'WAL that a standby of this server does not have on disk',

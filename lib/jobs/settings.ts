@@ -88,7 +88,7 @@ export const scanSchema = mapping({
 const jobSettingsSchema = z.object({
   data: serverPath,
   programs: serverPath,
-  /** The number of standbys in a healthy region. */
+  /** The number of standbys in a healthy region, without delayed readers. */
   standbys: integer(0, 10),
   /** The ID of the PostgreSQL resource; undefined on a host without Pacemaker. */
   resource: z.string().optional(),

@@ -41,3 +41,15 @@ export function isReader(node: NodeWithRole | undefined): boolean {
 export function getReplayDelaySeconds(node: NodeWithRole | undefined): number {
   return node?.reader?.delaySeconds ?? 0;
 }
+
+/** Returns the id of the location constraint that forbids a reader's promotion. */
+export function buildReaderConstraintId(clone: string, node: string): string {
+  return `${clone}-reader-${node.toLowerCase()}`;
+}
+
+/** Returns true if the value of a node's attribute `replayDelay` shows that its server runs with this delay. */
+export function isDelayInForce(published: string | undefined, seconds: number): boolean {
+  return seconds === 0
+    ? published === undefined
+    : published === `${seconds} waiting` || published === `${seconds} free`;
+}

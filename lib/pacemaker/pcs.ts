@@ -171,6 +171,15 @@ export const createCibEditor = (file: string, dialect: Dialect) => {
       '--set-parameter=target-role',
       '--parameter-value=Started',
     ],
+    /** pcs can give a location constraint a role only by a rule, whose syntax differs between its releases. */
+    forbidPromotion: (id: string, clone: string, node: string): Argv => [
+      'env',
+      `CIB_file=${file}`,
+      'cibadmin',
+      '--create',
+      '--scope=constraints',
+      `--xml-text=<rsc_location id="${id}" rsc="${clone}" node="${node}" role="${role('Promoted')}" score="-INFINITY"/>`,
+    ],
     removeConstraint: (id: string) => pcs('constraint', 'delete', id),
     /** The releases of pcs differ in their syntax for rules. */
     addLocation: (xml: string): Argv => [

@@ -32,6 +32,8 @@ export type NodeRecord = {
   readonly sync: 'async' | 'sync' | 'quorum' | null;
   readonly failures: number;
   readonly rejoining: boolean;
+  /** True for a delayed reader that waits only for its delay. */
+  readonly replay_on_time?: boolean;
 };
 
 export type RegionRecord = {

@@ -10,13 +10,14 @@ import type { RegionLoad } from '../rules/governor.ts';
 const isBlockingClientSql = `exists (select from pg_stat_activity where case when wait_event = 'relation' and backend_type = 'client backend' then $1 = any (pg_blocking_pids(pid)) end)`;
 
 // The query counts only standbys. The WHERE clause excludes pg_receivewal, which reports no replay LSN, and logical subscribers, which are
-// connected to a database.
+// connected to a database. $2 has the names of delayed readers, whose lag is intended.
 const regionLoadSql = `select count(*) filter (where r.state = 'streaming')::int as standbys,
  greatest(max(pg_current_wal_lsn() - replay_lsn), 0)::float8 as lag,
  (select count(*) from pg_ls_archive_statusdir() where name like '%.ready')::int as archive,
  (select min(safe_wal_size) from pg_replication_slots)::float8 as safe,
  ${isBlockingClientSql} as blocks
- from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null`;
+ from pg_stat_replication r join pg_stat_activity a using (pid) where replay_lsn is not null and datid is null
+ and r.application_name <> all (string_to_array($2, ' '))`;
 
 /**
  * The test commit whose duration is measured. The statement writes WAL, so its commit waits for the disk and for synchronous standbys, like
@@ -25,10 +26,14 @@ const regionLoadSql = `select count(*) filter (where r.state = 'streaming')::int
 const testCommitSql = "select pg_logical_emit_message(true, 'cfha maintenance', '')";
 
 /** Returns a function that measures the load. `pid`: the backend of the running task; 0 if no task runs. */
-export function createLoadMeter({ query }: Session, expectedStandbys: number): (pid: number) => Promise<RegionLoad> {
+export function createLoadMeter(
+  { query }: Session,
+  expectedStandbys: number,
+  delayed: readonly string[] = [],
+): (pid: number) => Promise<RegionLoad> {
   let commitsMs: readonly number[] = [];
   return async (pid) => {
-    const row = requireRow((await query(regionLoadSql, [pid]))[0]);
+    const row = requireRow((await query(regionLoadSql, [pid, delayed.join(' ').toLowerCase()]))[0]);
     const failoverProblem =
       readCount(row, 'standbys') < expectedStandbys ? 'a standby is not streaming' : findRegionProblemCode();
     if (failoverProblem === undefined) {

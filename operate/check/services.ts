@@ -189,7 +189,7 @@ function judgeMissingLags(
   standbys: RegionState['status']['nodes'],
   { server }: RegionState['own'],
 ): Pick<Measurement, 'state' | 'says'> {
-  const missing = standbys.filter((node) => !node.in_standby && node.lag_bytes === null);
+  const missing = standbys.filter((node) => !node.in_standby && !node.replay_on_time && node.lag_bytes === null);
   const names = missing.map(({ name }) => name).join(', ');
   if (names === '') return { state: 'ok', says: '' };
   return server?.inRecovery === false

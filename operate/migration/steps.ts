@@ -96,6 +96,8 @@ function findMigrationObstacle(running: ResourceState, progress: MigrationProgre
     return `the resource's agent is ${describeAgent(running)}, neither pgsql nor cfpgsql`;
   if (running.maintenance && !includesStep(done, 'maintenance on'))
     return describeMaintenanceObstacle(running, { resource, target });
+  if (target === 'pgsql' && running.hasReaders)
+    return 'pgsql would make a reader synchronous. Give every node the role standby first';
   const unknown = listUnsupportedParameters(running, progress);
   if (unknown.length > 0)
     return `pgsql has no parameter ${unknown.join(', ')}. Remove it first: pcs resource update RESOURCE PARAMETER=`;

@@ -4,17 +4,18 @@ import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import type { Problem } from '../../meta/status-problems.ts';
 import { adviseOnStep, type StepFacts } from '../status/advice/wait.ts';
 import { isRecordedEligible } from '../status/promotion-loss.ts';
+import { listPromotableNodes, listStreamingSuccessors } from '../../lib/pacemaker/standbys.ts';
 
 /** Returns the standbys that stream; in synchronous mode only those that have every acknowledged commit. */
 export function listCandidates(view: View): readonly string[] {
   const isSynchronous = view.parameters['rep_mode'] === 'sync';
-  return view.nodes
-    .filter((node) => isStreaming(view, node) && (!isSynchronous || isRecordedEligible(view, node)))
+  return listStreamingSuccessors(view)
+    .filter((node) => !isSynchronous || isRecordedEligible(view, node))
     .map(({ name }) => name);
 }
 
 /** The survivors of the primary need a majority. And a synchronous standby that is offline may be the only one with some commit. */
-function needsOfflineNode(view: View): boolean {
+export function needsOfflineNode(view: View): boolean {
   const offline = view.nodes.filter(({ online }) => !online);
   if (view.parameters['rep_mode'] === 'sync' && offline.some((node) => isRecordedEligible(view, node))) return true;
   const survivors = view.nodes.length - offline.length - 1;
@@ -34,7 +35,8 @@ export function findMissingCandidate(view: View, facts: StepFacts): readonly Pro
   const primary = findPrimaryNode(view);
   if (primary === undefined || listCandidates(view).length > 0) return [];
   const code = 'PROMOTION_BLOCKED';
-  if (view.nodes.length === 1) return [{ code, says: 'no: the region has no standby', todo: 'add a node' }];
+  if (listPromotableNodes(view).length === 1)
+    return [{ code, says: 'no: the region has no standby', todo: 'add a node' }];
   const step = { key: 'synchronous', step: 'the return to synchronous replication', limitSeconds: 60 };
   const todo = adviseOnStep(
     facts,
@@ -42,7 +44,7 @@ export function findMissingCandidate(view: View, facts: StepFacts): readonly Pro
     `reduce the writes until a standby has caught up; if it has: cfha explain --on ${primary.name}`,
   );
   const says = 'not yet: no standby is synchronous, so none would be promoted';
-  return view.nodes.some((node) => isStreaming(view, node)) ? [{ code, says, todo }] : [];
+  return listPromotableNodes(view).some((node) => isStreaming(view, node)) ? [{ code, says, todo }] : [];
 }
 
 export function findUnmanagedNodes({ nodes }: View): readonly Problem[] {

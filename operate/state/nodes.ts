@@ -5,6 +5,8 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { NodeRecord } from '../../lib/pacemaker/status-record.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { FactsOutsideCib } from '../status/facts.ts';
+import { isReplayOnTime } from '../../lib/pacemaker/standbys.ts';
+import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 
 const roleNames = { Promoted: 'primary', Unpromoted: 'standby' } as const;
 
@@ -16,6 +18,9 @@ export function buildNodeState(view: View, node: NodeView, facts: FactsOutsideCi
     online: node.online,
     answers: node.online && getOwn(facts.silent, node.name) === undefined,
     role: node.role && roleNames[node.role],
+    reader: isReader(node),
+    replay_delay_seconds: getReplayDelaySeconds(node),
+    replay_on_time: isReplayOnTime(view, node),
     in_standby: node.standby,
     rejoining: getAttribute(view, node, 'rejoin') !== undefined,
     status: getAttribute(view, node, 'status'),

@@ -31,6 +31,13 @@ import { findBlockingFencings } from './fencing/failed-fencing.ts';
 import { findFencingProblems, findFencingWarnings } from './fencing/problems.ts';
 import { isWaitAdvice } from './advice/selection.ts';
 import { findSlowReplays } from '../recovery/backlog.ts';
+import {
+  concernsOnlyReader,
+  explainAbsentReader,
+  findReaderWarnings,
+  isIntendedLag,
+} from '../readiness/reader-findings.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
 
 type Finder<T> = (view: View, facts: FactsOutsideCib) => readonly T[];
 
@@ -73,10 +80,17 @@ const warningFinders: readonly Finder<Warning>[] = [
   findReturnWarnings,
   findFeedServiceWarnings,
   findFencingWarnings,
+  (view, facts) => (view.nodes.some(isReader) ? findReaderWarnings(view, findAllProblems(view, facts)) : []),
 ];
 
 /** Returns every reason why a failover would fail or lose data, each once. What is merely unknown comes last. */
 export function findFailoverProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {
+  return findAllProblems(view, facts)
+    .filter((one) => !concernsOnlyReader(view, one))
+    .map((one) => explainAbsentReader(view, one));
+}
+
+function findAllProblems(view: View, facts: FactsOutsideCib): readonly Problem[] {
   // Pacemaker does nothing else until a fencing has succeeded, so no step is worth waiting for.
   const [blocking] = findBlockingFencings(view, facts);
   const found = problemFinders
@@ -87,5 +101,5 @@ export function findFailoverProblems(view: View, facts: FactsOutsideCib): readon
 }
 
 export function findWarnings(view: View, facts: FactsOutsideCib): readonly Warning[] {
-  return warningFinders.flatMap((find) => find(view, facts));
+  return warningFinders.flatMap((find) => find(view, facts)).filter((one) => !isIntendedLag(view, one));
 }

@@ -6,7 +6,7 @@ import type { ReportedNode } from '../observation/status-object.ts';
 const columns: Readonly<Record<string, (node: ReportedNode) => string | number | null | undefined>> = {
   Node: ({ name }) => name,
   Address: ({ address }) => address,
-  Role: ({ online, role }) => (online ? role : null),
+  Role: ({ online, role, reader }) => (reader === true && role !== 'primary' ? 'reader' : online ? role : null),
   Timeline: ({ timeline }) => timeline,
   Lag: ({ lag_bytes: bytes, lag_seconds: seconds }) =>
     bytes === null ? null : `${formatSize(bytes)}${seconds == null ? '' : ` (${seconds.toFixed(2)} s)`}`,
@@ -35,7 +35,13 @@ function describeState(node: ReportedNode): string {
   if (node.rejoining === true) return 'rejoins';
   if (!node.answers) return 'does not answer';
   if (node.role === null) return 'stopped';
-  return node.role === 'primary' ? 'runs' : describeStreaming(node);
+  return node.role === 'primary' ? 'runs' : describeStandby(node);
+}
+
+function describeStandby(node: ReportedNode): string {
+  const { replay_delay_seconds: seconds = 0, replay_on_time: isOnTime } = node;
+  if (seconds === 0) return describeStreaming(node);
+  return `${isOnTime === true ? 'replays on time' : describeStreaming(node)}, with a delay of ${seconds} s`;
 }
 
 /** Without a cluster there is no `data_status`, and only a standby that streams has a lag. */

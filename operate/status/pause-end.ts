@@ -2,6 +2,7 @@
 import { getOwn } from '../../lib/own-property.ts';
 import { findNode, isStreaming, getNodeName, findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { CommandPlan } from '../region-command.ts';
+import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 
 /** The role of PostgreSQL on a node. `follows`: whether the standby streams; undefined if that is unknown. */
 export type ServerState =
@@ -88,7 +89,7 @@ function refuseResumeAfterManualPromotion(
 }
 
 function describeStandbys(view: View, servers: ServerStates, primary: string): readonly string[] {
-  return view.nodes
+  return listPromotableNodes(view)
     .filter(({ name, standby }) => name !== primary && !standby)
     .map((node) => {
       const state = getOwn(servers, node.name);

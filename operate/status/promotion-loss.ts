@@ -6,6 +6,7 @@ import { compareTimelineHistories, type TimelineHistory } from '../../lib/postgr
 import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
 import { readAgentParameters } from './agent-parameters.ts';
 import { getAttribute, type NodeView, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 
 /** The end of a node's WAL. `timeline`: 8 hexadecimal digits. */
 type PublishedLsn = { readonly position: bigint; readonly timeline: string | undefined };
@@ -106,7 +107,7 @@ function formatTimeline(timeline: string): string {
 
 /** Returns a message for each running standby, with the WAL that its promotion would lose. */
 export function listCandidateLosses(view: View): readonly string[] {
-  return view.nodes
+  return listPromotableNodes(view)
     .filter(({ online, role }) => online && role === 'Unpromoted')
     .map((node) => `${node.name}: ${formatLosses(listPossibleLosses(view, node))}`);
 }

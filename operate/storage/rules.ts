@@ -12,6 +12,7 @@ import { isTrue } from '../../lib/pacemaker/cib/values.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { lagLimits } from '../../lib/postgres/lag-limits.ts';
 import { isSynchronousStatus, preventsPromotion } from '../../meta/attributes.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
 
 /**
  * `slow`: the test write waits, but other writes complete. `stalled`: no write completes. `failed`: the test write has returned an error.
@@ -64,6 +65,7 @@ const isSynchronous = (view: View, node: NodeView): boolean =>
 function isCurrentStandby(view: View, node: NodeView): boolean {
   const objections = [
     !isStreaming(view, node),
+    isReader(node),
     view.parameters['rep_mode'] === 'sync' && !isSynchronous(view, node),
     node.standby,
     node.failing,

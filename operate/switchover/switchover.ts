@@ -32,6 +32,8 @@ import { findDamagedNodes } from '../observation/job-findings.ts';
 import { isRecordedEligible } from '../status/promotion-loss.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 import { nodeChangeAdvice, parseNodeChangeId } from '../../lib/pacemaker/node-change.ts';
+import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
 
 /** The ID of the constraint that forbids the promotion of the old primary. */
 export const constraintId = 'cfha-switchover';
@@ -118,7 +120,7 @@ function refuseIfLogicalSlotsMissing(plan: CommandPlan, view: View, to: string |
 
 /** Returns the node to promote: the node `to`, or without `to` the only standby. Returns undefined if there is no such node. */
 export function findSwitchoverTarget(view: View, to: string | undefined): NodeView | undefined {
-  const others = view.nodes.filter((node) => node !== findPrimaryNode(view));
+  const others = listPromotableNodes(view).filter((node) => node !== findPrimaryNode(view));
   return to === undefined ? (others.length === 1 ? others[0] : undefined) : findNode(view, to);
 }
 
@@ -168,6 +170,11 @@ function listSwitchoverRefusals(
       'the node to promote is missing or unknown',
       `name one with --to: ${listOtherNodeNames(view, getNodeName(primary)).join(', ')}`,
     ),
+    refuseIf(
+      isReader(target),
+      `${name} is a reader, which is never promoted`,
+      'choose another node, or change its role in the region file and run cfha bootstrap',
+    ),
     maintenance && buildRefusal(maintenance.says, maintenance.todo),
     refuseIf(!view.quorate, 'this partition of the cluster has no quorum', quorumRemedy),
     refuseIf(target?.online === false, `${name} is not online`, `pcs cluster start ${name}`),
@@ -200,7 +207,9 @@ function listSwitchoverRefusals(
 }
 
 function listOtherNodeNames(view: View, name: string): readonly string[] {
-  return view.nodes.map((node) => node.name).filter((other) => other !== name);
+  return listPromotableNodes(view)
+    .map((node) => node.name)
+    .filter((other) => other !== name);
 }
 
 type SwitchoverRequest = { readonly to: string | undefined; readonly until: Date };
@@ -231,7 +240,7 @@ type SwitchedNodes = { readonly old: string; readonly target: string };
  */
 function selectTargetOnlyStep(view: View, progress: CommandProgress, pair: SwitchedNodes): CommandStep | undefined {
   const { before, done, nowMs } = progress;
-  if (before.nodes.length <= 2 || done.includes('release')) return undefined;
+  if (listPromotableNodes(before).length <= 2 || done.includes('release')) return undefined;
   if (done.includes('reserve'))
     return isPromotionWaitOver(view, progress, pair)
       ? buildRunStep(

@@ -6,6 +6,7 @@ import { selectPromotedRoleName } from '../../lib/pacemaker/dialect.ts';
 import { listSiteHosts } from '../config/site-hosts.ts';
 import type { Site } from '../config/site.ts';
 import { readRegionView, runClusterProgram, type RegionSite } from './cluster.ts';
+import { isReader } from '../../lib/pacemaker/node-roles.ts';
 
 /** Returns how the running region differs from global.yaml, or why that cannot be checked. Returns nothing without a region. */
 export async function findRegionProblems(site: RegionSite | undefined): Promise<readonly string[]> {
@@ -35,6 +36,7 @@ export function listRegionDifferences(view: View, { spec, site }: Pick<Site, 'sp
       view.siteRole !== 'following' && (masterIp !== address || vip !== address),
       `${site}.address is ${address}, but the region has master_ip=${masterIp} and the virtual IP ${vip}: all three must be equal`,
     ],
+    [view.nodes.some(isReader), 'a region with a reader cannot be a site: give every node the role standby'],
     [
       pgdata !== spec.postgres.data,
       `postgres.data is ${spec.postgres.data}, but the region has pgdata=${pgdata}: both sites need the same data directory`,

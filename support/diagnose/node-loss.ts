@@ -2,6 +2,7 @@
 import { findPrimaryNode, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { NodeLossPrediction } from './diagnosis.ts';
+import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 
 /** Returns Pacemaker's reaction to the loss of each online node. A node is left out if its simulation fails on every host. */
 export async function predictNodeLosses({ names, run }: Hosts, view: View): Promise<readonly NodeLossPrediction[]> {
@@ -27,7 +28,7 @@ function describeNodeLossReaction(output: string, view: View, lost: string): str
   if (promotedNode !== undefined) return `${fencing}; ${promotedNode} is promoted`;
   // With several standbys, the simulation shows no promotion: the agents set a promotion score only after they have compared the standbys'
   // WAL. crm_simulate runs no agents.
-  return `${fencing}; ${view.nodes.length > 2 ? 'the standbys would first have to elect a primary' : 'NO node is promoted'}`;
+  return `${fencing}; ${listPromotableNodes(view).length > 2 ? 'the standbys would first have to elect a primary' : 'NO node is promoted'}`;
 }
 
 /** Returns the node that the simulation promotes, from a line such as `* Promote    postgresql:1   ( Unpromoted -> Promoted db2 )`. */

@@ -8,7 +8,7 @@ import type { GapLimits } from './gap-limits.ts';
 export type RegionBaseline = {
   readonly primary: string;
   readonly standbys: readonly string[];
-  /** The first of `standbys`. */
+  /** The first of `standbys` that is no reader. */
   readonly standby: string;
   readonly nodes: readonly string[];
   readonly cib: CibFacts;

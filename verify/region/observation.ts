@@ -1,8 +1,9 @@
 // Evaluates the states of a region's nodes: which node is the primary, which nodes have rebooted, and whether the region is healthy.
 import { getOwn } from '../../lib/own-property.ts';
-import { findPrimaryNode, isStreaming, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { RegionObservation, RegionStates } from './drill.ts';
+import { isFollowing } from '../../lib/pacemaker/standbys.ts';
 
 /** Returns the name of the primary's node if the CIB shows the same primary on all nodes that answer; otherwise undefined. */
 export function findAgreedPrimary(states: RegionStates): string | undefined {
@@ -44,7 +45,7 @@ export function findRegionProblems(states: RegionStates, names: readonly string[
 export function findViewProblems(view: View): readonly string[] {
   const primary = findPrimaryNode(view);
   if (primary === undefined) return ['there is no primary'];
-  const others = view.nodes.filter((node) => node !== primary && !isStreaming(view, node));
+  const others = view.nodes.filter((node) => node !== primary && !isFollowing(view, node));
   // In synchronous mode, a primary without a synchronous standby may have acknowledged commits that no other node has. No standby is then
   // eligible for promotion.
   const needsSynchronous = view.parameters['rep_mode'] === 'sync';

@@ -10,6 +10,7 @@ import { readBindir, readParameter } from '../static/cib-queries.ts';
 import type { CibFacts, NodeFacts } from '../static/facts.ts';
 import type { RegionBaseline } from './drill.ts';
 import { calculateGapLimits } from './gap-limits.ts';
+import { listPromotableNodes } from '../../lib/pacemaker/standbys.ts';
 
 type BaselineFacts = {
   readonly cib: CibFacts;
@@ -23,7 +24,7 @@ export function buildRegionBaseline({ cib, nodes, database, onNode }: BaselineFa
   const names = cib.view.nodes.map(({ name }) => name);
   const primary = findPrimaryNode(cib.view)?.name;
   const standbys = names.filter((name) => name !== primary);
-  const [standby] = standbys;
+  const standby = listPromotableNodes(cib.view).find(({ name }) => name !== primary)?.name;
   if (primary === undefined || standby === undefined) return undefined;
   const each = <T>(of: (node: NodeFacts) => T) => Object.fromEntries(nodes.map((node) => [node.node, of(node)]));
   const settings = (name: string) => nodes.find(({ node }) => node === name)?.server?.settings ?? {};

@@ -15,13 +15,17 @@ import {
 } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../cib/desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
+import { findRoleDifferences } from '../cib/role-differences.ts';
 
 /**
  * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired configuration counts as missing.
  */
 function findConfigurationDifferences({ spec, layout, adoption }: RegionContext, facts: Facts): CibDifference[] {
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
-  const all = findCibDifferences(buildDesiredConfiguration(spec, layout), configuration);
+  const all = [
+    ...findCibDifferences(buildDesiredConfiguration(spec, layout), configuration),
+    ...findRoleDifferences(spec, configuration),
+  ];
   const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;
   // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these are left out here.
   return adoption === 'adopt' && !isOwnAgent(agent) ? all.filter((one) => !isFixableDuringAdoption(one)) : all;

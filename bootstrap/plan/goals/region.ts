@@ -9,6 +9,7 @@ import type { RegionSpec } from '../../region-file/schema.ts';
 import type { Goal } from '../goal.ts';
 import { listNodeNames } from './nodes.ts';
 import { listReplicationRoleRepairs } from './data/databases.ts';
+import { findReaderProblems } from '../reader-health.ts';
 
 /**
  * Returns the names of three node attributes that the resource agent writes: RESOURCE-status, RESOURCE-data-status, and RESOURCE-obstacle
@@ -51,8 +52,9 @@ export function buildRegionHealthyGoal(context: RegionContext): Goal {
         ...findStandbyProblems(
           context,
           facts,
-          listNodeNames(context).filter((name) => name !== primary),
+          context.spec.nodes.filter(({ name, role }) => name !== primary && role !== 'reader').map(({ name }) => name),
         ),
+        ...findReaderProblems(context.spec, facts),
       ];
     },
     summarizeLacks: (facts) => describeNextStage(context, facts),

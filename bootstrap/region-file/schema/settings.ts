@@ -22,7 +22,7 @@ export const reservedSettings: Readonly<Record<string, string>> = {
   synchronous_standby_names: 'postgres.replication.mode',
   primary_conninfo: 'postgres.replication',
   primary_slot_name: 'agent.parameters.replication_slot_name',
-  recovery_min_apply_delay: 'the agent: a delayed standby cannot replace the primary',
+  recovery_min_apply_delay: 'nodes[].replay_delay',
   recovery_target: 'the agent',
   recovery_target_action: 'the agent',
   recovery_target_inclusive: 'the agent',

@@ -5,6 +5,7 @@ import { selectFinishedOperations, listHistoryEntries, isMonitored, listOperatio
 import { readMaintenance } from './pause.ts';
 import { parseCib } from './sections.ts';
 import type { AgentName } from '../../../meta/agent-names.ts';
+import { parseReaders } from '../node-roles.ts';
 
 /** Returns the command that sets a cluster property. crm_attribute(8) */
 export function setPropertyArgv(name: string, value: string): Argv {
@@ -62,6 +63,7 @@ export type LastOperation = AgentName & {
 export type ResourceState = {
   readonly agent: AgentName | undefined;
   readonly parameters: Values;
+  readonly hasReaders?: true | undefined;
   readonly maintenance: boolean;
   /** The last operation of the resource on each online node, by node name; undefined if the resource has not been probed there yet. */
   readonly probes: Readonly<Record<string, LastOperation | undefined>>;
@@ -79,6 +81,7 @@ export function parseResourceState(xml: string, resource: string, now = 0): Reso
   return {
     agent: provider === undefined || type === undefined ? undefined : { provider, type },
     parameters: readNvpairs(children(primitive, 'instance_attributes')),
+    hasReaders: parseReaders(readNvpairs(children(primitive, 'meta_attributes'))).size > 0 || undefined,
     maintenance: readMaintenance(options, now).maintenance,
     probes: Object.fromEntries(
       online.map((state) => [state.attributes['uname'] ?? '', findLastOperation(state, resource)]),

@@ -1,7 +1,7 @@
 // Reads the state of a region for the administrator's commands, from one CIB and for one PostgreSQL resource. The functions do no I/O.
 import { isSameNode } from '../node-name.ts';
 import { findReadersVip, type ReadersVip } from '../placement/readers-vip.ts';
-import type { Reader } from '../node-roles.ts';
+import { buildReaderConstraintId, isReader, type Reader } from '../node-roles.ts';
 import { attributes, type AttributeKey } from '../../../meta/attributes.ts';
 import { asyncmonFailureExplanation } from '../../../meta/watcher.ts';
 import { OperationalError, type Result } from '../../host/processes/exec.ts';
@@ -100,7 +100,7 @@ export type View = {
   /** The virtual IP for clients, and the node that has it. */
   readonly vip: (VirtualIp & { readonly on: string | undefined }) | undefined;
   readonly readersVip?: ReadersVip | undefined;
-  /** The location constraints on the resource's clone, for all roles or only for the promoted role. Preferences are included. */
+  /** The location constraints on the resource's clone, for any role. Preferences are included, and those of readers are not. */
   readonly bans: readonly Constraint[];
 };
 
@@ -129,6 +129,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
   const cluster = buildCluster(cib, resource);
   const states = children(status, 'node_state');
   const nodes = Object.values(cluster.nodes).map((node) => buildNodeView(node, states, resource));
+  const ofReaders = nodes.filter(isReader).map(({ name }) => buildReaderConstraintId(cloneId, name));
   const { master_ip: masterIp = '' } = parameters;
   const vip = findClientVip({ resources, constraints, database: [resource, cloneId], masterIp });
   return {
@@ -147,7 +148,7 @@ export function buildRegionView(cib: Cib, wanted: string | undefined, now = 0): 
     ...readFencing(cib, nodes, now),
     vip: vip && { ...vip, on: states.find((state) => isResourceRunning(state, vip.id))?.attributes['uname'] },
     readersVip: findReadersVip(resources, states),
-    bans: listLocationConstraints(constraints, cloneId, now),
+    bans: listLocationConstraints(constraints, cloneId, now).filter(({ id }) => !ofReaders.includes(id)),
   };
 }
 
@@ -265,7 +266,7 @@ export function isStreaming(view: View, node: NodeView | undefined): boolean {
 
 /** Returns true if rep_mode is sync, and this node is the only streaming standby. */
 export function isLastSynchronousStandby(view: View, name: string): boolean {
-  const streaming = view.nodes.filter((node) => isStreaming(view, node));
+  const streaming = view.nodes.filter((node) => isStreaming(view, node) && !isReader(node));
   return view.parameters['rep_mode'] === 'sync' && streaming.length === 1 && streaming[0]?.name === name;
 }
 

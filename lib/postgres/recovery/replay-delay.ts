@@ -38,5 +38,7 @@ export const replayDelayColumn = `case when pg_is_in_recovery() and current_sett
 export function readReplayDelay(row: Row): { readonly replayDelay?: ReplayDelay } {
   if ((row['replay_delay'] ?? null) === null) return {};
   const [seconds, state] = readList(row, 'replay_delay');
-  return { replayDelay: { seconds: Number(seconds), state: state === 'waiting' || state === 'free' ? state : 'overridden' } };
+  return {
+    replayDelay: { seconds: Number(seconds), state: state === 'waiting' || state === 'free' ? state : 'overridden' },
+  };
 }

@@ -16,9 +16,10 @@ export function findServerWarnings(state: HealthState, node: string): readonly W
   return [
     ...(!state.inRecovery && isArchiveFailing(state) ? [archive] : []),
     ...state.slots.flatMap((slot) => findSlotWarning(slot, node) ?? []),
-    ...[{ name: node, lagBytes: state.lagBytes }, ...state.standbys].flatMap(
-      ({ name, lagBytes }) => findLagWarning(name ?? '', lagBytes ?? 0) ?? [],
-    ),
+    ...[
+      { name: node, lagBytes: state.replayDelay?.state === 'waiting' ? 0 : state.lagBytes },
+      ...state.standbys,
+    ].flatMap(({ name, lagBytes }) => findLagWarning(name ?? '', lagBytes ?? 0) ?? []),
   ];
 }
 

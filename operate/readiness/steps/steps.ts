@@ -2,16 +2,11 @@
 // clocks of other nodes. So each watcher times the steps by its own monotonic clock. Pure.
 import * as z from 'zod';
 import { getOwn } from '../../../lib/own-property.ts';
-import {
-  findPrimaryNode,
-  getAttribute,
-  isStreaming,
-  type NodeView,
-  type View,
-} from '../../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute, type NodeView, type View } from '../../../lib/pacemaker/cib/region-view.ts';
 import { recordOf } from '../../../lib/record-schema.ts';
 import { readTopic, type Measurements, type Topic } from '../../measurements/topic.ts';
 import { isRecordedEligible } from '../../status/promotion-loss.ts';
+import { isFollowing, listStreamingSuccessors } from '../../../lib/pacemaker/standbys.ts';
 
 const timeSchema = z.object({
   /** The time since the step began or last advanced. */
@@ -53,7 +48,7 @@ export function listSteps(view: View): readonly Step[] {
   const constraints = view.bans
     .filter(({ id }) => id.startsWith('cfha-'))
     .map(({ id }) => ({ key: `constraint ${id}` }));
-  const streaming = view.parameters['rep_mode'] === 'sync' ? view.nodes.filter((node) => isStreaming(view, node)) : [];
+  const streaming = view.parameters['rep_mode'] === 'sync' ? listStreamingSuccessors(view) : [];
   const awaitsSync = streaming.length > 0 && !streaming.some((node) => isRecordedEligible(view, node));
   return [
     ...ofNodes,
@@ -67,7 +62,7 @@ function nameUnfinishedState(view: View, node: NodeView): string | false {
   if (node.role === undefined) return 'stopped';
   if (node.failing) return 'failure';
   if (node.role === 'Promoted') return getAttribute(view, node, 'status') !== 'PRI' && 'promoted';
-  return findPrimaryNode(view) !== undefined && !isStreaming(view, node) && 'stream';
+  return findPrimaryNode(view) !== undefined && !isFollowing(view, node) && 'stream';
 }
 
 /** Pacemaker logs each published change, so the time gets coarser as it grows. */

@@ -8,7 +8,6 @@ import { listRejoins, formatRejoinProgress } from '../rejoin-progress.ts';
 import { isRecordedEligible } from '../promotion-loss.ts';
 import {
   findPrimaryNode,
-  isStreaming,
   getAttribute,
   type FailoverObjection,
   type NodeView,
@@ -19,6 +18,7 @@ import { diagnoseDisconnectedStandby } from './disconnected-standby.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './step-advice.ts';
 import { describeRecovery } from '../../recovery/steps.ts';
+import { listPromotableNodes, isFollowing } from '../../../lib/pacemaker/standbys.ts';
 
 type NodeFacts = StepFacts & { readonly now: Date };
 
@@ -63,7 +63,7 @@ function findServerProblem(view: View, node: NodeView, facts: StepFacts): readon
   if (obstacle !== undefined) return [{ code: 'STANDBY_HINDERED', ...obstacle }];
   // No standby can stream from a primary that still recovers.
   if (getAttribute(view, findPrimaryNode(view), 'recovery') !== undefined) return [];
-  return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isStreaming(view, node)
+  return node.role === 'Unpromoted' && findPrimaryNode(view) !== undefined && !isFollowing(view, node)
     ? [diagnoseDisconnectedStandby(view, node, facts)]
     : [];
 }
@@ -142,6 +142,7 @@ function describeNextStart(view: View, node: NodeView, now: Date): string {
  */
 const refusedPromotionCodes: readonly (string | undefined)[] = [
   'OUT_OF_DATE',
+  'READER',
   'BEHIND_TIMELINE',
   'HANDOVER_INCOMPLETE',
   'TOO_FAR_BEHIND',
@@ -217,7 +218,7 @@ function findBanRemedy(
 
 /** Returns what to do while there is no primary; undefined if no standby runs and no operation is pending. */
 export function findRemedyWithoutPrimary(view: View, facts: StepFacts): string | undefined {
-  const standbys = view.nodes.filter(({ online, role }) => online && role === 'Unpromoted');
+  const standbys = listPromotableNodes(view).filter(({ online, role }) => online && role === 'Unpromoted');
   const busy = view.nodes.find((node) => node.online && node.pendingOperation !== undefined);
   if (busy !== undefined) return adviseOnOperation(busy, facts);
   if (standbys.length === 0) return undefined;

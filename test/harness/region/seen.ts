@@ -62,7 +62,7 @@ type Wanted = readonly [node: string, name: string, value: RegExp];
 function wantedOfStandby(standby: string, nodes: number): readonly Wanted[] {
   return [
     [standby, `master-${resource}`, nodes === 2 ? /^100$/ : /^(100|-INFINITY)$/],
-    [standby, `${resource}-data-status`, /^STREAMING\|(A?SYNC|QUORUM)$/],
+    [standby, `${resource}-data-status`, /^STREAMING\|(A?SYNC|QUORUM|READER)$/],
     [standby, `${resource}-status`, /^HS:a?sync$/],
   ];
 }

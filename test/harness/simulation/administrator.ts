@@ -91,7 +91,9 @@ function copyFrom({ server }: Node, { server: from }: Node): void {
 function choose(world: World): void {
   const [first] = world.nodes;
   if (first === undefined || membersOf(world, first).length < world.nodes.length) return;
-  const best = world.nodes.filter((node) => !isLastingReader(world, node)).reduce((a, b) => (isNewer(world, b, a) ? b : a));
+  const best = world.nodes
+    .filter((node) => !isLastingReader(world, node))
+    .reduce((a, b) => (isNewer(world, b, a) ? b : a));
   if (best.files.lock && !best.files.rogueLock && isIdle(best)) {
     note(world, 'no primary: the lock of the newest');
     tell(world, best.name, 'an administrator removes the lock: its data are the newest');

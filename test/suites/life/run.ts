@@ -4,8 +4,9 @@ import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
+import { roleCases } from './roles/cases.ts';
 
 await runSuite({
-  cases: [...nodeCases, placementCase, pageDuringFailover],
+  cases: [...nodeCases, ...roleCases, placementCase, pageDuringFailover],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

@@ -97,6 +97,7 @@ const samples: { readonly [C in Code]: Sample<C> } = {
   LOGICAL_WAIT: [{ peer: node, why: `${node} is lost and not fenced yet` }, 'logical replication waits', node],
   LOGICAL_WAIT_PLACED: [{ slots: 'cfha_db2', place }, place, 'delete'],
   NO_LSN: [{}, 'position in the WAL'],
+  READER: [{}, 'not promotable: this node is a reader'],
   OUT_OF_DATE: [{ dataStatus: 'DISCONNECT' }, 'DISCONNECT'],
   COUNTING: [{ round: 1, of: 3 }, 'round 1 of 3'],
   PRIMARY_STARTING: [{ node }, node],

@@ -14,6 +14,8 @@ import { buildAbsenceProof } from '../../drills/repairs.ts';
 import type { RegionDrill, RegionBaseline, RegionStep } from '../drill.ts';
 import { formatPgOptionsAssignment } from '../../../lib/postgres/client/session-settings.ts';
 import { wrapAsServiceUser, buildPsqlCommand, buildFailoverWaitStep, buildWriteWaitStep } from './steps.ts';
+import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
+import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 
 /** Returns a step that runs `cfha switchover` on the node that becomes the primary. */
 export function buildSwitchoverStep(node: string): RegionStep {
@@ -61,6 +63,10 @@ const switchoverOutcome = {
 } as const;
 const unchangedPrimaryOutcome = { primary: 'stays', rebooted: () => [], loss: 'never', gapSeconds: 5 } as const;
 
+/** Returns the standbys on which a new row appears at once. */
+const listPromptStandbys = ({ standbys, cib }: RegionBaseline): readonly string[] =>
+  standbys.filter((name) => getReplayDelaySeconds(findNode(cib.view, name)) === 0);
+
 export const plannedDrills: readonly RegionDrill[] = [
   {
     name: 'replication',
@@ -80,7 +86,7 @@ export const plannedDrills: readonly RegionDrill[] = [
           'drop table if exists cfha_verify.readwrite; create table cfha_verify.readwrite (ts timestamp); insert into cfha_verify.readwrite values (current_timestamp)',
         ),
       },
-      ...s.standbys.flatMap((on): RegionStep[] => [
+      ...listPromptStandbys(s).flatMap((on): RegionStep[] => [
         {
           do: 'poll',
           on,
@@ -135,7 +141,7 @@ hash=$( ${wrapAsServiceUser(s, `timeout 20 sha256sum ${quoted(s.place.pgdata)}/p
 for _ in $(seq 60); do [ "$( ${buildPsqlCommand(s, 'select last_archived_wal from pg_stat_archiver')} )" \\< "$wal" ] || { echo "$wal is archived"; exit 0; }; sleep 1; done
 echo "$wal is not archived after 60 s"`,
       },
-      ...s.standbys.map((on): RegionStep => ({
+      ...listPromptStandbys(s).map((on): RegionStep => ({
         do: 'poll',
         on,
         says: `${on} restores the segment`,

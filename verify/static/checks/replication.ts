@@ -11,6 +11,8 @@ import {
   type CheckVerdict,
 } from '../check.ts';
 import { listNodesWithServer } from './each-server.ts';
+import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
+import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
 
 function judgeConnectionTests(
   nodes: readonly NodeFacts[],
@@ -64,10 +66,13 @@ export const replicationChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'every standby replays the WAL that it receives',
     source: 'cloudnative-pg#10419: a standby replayed nothing while the status was green',
-    judge: ({ nodes }) => {
+    judge: ({ nodes, cib: { view } }) => {
       const standbys = listNodesWithServer(nodes).filter(({ server }) => server.standby);
       if (standbys.length === 0) return createUnknownVerdict('no standby answers');
-      const bad = standbys.flatMap(({ node, server }) => [
+      const due = standbys.filter(
+        ({ node, server }) => server.replayPaused || !isReplayOnTime(view, findNode(view, node)),
+      );
+      const bad = due.flatMap(({ node, server }) => [
         ...(server.replayPaused ? [`${node}: replay is paused${describeLowerSettings(server, nodes)}`] : []),
         ...((server.behindBytes ?? 0) > bytesPerGib
           ? [`${node}: ${formatSize(server.behindBytes ?? 0)} of WAL are not replayed yet`]

@@ -8,6 +8,9 @@ import { parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
 import { standbyCitation, listNodesWithServer, judgeEachServer, readSetting } from './each-server.ts';
 import { walRetentionChecks } from './wal-retention.ts';
+import { isReplayOnTime } from '../../../lib/pacemaker/standbys.ts';
+import { findNode } from '../../../lib/pacemaker/cib/region-view.ts';
+import { getReplayDelaySeconds } from '../../../lib/pacemaker/node-roles.ts';
 
 type SettingCondition = (value: string, nodes: number) => boolean;
 
@@ -79,11 +82,24 @@ export const settingChecks: readonly Check[] = [
     says: 'a commit waits for the disk, and in synchronous mode for the standby',
     remedy: 'synchronous_commit = on',
   }),
-  createSettingCheck('APPLY_DELAY', ['recovery_min_apply_delay', (value) => value === '0' || value === ''], {
+  {
+    code: 'APPLY_DELAY',
     severity: 'critical',
-    says: 'standbys replay without delay',
-    remedy: 'recovery_min_apply_delay = 0',
-  }),
+    asks: 'nodes',
+    says: 'standbys replay without delay, and readers with their replay_delay',
+    source: standbyCitation,
+    judge: ({ nodes, cib }) =>
+      judgeEachServer(
+        nodes,
+        (server, { node }) => {
+          const found = readSetting(server, 'recovery_min_apply_delay');
+          const wantedMs = getReplayDelaySeconds(findNode(cib.view, node)) * 1000;
+          return Number(found) === wantedMs ? undefined : `recovery_min_apply_delay is ${found}`;
+        },
+        'recovery_min_apply_delay is right',
+      ),
+    remedy: 'remove recovery_min_apply_delay from the configuration files, and reload',
+  },
   {
     code: 'REWINDABLE',
     severity: 'warning',
@@ -191,8 +207,11 @@ export const settingChecks: readonly Check[] = [
     asks: 'nodes',
     says: 'all servers have the same system identifier and timeline',
     source: 'docs/safety.md',
-    judge: ({ nodes }) => {
-      const served = listNodesWithServer(nodes);
+    judge: ({ nodes, cib: { view } }) => {
+      const all = listNodesWithServer(nodes);
+      const isOneSystem = new Set(all.map(({ server }) => server.systemId)).size === 1;
+      // A delayed reader reaches a new timeline only after its delay.
+      const served = all.filter(({ node }) => !isOneSystem || !isReplayOnTime(view, findNode(view, node)));
       return served.length < 2
         ? createUnknownVerdict('fewer than two servers answer')
         : passIfEqual(

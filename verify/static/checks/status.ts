@@ -2,7 +2,8 @@
 import { isTrue, parseRole } from '../../../lib/pacemaker/cib/values.ts';
 import { passCheck, passIf, failIfProblems, type Check } from '../check.ts';
 import { findStalePromotions } from '../../../operate/status/timeline-records.ts';
-import { findPrimaryNode, isStreaming, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
+import { findPrimaryNode, getAttribute } from '../../../lib/pacemaker/cib/region-view.ts';
+import { isFollowing } from '../../../lib/pacemaker/standbys.ts';
 
 const statusCitation = 'SUSE’s cluster checker Trento; cfha status';
 
@@ -97,7 +98,7 @@ export const statusChecks: readonly Check[] = [
     judge: ({ cib: { view } }) =>
       failIfProblems(
         view.nodes
-          .filter((node) => node !== findPrimaryNode(view) && !isStreaming(view, node))
+          .filter((node) => node !== findPrimaryNode(view) && !isFollowing(view, node))
           .map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? 'no data status'}`),
         ...view.nodes.map((node) => `${node.name}: ${getAttribute(view, node, 'dataStatus') ?? ''}`),
       ),

@@ -19,7 +19,7 @@ start_without_sbd
 echo 'sbd did not start, so the node runs without it: see journalctl -u sbd' >&2; exit 1`;
 
 const waitForStreamingScript = `for _ in $(seq 300); do
-  attrd_updater --query --name "$1" 2>/dev/null | grep -Eq 'value="HS:(a?sync|potential)"' &&
+  { attrd_updater --query --name "$1" || :; attrd_updater --query --name "$3"; } 2>/dev/null | grep -Eq 'value="(HS:(a?sync|potential)|[0-9]+ waiting)"' &&
     attrd_updater --query --all --name "$1" | grep -q "HS:$2" && exec crm_resource --wait --timeout=300s
   sleep 2
 done
@@ -29,6 +29,7 @@ echo 'PostgreSQL does not stream after ten minutes: see cfha status' >&2; exit 1
 export function listSbdRestartCommands({ spec, layout }: RegionContext, on: string, settings: string): Command[] {
   const file = sbdSettingsPath(layout);
   const status = attributes.status.name(spec.cluster.resources.postgresql);
+  const delay = attributes.replayDelay.name(spec.cluster.resources.postgresql);
   return [
     {
       on,
@@ -38,7 +39,7 @@ export function listSbdRestartCommands({ spec, layout }: RegionContext, on: stri
     {
       on,
       summary: 'wait until PostgreSQL streams',
-      run: ['sh', '-euc', waitForStreamingScript, 'streams', status, spec.postgres.replication.mode],
+      run: ['sh', '-euc', waitForStreamingScript, 'streams', status, spec.postgres.replication.mode, delay],
     },
   ];
 }

@@ -95,8 +95,12 @@ function best(controller: Node, nodes: readonly Node[]): Node | undefined {
 function roles(world: World, controller: Node, able: readonly Node[]): Work | undefined {
   const promoted = able.filter((node) => node.lrm.role === 'promoted');
   // A lasting reader has no constraint here, so that the agent's rules alone must prevent its promotion.
-  const isPermitted = (node: Node): boolean => isLastingReader(world, node) || !isReader(controller.copy.nodes[node.name]);
-  const chosen = best(controller, [...promoted, ...able.filter((node) => node.lrm.role === 'started')].filter(isPermitted));
+  const isPermitted = (node: Node): boolean =>
+    isLastingReader(world, node) || !isReader(controller.copy.nodes[node.name]);
+  const chosen = best(
+    controller,
+    [...promoted, ...able.filter((node) => node.lrm.role === 'started')].filter(isPermitted),
+  );
   const demote = promoted.filter((node) => node !== chosen);
   if (demote.length > 0) return { do: 'demote', on: demote };
   // A lost node may be a primary until it is fenced.

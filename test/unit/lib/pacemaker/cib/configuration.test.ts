@@ -13,6 +13,7 @@ describe('a configuration', () => {
   it('is read from the CIB', () => {
     expect(parseCibConfiguration(xml)).toEqual({
       properties: { 'stonith-enabled': 'true' },
+      constraintIds: ['h'],
       levels: [],
       fenceSetup: { nodes: [], devices: [], topology: {}, watchdog: false },
       resourceDefaults: {},
