@@ -14,6 +14,7 @@ import { feedFamily } from './commands/feed/index.ts';
 import { historyDeclaration } from './commands/history.ts';
 import { initDeclaration } from './commands/init.ts';
 import { lbDeclaration } from './commands/lb.ts';
+import { removeDeclaration, startDeclaration, stopDeclaration } from './commands/lifecycle.ts';
 import { migrateDeclaration } from './commands/migrate.ts';
 import { pauseDeclaration, resumeDeclaration } from './commands/pause.ts';
 import { rejoinDeclaration } from './commands/rejoin.ts';
@@ -71,6 +72,9 @@ export const program: CommandNode = buildCommandTree({
     maintenanceDeclaration,
     updateDeclaration,
     upgradeDeclaration,
+    stopDeclaration,
+    startDeclaration,
+    removeDeclaration,
     backupFamily,
     walFamily,
     sitesFamily,

@@ -4,6 +4,7 @@ import { getRealUid } from '../lib/host/identity.ts';
 import { OperationalError, type Exec, type Result } from '../lib/host/processes/exec.ts';
 import { queryCibArgv } from '../lib/pacemaker/cib/state.ts';
 import { parseRegionView, type View } from '../lib/pacemaker/cib/region-view.ts';
+import { isSavedAsStopped, readSavedCibArgv, stoppedRegionMessage } from '../lib/pacemaker/stop-record.ts';
 import { regionFileAdvice } from '../lib/region-variable.ts';
 
 /** Returns why `cibadmin` printed no CIB, and what to do. `uid`: the user who ran `cibadmin`. */
@@ -24,6 +25,9 @@ export async function readRegion(exec: Exec, resource: string | undefined): Prom
 /** Returns the output of cibadmin. Throws `OperationalError` with the reason why the cluster does not answer. */
 export async function queryCib(exec: Exec): Promise<Result> {
   const cib = await exec({ argv: queryCibArgv, timeoutMs: 10_000 });
-  if (cib.code !== 0) throw new OperationalError(describeCibQueryFailure(cib, getRealUid()));
-  return cib;
+  if (cib.code === 0) return cib;
+  const saved = await exec({ argv: readSavedCibArgv, timeoutMs: 5000 });
+  throw new OperationalError(
+    isSavedAsStopped(saved.stdout) ? stoppedRegionMessage : describeCibQueryFailure(cib, getRealUid()),
+  );
 }

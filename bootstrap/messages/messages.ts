@@ -364,6 +364,10 @@ export const preflightErrors = {
     `${r.what} is unfinished`,
     `Finish it with ${r.command}, or end it with --back. If a node is lost for good, see docs/update.md.`,
   ],
+  REGION_STOPPED: (r: HostDetails & { by: string; command: string }): MessageText => [
+    `${r.by} has stopped the region`,
+    `Run ${r.command}.`,
+  ],
   PROCEDURE_UNREADABLE: (r: HostDetails & { because: string }): MessageText => [
     `/var/lib/cfha/procedure.json, the record of an update or a restore, cannot be read: ${r.because}`,
     'Use the cfha that has started the update or restore. Remove the file only if none is unfinished.',

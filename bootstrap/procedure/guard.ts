@@ -3,10 +3,12 @@
 import type { Connections } from '../../lib/host/connections.ts';
 import { findConnectionError, findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
+import { isSavedAsStopped, readSavedCibArgv, stoppedRegion } from '../../lib/pacemaker/stop-record.ts';
 import { lockNodes, type NodesLock } from '../hosts/nodes-lock.ts';
 import type { Message } from '../messages/messages.ts';
 import type { BootstrapRequest } from '../request.ts';
 import { parseProcedure, procedureFile, procedureFileScripts, type Procedure } from './record.ts';
+import { removalFile } from './removal-record.ts';
 
 type GuardedRequest = Pick<BootstrapRequest, 'administrator' | 'replaced'>;
 
@@ -35,6 +37,16 @@ function judgeRecord(host: string, text: string, request: GuardedRequest): Messa
   };
 }
 
+/** In a stopped region, bootstrap would start the cluster and wait for a primary in vain. */
+async function findStop({ run }: Pick<Hosts, 'run'>, host: string): Promise<Message | undefined> {
+  const [code, timeoutMs] = ['REGION_STOPPED', 660_000] as const;
+  const removal = await run(host, { argv: ['ls', removalFile], timeoutMs });
+  if (removal.stdout.trim() === removalFile)
+    return { code, host, by: 'an unfinished cfha remove', command: 'that command again' };
+  const saved = await run(host, { argv: readSavedCibArgv, timeoutMs });
+  return isSavedAsStopped(saved.stdout) ? { code, host, by: 'cfha stop', command: stoppedRegion.todo } : undefined;
+}
+
 /**
  * Returns the finding for a procedure that forbids the run; undefined if there is none. Reads all nodes, because the region file may list
  * them in another order by now. A node that does not answer is left to the preflight, which reports it.
@@ -51,7 +63,9 @@ export async function findUnfinishedProcedure(
       if (findConnectionError(result) !== undefined) return undefined;
       if (result.code !== 0)
         return { code: 'PROCEDURE_UNREADABLE', host, because: findLastLine(result.stderr) ?? 'the node is busy' };
-      return result.stdout.trim() === '' ? undefined : judgeRecord(host, result.stdout, request);
+      return result.stdout.trim() === ''
+        ? findStop(hosts, host)
+        : (judgeRecord(host, result.stdout, request) ?? findStop(hosts, host));
     }),
   );
   return findings.find((finding) => finding !== undefined);

@@ -15,6 +15,7 @@ export const confirmOffDeclaration = declareCommand({
     ...regionChange.options,
     plan: declareSwitch('Look for signs of life, show the plan, and change nothing'),
     'ignore-device': declareSwitch('Continue although a fence device reports the node as on'),
+    'without-quorum': declareSwitch('Confirm even without quorum, as cfha start does before it grants the quorum'),
   },
   examples: [
     ['cfha confirm-off db1 --plan', 'on db2: show whether db1 still answers'],

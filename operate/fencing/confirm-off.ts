@@ -8,10 +8,14 @@ import { awaitsFencing } from '../status/fencing/failed-fencing.ts';
 import { nextConfirmationStep, planConfirmation } from './confirmation.ts';
 import { lookForSignsOfLife } from './signs-of-life.ts';
 
-type ConfirmOffOptions = RegionCommandOptions & { readonly node: string; readonly ignoreDevice: boolean };
+type ConfirmOffOptions = RegionCommandOptions & {
+  readonly node: string;
+  readonly ignoreDevice: boolean;
+  readonly withoutQuorum: boolean;
+};
 
 export function confirmOffCommand(
-  { node: name, ignoreDevice, ...options }: ConfirmOffOptions,
+  { node: name, ignoreDevice, withoutQuorum, ...options }: ConfirmOffOptions,
   terminal: Terminal,
 ): Promise<number> {
   // The node may come back while the question is open. A new sign changes the plan, which ends the command.
@@ -19,7 +23,7 @@ export function confirmOffCommand(
     const node = findNode(before, name);
     const signs = node !== undefined && awaitsFencing(node) ? await lookForSignsOfLife(before, node, exec) : undefined;
     return {
-      plan: (view) => planConfirmation(view, { name, signs, ignoreDevice }),
+      plan: (view) => planConfirmation(view, { name, signs, ignoreDevice, withoutQuorum }),
       next: (view, progress) => nextConfirmationStep(view, progress, name),
     };
   };

@@ -28,6 +28,7 @@ export type Confirmation = {
   readonly name: string;
   readonly signs: SignsOfLife | undefined;
   readonly ignoreDevice: boolean;
+  readonly withoutQuorum?: boolean;
 };
 
 export function planConfirmation(view: View, confirmation: Confirmation): CommandPlan {
@@ -40,7 +41,7 @@ export function planConfirmation(view: View, confirmation: Confirmation): Comman
       `if you have just switched ${name} off, run this command again in some seconds`,
     );
   if (!awaitsFencing(node)) return { nothing: `the cluster does not wait for a fencing of ${name}` };
-  if (!view.quorate)
+  if (!view.quorate && confirmation.withoutQuorum !== true)
     return buildRefusal('this partition of the cluster has no quorum, so another one may have a primary', quorumRemedy);
   return refuseLivingNode(name, confirmation) ?? buildPlan(view, name, confirmation);
 }

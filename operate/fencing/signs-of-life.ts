@@ -45,7 +45,7 @@ function listAbandonedVip(view: View): readonly string[] {
 }
 
 /** A refused connection is a sign too, because a machine without power refuses nothing. */
-async function probeHost(host: string, ports: readonly number[], exec: Exec): Promise<readonly string[]> {
+export async function probeHost(host: string, ports: readonly number[], exec: Exec): Promise<readonly string[]> {
   const [ping, ...answers] = await Promise.all([
     exec({ argv: ['ping', '-n', '-c1', `-w${probeSeconds}`, '--', host], timeoutMs: (probeSeconds + 1) * 1000 }),
     ...ports.map((port) => probePort({ host, port }, probeSeconds * 1000)),

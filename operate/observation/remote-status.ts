@@ -5,6 +5,7 @@ import { cleanLine } from '../../lib/host/foreign-text.ts';
 import type { Hosts } from '../../lib/host/hosts.ts';
 import type { Output } from '../../lib/host/terminal.ts';
 import { parseJson } from '../../lib/json.ts';
+import { stoppedRegionMessage } from '../../lib/pacemaker/stop-record.ts';
 import { describeVerdict } from './status-object.ts';
 
 export type RemoteRegion = {
@@ -39,7 +40,7 @@ export async function remoteStatusCommand(
   for (const { name, answering } of pending) {
     const answer = await answering;
     if (!isSingle || json) out(json ? formatJsonLine(name, answer) : formatRegionSummary(name, answer));
-    else if ('problem' in answer) err(`cfha: ${name}: no node answers: ${answer.problem}\n`);
+    else if ('problem' in answer) err(`cfha: ${name}: ${describeMissingReport(answer.problem)}\n`);
     else out(answer.stdout);
     codes.push(answer.code);
   }
@@ -94,10 +95,16 @@ async function queryNodes({ names, run }: Hosts, options: readonly string[]): Pr
       Number(refersToPeer(a)) - Number(refersToPeer(b)) ||
       names.indexOf(a.node) - names.indexOf(b.node),
   );
-  if (worst === undefined) return { code: 1, problem: problems.join('; ') };
+  if (worst === undefined) return { code: 1, problem: summariseProblems(problems) };
   const silent = names.find((name) => !reports.some(({ node }) => node === name));
   return worst.code === 0 && silent !== undefined ? addMissingReportWarning(worst, silent, options.length > 0) : worst;
 }
+
+const summariseProblems = (problems: readonly string[]): string =>
+  problems.every((problem) => problem.endsWith(stoppedRegionMessage)) ? stoppedRegionMessage : problems.join('; ');
+
+const describeMissingReport = (problem: string): string =>
+  problem === stoppedRegionMessage ? problem : `no node answers: ${problem}`;
 
 /**
  * Adds a warning about a node that has not answered. A healthy report of one node lacks the warnings of other nodes, such as a failing
@@ -120,7 +127,8 @@ function formatJsonLine(region: string, answer: RemoteAnswer): string {
 /** Returns one line: the region, its verdict, the primary and what to do. */
 function formatRegionSummary(name: string, answer: RemoteAnswer): string {
   const format = (verdict: string, text: string) => `${name.padEnd(16)} ${verdict.padEnd(16)} ${cleanLine(text)}\n`;
-  if ('problem' in answer) return format('NO ANSWER', answer.problem);
+  if ('problem' in answer)
+    return format(answer.problem === stoppedRegionMessage ? 'STOPPED' : 'NO ANSWER', answer.problem);
   const { primary, todo, problems } = parseObject(answer.stdout);
   const at = typeof primary === 'string' ? `primary ${primary}` : 'no primary';
   const next = typeof todo === 'string' && todo !== 'nothing' ? `; ${todo}` : '';

@@ -1,6 +1,7 @@
 // Decides whether clients can write. Only a test commit makes the answer yes. The CIB and the storage guards add the cause of a no.
 import { getOwn } from '../../lib/own-property.ts';
 import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { isStoppedByCommand, stoppedRegion } from '../../lib/pacemaker/stop-record.ts';
 import { isSynchronousStatus } from '../../meta/attributes.ts';
 import type { Problem, ProblemCode } from '../../meta/status-problems.ts';
 import { describeReadOnly, findCommitProblem, maxCommitWaitSeconds } from '../commit/verdict.ts';
@@ -103,7 +104,7 @@ function judgeSilence(primary: string, { silent = {}, commit, node = '' }: Facts
 
 function judgeClusterState(view: View, { local, now, node }: FactsOutsideCib): Writability {
   const primary = findPrimaryNode(view);
-  if (primary === undefined) return notWritable('PRIMARY_MISSING', describeMissingPrimary(view, node));
+  if (primary === undefined) return judgeMissingPrimary(view, node);
   if (primary.failing) return notWritable('PRIMARY_FAILED', `no: ${describeFailure(primary)}`);
   const recovery = describeRecovery(view, primary, now);
   if (recovery !== undefined) return notWritable('PRIMARY_NOT_READY', `not yet: ${recovery.says}`);
@@ -176,6 +177,12 @@ function formatRecordedWait(value: string, now: Date): string {
   const [, node, since, why] = /^(\S+) since (\d{9,11}): (.*)$/.exec(value) ?? [];
   if (node === undefined) return value;
   return `${node}, for ${Math.max(0, Math.round(now.getTime() / 1000 - Number(since)))} s: ${why ?? ''}`;
+}
+
+function judgeMissingPrimary(view: View, own: string | undefined): Writability {
+  return isStoppedByCommand(view)
+    ? { ...notWritable('PRIMARY_MISSING', `no: ${stoppedRegion.says}`), todo: stoppedRegion.todo }
+    : notWritable('PRIMARY_MISSING', describeMissingPrimary(view, own));
 }
 
 /** A node that has just booted has old records, so any node that is not fenced may be the primary. */

@@ -75,6 +75,7 @@ test('only the services that docs/threat-model.md names lack a sandbox', () => {
   );
   expect(unconfined.toSorted()).toEqual([
     "['/etc/cfha/firewall', 'start']",
+    "['/sbin/ip', 'address', 'replace', ...place, ...flags]",
     "[`${bindir}/postgres`, '-D', data]",
     '[routesScriptPath]',
     'argv', // the scheduled switchover

@@ -17,6 +17,7 @@ import type { Problem } from '../../../meta/status-problems.ts';
 import { diagnoseDisconnectedStandby } from './disconnected-standby.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './step-advice.ts';
+import { isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
 import { describeRecovery } from '../../recovery/steps.ts';
 import { listPromotableNodes, isFollowing } from '../../../lib/pacemaker/standbys.ts';
 
@@ -183,6 +184,7 @@ function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepF
   const code = 'SERVER_STOPPED';
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
+  if (isStoppedByCommand(view)) return { code, says: `${says}: ${stoppedRegion.says}`, todo: stoppedRegion.todo };
   if (parseRole(view.meta['target-role']) === 'Stopped')
     return { code, says: `${says}: the resource is disabled`, todo: `pcs resource enable ${view.clone}` };
   if (!isTrue(view.meta['is-managed'], true))

@@ -221,13 +221,21 @@ const unfinished: readonly Provocation[] = [
 const unreadable: readonly Provocation[] = [
   { code: 'PROCEDURE_UNREADABLE', by: 'a damaged record', says: 'db2: /var/lib/cfha/procedure.json, … cannot be read: it is damaged…', there: 'echo { >/var/lib/cfha/procedure.json' },
 ];
+const removed: readonly Provocation[] = [
+  {
+    code: 'REGION_STOPPED',
+    by: 'a removal that was killed',
+    says: 'db1: an unfinished cfha remove has stopped the region',
+    here: 'touch /var/lib/cfha/removal.json',
+  },
+];
 
 type Together = Readonly<{ from: State; all: readonly Provocation[] }>;
 
 /** Provoked together; the nodes have their state before each of them. */
 export const provocations: readonly Together[] = [
   ...[servers, networks, foreign, disks, mounts, sizes, marked, users, versions, plain, places, busy].map((all): Together => ({ from: 'bare', all })),
-  ...[changed, restarted, lines, byHand, renamed, unfinished, unreadable].map((all): Together => ({ from: 'bootstrapped', all })),
+  ...[changed, restarted, lines, byHand, renamed, unfinished, unreadable, removed].map((all): Together => ({ from: 'bootstrapped', all })),
 ]; // prettier-ignore
 
 /** Findings about disks: provoked where disks are made. */

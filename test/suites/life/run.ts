@@ -2,11 +2,12 @@
 import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
+import { endCases } from './ends/cases.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
 
 await runSuite({
-  cases: [...nodeCases, ...roleCases, placementCase, pageDuringFailover],
+  cases: [...nodeCases, ...roleCases, placementCase, pageDuringFailover, ...endCases],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

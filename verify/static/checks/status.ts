@@ -35,7 +35,7 @@ export const statusChecks: readonly Check[] = [
         'Pacemaker manages the resource',
       ),
     remedy:
-      'cfha resume, or pcs property set maintenance-mode=false; pcs resource manage CLONE; pcs resource enable CLONE',
+      'cfha resume, or pcs property set maintenance-mode=false; pcs resource manage CLONE; pcs resource enable CLONE, or cfha start after cfha stop',
   },
   {
     code: 'NODES_ONLINE',

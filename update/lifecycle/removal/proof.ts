@@ -1,0 +1,57 @@
+// Measures that the plain PostgreSQL commits, and depends neither on a standby nor on cfha.
+import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
+import { describeReplay, runAsPostgres, runOn, waitUntil, type ConnectedRegion } from '../../region.ts';
+import { failIf, type AddResult } from '../plan.ts';
+import { expectCommit, queryServer } from '../server.ts';
+import { callsCfha } from './settings.ts';
+import { addressUnit, findServiceName } from './units.ts';
+
+export async function provePlainServer(region: ConnectedRegion, removal: Removal, addResult: AddResult): Promise<void> {
+  const { primary, bindir, data, port } = removal;
+  const query = (sql: string): Promise<string> => queryServer(region, removal, sql);
+  await waitUntilReady(region, removal);
+  const own = `array[${removal.slots.map(quoteLiteral).join()}]::name[]`;
+  await query(
+    `select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and slot_name = any (${own})`,
+  );
+  failIf((await query('show synchronous_standby_names')) !== '', `${primary} still has synchronous_standby_names`);
+  const isArchiving = (await query('show archive_mode')) !== 'off';
+  failIf(callsCfha(await query('show archive_command')), `archive_command on ${primary} still calls cfha`);
+  await expectCommit(region, removal);
+  const addresses = removal.addresses.map(({ address }) => address);
+  for (const address of addresses)
+    await runAsPostgres(region, primary, [
+      `${bindir}/pg_isready`,
+      `--host=${address}`,
+      `--port=${port}`,
+      '--timeout=60',
+    ]);
+  addResult(
+    `${primary} runs ${data} under ${findServiceName(removal)}, also after a reboot, and has completed a test commit.`,
+  );
+  addResult(`Clients keep ${addresses.join(', ')}, port ${port}: ${addressUnit} adds each address at boot.`);
+  addResult(
+    isArchiving
+      ? 'WAL is still archived, but cfha takes and expires no backup. Schedule both yourself.'
+      : 'No WAL is archived, and no backup is taken.',
+  );
+  const slots = await query(`select string_agg(slot_name, ', ' order by slot_name) from pg_replication_slots`);
+  if (slots !== '')
+    addResult(`Left: the slots ${slots}, which belong to no node. Each keeps WAL until it is read or dropped.`);
+}
+
+/** Debian's unit reports success even if the start fails, and before a long recovery has ended. */
+async function waitUntilReady(region: ConnectedRegion, removal: Removal): Promise<void> {
+  const { primary, data } = removal;
+  const service = findServiceName(removal);
+  await waitUntil(region, `PostgreSQL accepts connections on ${primary}`, async () => {
+    const state = await runOn(region, primary, ['systemctl', 'show', '--value', '--property=ActiveState', service]);
+    failIf(
+      state !== 'active',
+      `${service} is ${state} on ${primary}. See journalctl -u ${service}, and PostgreSQL’s log`,
+    );
+    const status = await runAsPostgres(region, primary, ['sed', '-n', '8p', `${data}/postmaster.pid`]);
+    return status === 'ready' || describeReplay(region, primary, data);
+  });
+}
