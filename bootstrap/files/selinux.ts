@@ -10,6 +10,7 @@ import { findArchiveMount, findSiteMount } from '../inventory/mounts.ts';
 import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { findWalVolume } from '../wal-volume/scripts.ts';
 
 /** A port is labelled like a directory, under a name such as `tcp/5433`. */
 const portPrefix = 'tcp/';
@@ -23,7 +24,22 @@ export function listLabelledFolders(spec: RegionSpec, layout: NodeLayout, node: 
   const storage = deriveNodeStorage(spec, layout, node);
   const archives = listLocalArchives(spec, node);
   const log = listLogFolders(spec, layout);
-  return [...new Set([...(storage === undefined ? [] : [storage.mount.at]), layout.data, ...archives, ...log])];
+  return [
+    ...new Set([
+      ...(storage === undefined ? [] : [storage.mount.at]),
+      layout.data,
+      ...listWalFolders(spec),
+      ...archives,
+      ...log,
+    ]),
+  ];
+}
+
+/** A directory that cfha does not mount may have the files of other programs, so only its pg_wal is labelled. */
+function listWalFolders(spec: RegionSpec): readonly string[] {
+  const { wal } = spec.postgres;
+  const folder = wal?.storage === undefined ? findWalVolume(spec) : wal.directory;
+  return folder === undefined ? [] : [folder];
 }
 
 /** Returns the directory of PostgreSQL's log if other programs use it. */
@@ -46,7 +62,11 @@ export function needsPolicyRules(spec: RegionSpec): boolean {
   const isUnknown = (folder?: string): boolean =>
     folder !== undefined && !/^\/var\/lib\/(pgsql|postgresql)(\/|$)/.test(folder);
   const hasSharedLog = log.group !== undefined || log.rotate === 'logrotate';
-  return port !== standardPort || hasSharedLog || [data, spec.storage?.mount, ...archives].some(isUnknown);
+  return (
+    port !== standardPort ||
+    hasSharedLog ||
+    [data, spec.storage?.mount, ...listWalFolders(spec), ...archives].some(isUnknown)
+  );
 }
 
 /**

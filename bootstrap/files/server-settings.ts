@@ -3,6 +3,7 @@ import { formatArchiveSettings } from './wal-archive.ts';
 import { quoteConfigValue } from '../../lib/postgres/settings/config-text.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { groupLogDirectory, logrotatePath } from '../inventory/paths.ts';
+import { formatMemorySettings } from '../memory/settings.ts';
 import { manageiqSizes } from '../region-file/manageiq.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import { formatLogReopening, formatLogShippingSettings } from './server-log.ts';
@@ -50,7 +51,7 @@ wal_retrieve_retry_interval = '1s'
 # In synchronous mode commits wait until a standby that does not answer is disconnected.
 wal_sender_timeout = '15s'
 
-${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
+${formatMemorySettings(spec)}${sizes}${formatSlotSettings(spec)}${logSettings[spec.postgres.log.rotate]}${formatLogShippingSettings(spec)}${formatArchiveSettings(spec)}${formatBackupSettings(spec)}${formatTlsSettings(spec, layout)}`;
 }
 
 /** Whether standbys synchronise the primary's logical replication slots (PostgreSQL 17). */

@@ -8,6 +8,7 @@ import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { listArchiveMounts, type Mount } from '../inventory/mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import type { DiskKeys } from '../region-file/schema/storage.ts';
 
 export type NodeStorage = {
   readonly device: string;
@@ -27,20 +28,42 @@ export function deriveNodeStorage(
   node: string,
 ): NodeStorage | undefined {
   if (storage === undefined) return undefined;
-  const { device, filesystem, lvm } = storage;
   const uuid = deriveUuid(`cfha storage of ${region} on ${node.toLowerCase()}`);
+  return describeDisk(storage, { uuid, tag: `cfha-${region}`, at: storage.mount ?? home, options: 'defaults' });
+}
+
+/** A node without its WAL disk still boots, votes and fences. `nofail` alone would let Pacemaker start before the mount. */
+const walMountOptions = 'nofail,x-systemd.before=pacemaker.service';
+
+/** Returns device, file system and mount for a node's WAL; undefined without `postgres.wal.storage`. */
+export function deriveWalStorage({ region, postgres: { wal } }: RegionSpec, node: string): NodeStorage | undefined {
+  if (wal?.storage === undefined) return undefined;
+  const uuid = deriveUuid(`cfha WAL storage of ${region} on ${node.toLowerCase()}`);
+  const disk = describeDisk(wal.storage, {
+    uuid,
+    tag: `cfha_wal-${region}`,
+    at: wal.directory,
+    options: walMountOptions,
+  });
+  return { ...disk, mount: { ...disk.mount, needsEmptyDirectory: true } };
+}
+
+function describeDisk(
+  { device, filesystem, lvm }: DiskKeys,
+  { uuid, tag, at, options }: Readonly<Record<'uuid' | 'tag' | 'at' | 'options', string>>,
+): NodeStorage {
   return {
     device,
     filesystem,
     uuid,
     group: lvm?.group ?? '',
     volume: lvm?.volume ?? '',
-    tag: `cfha-${region}`,
+    tag,
     mount: {
-      at: storage.mount ?? home,
+      at,
       from: `UUID=${uuid}`,
       type: filesystem,
-      options: 'defaults',
+      options,
       mode: '0755',
       pass: filesystem === 'ext4' ? '2' : '0',
     },
@@ -113,7 +136,7 @@ mount_fault() {
 
 // `fstab_word TEXT` prints a field with the octal escapes of fstab(5). `fstab_source DIRECTORY` prints the source of a mount point in that
 // form. findmnt is not used, because it resolves paths, and so waits for a file server that does not answer.
-const fstabFunctions = String.raw`
+export const fstabFunctions = String.raw`
 fstab_word() { printf '%s\n' "$1" | sed -e 's/\\/\\134/g' -e 's/ /\\040/g' -e 's/\t/\\011/g'; }
 fstab_source() {
   [ ! -e /etc/fstab ] || at=$(fstab_word "$1") awk '{ sub(/\/+$/, "", $2) } $1 !~ /^#/ && $2 == ENVIRON["at"] { print $1; exit }' /etc/fstab
@@ -197,7 +220,21 @@ place() {
 }
 `;
 
-const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as const;
+/** Returns shell code that prints the state of a device, in a line that begins with `key`. */
+function formatDeviceStateScript(key: string, storage: NodeStorage | undefined): string {
+  if (storage === undefined) return '';
+  const { device, group, volume, tag, uuid, mount } = storage;
+  return `${formatAssignments({ key, point: mount.at, device, group, volume, tag, uuid })}${deviceCheckFunctions}
+target=$device; [ -z "$group" ] || target=/dev/$group/$volume
+if [ ! -b "$device" ]; then echo "$key absent"
+elif made "$target"; then echo "$key made $(findmnt -n -o UUID --mountpoint "$point" | grep -x "$uuid")"
+elif blank "$device" || { [ -n "$group" ] && grouped; }; then echo "$key blank"
+else
+  is=$(wipefs -n --noheadings --output TYPE,LABEL "$device" | tr -s ' \\n' ' ')
+  echo "$key foreign \${is:-unknown data, partitions, or in use}"
+fi
+`;
+}
 
 /**
  * Returns shell code for look-script.ts that prints the node's mounts, the state of its storage device, and its static routes. The code
@@ -205,25 +242,16 @@ const noStorage = { device: '', group: '', volume: '', tag: '', uuid: '' } as co
  */
 export function formatStorageAndRoutesScript(spec: RegionSpec, layout: NodeLayout, node: string): string {
   const mounts = listMounts(spec, layout, node);
-  const { device, group, volume, tag, uuid } = deriveNodeStorage(spec, layout, node) ?? noStorage;
-  return `${formatAssignments({ first: mounts[0]?.at ?? '', device, group, volume, tag, uuid })}${deviceCheckFunctions}${printMountFunction}
+  return `${printMountFunction}
 ${mounts.map(({ at, from }) => `place ${quoted(at)} ${quoted(from)}\n`).join('')}
-if [ -n "$device" ]; then
-  target=$device; [ -z "$group" ] || target=/dev/$group/$volume
-  if [ ! -b "$device" ]; then echo 'storage absent'
-  elif made "$target"; then echo "storage made $(findmnt -n -o UUID --mountpoint "$first" | grep -x "$uuid")"
-  elif blank "$device" || { [ -n "$group" ] && grouped; }; then echo 'storage blank'
-  else
-    is=$(wipefs -n --noheadings --output TYPE,LABEL "$device" | tr -s ' \\n' ' ')
-    echo "storage foreign \${is:-unknown data, partitions, or in use}"
-  fi
-fi
+${formatDeviceStateScript('storage', deriveNodeStorage(spec, layout, node))}
+${formatDeviceStateScript('wal-storage', deriveWalStorage(spec, node))}
 { ip -4 -o route show; ip -6 -o route show; } | sed -n 's/^\\([0-9a-f.:/]*\\) via \\([0-9a-f.:]*\\) dev \\([^ ]*\\).*/route \\1 \\2 \\3/p'
 `;
 }
 
-/** Returns the mounts that the region file defines for a node: the file system for the data (`storage`), then the WAL archives. */
+/** Returns the mounts that the region file defines for a node: the file systems for the data and the WAL, then the WAL archives. */
 export function listMounts(spec: RegionSpec, layout: NodeLayout, node: string): readonly Mount[] {
-  const storage = deriveNodeStorage(spec, layout, node);
-  return [...(storage === undefined ? [] : [storage.mount]), ...listArchiveMounts(spec, node)];
+  const disks = [deriveNodeStorage(spec, layout, node), deriveWalStorage(spec, node)];
+  return [...disks.flatMap((disk) => disk?.mount ?? []), ...listArchiveMounts(spec, node)];
 }

@@ -12,6 +12,7 @@ import { usesTls, type RegionSpec } from '../region-file/schema.ts';
 import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-output.ts';
 import { listFenceAgents } from './fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
+import { parseMemoryFacts, type MemoryFacts } from '../memory/measurement.ts';
 
 /** What the survey script found on one host: distribution, installed programs, versions and locales. */
 export type Survey = {
@@ -54,6 +55,8 @@ export type Survey = {
   readonly vipSupportsNodad: boolean;
   /** User id and group id of the user postgres, such as `101:104`; undefined if the user does not exist. */
   readonly postgresIds: string | undefined;
+  /** Measured only with `postgres.memory: auto`. */
+  readonly memory?: MemoryFacts | undefined;
   readonly locales: readonly string[];
   /** Units of pcs, Corosync and Pacemaker that are masked, so that systemd cannot start them. */
   readonly masked: readonly string[];
@@ -106,10 +109,11 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
 /** Returns the programs that the region file's keys for storage, NFS and log rotation require. */
 function listStorageAndLogPrograms(spec: RegionSpec): string[] {
   const { storage, postgres, nodes } = spec;
+  const disks = [storage, postgres.wal?.storage].filter((disk) => disk !== undefined);
   const mounts = nodes.flatMap(({ name }) => listArchiveMounts(spec, name));
   return [
-    ...(storage === undefined ? [] : [`mkfs.${storage.filesystem}`]),
-    ...(storage?.lvm === undefined ? [] : ['vgcreate']),
+    ...disks.map(({ filesystem }) => `mkfs.${filesystem}`),
+    ...(disks.some(({ lvm }) => lvm !== undefined) ? ['vgcreate'] : []),
     ...(mounts.some(({ type }) => type.startsWith('nfs')) ? ['mount.nfs'] : []),
     ...(postgres.log.rotate === 'logrotate' ? ['logrotate'] : []),
   ];
@@ -117,8 +121,8 @@ function listStorageAndLogPrograms(spec: RegionSpec): string[] {
 
 const postgresBinaryGlobs = listPackagings('*').map(({ programs }) => `${programs}/postgres`);
 
-/** Returns the shell script that surveys a host. The script changes nothing. */
-export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = []): string {
+/** Returns the shell script that surveys a host. The script changes nothing. `more`: further shell code. */
+export function formatSurveyScript(programs: readonly string[], agents: readonly string[] = [], more = ''): string {
   return `${ownerShellFunctions}
 echo "name $(uname -n)"
 echo "uid $(id -u)"
@@ -162,7 +166,7 @@ done
 for agent in ${agents.join(' ')}; do
   command -v "$agent" >/dev/null && echo "agent $agent $(timeout 30 "$agent" -o metadata 2>/dev/null </dev/null | base64 -w0)"
 done
-echo end
+${more}echo end
 `;
 }
 
@@ -195,6 +199,7 @@ export function parseSurvey(result: Result): Survey {
     watchdog: answer.all('watchdog').length > 0,
     vipSupportsNodad: answer.one('vip') === 'nodad',
     postgresIds: /^\d+:\d+$/.exec(getTrimmedValue(answer, 'postgres'))?.[0],
+    memory: parseMemoryFacts(answer),
     locales: answer.all('locale'),
     masked: answer.all('masked'),
     fenceAgents: Object.fromEntries(answer.all('agent').map(parseAgentMetadata)),

@@ -29,6 +29,7 @@ import type {
 } from './facts.ts';
 import { decodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { hideQuotedPiece } from '../files/configuration-test.ts';
+import { parseWalVolumeFacts } from '../wal-volume/scripts.ts';
 
 /**
  * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the file is unchanged.
@@ -53,6 +54,7 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     ...parseSettingsState(answer),
     firewall: answer.one('firewall') === 'yes',
     ...parseStorageAndRouteFacts(answer),
+    walVolume: parseWalVolumeFacts(answer),
     ...parseLabelFacts(answer),
     ...parseSbdFacts(answer),
     sbdUse: (['disks', 'level'] as const).find((use) => answer.all('sbd-use').includes(use)),
@@ -67,9 +69,10 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
 }
 
 /** Parses the mounts, the state of the storage device, and static routes. */
-function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folders' | 'storage' | 'routes'> {
+function parseStorageAndRouteFacts(
+  answer: ScriptOutput,
+): Pick<HostFacts, 'folders' | 'storage' | 'walStorage' | 'routes'> {
   const of = (key: string) => answer.rows(key).map((words) => words.map(decodeMountText));
-  const [state, ...is] = answer.rows('storage').at(-1) ?? [];
   // ip prints a route to a single address without its prefix.
   const routes = of('route').map(([to = '', via = '']) => ({ to: findEnclosingNetwork(to), via }));
   const value = (key: string, at: string) => of(key).find(([place]) => place === at)?.[1];
@@ -89,11 +92,15 @@ function parseStorageAndRouteFacts(answer: ScriptOutput): Pick<HostFacts, 'folde
   });
   return {
     ...(folders.length === 0 ? {} : { folders: Object.fromEntries(folders) }),
-    ...(isStorageState(state)
-      ? { storage: { state, mounted: state === 'made' && is.length > 0, is: is.join(' ') } }
-      : {}),
+    storage: parseDeviceState(answer, 'storage'),
+    walStorage: parseDeviceState(answer, 'wal-storage'),
     ...(routes.length === 0 ? {} : { routes }),
   };
+}
+
+function parseDeviceState(answer: ScriptOutput, key: string): StorageFacts | undefined {
+  const [state, ...is] = answer.rows(key).at(-1) ?? [];
+  return isStorageState(state) ? { state, mounted: state === 'made' && is.length > 0, is: is.join(' ') } : undefined;
 }
 
 function parseLabelFacts(answer: ScriptOutput): Pick<HostFacts, 'labels'> {

@@ -103,6 +103,23 @@ export type StorageFacts = {
 };
 
 /**
+ * What can be true of the directory for the WAL. `owned`: it exists, and belongs to the service user. `linked`: pg_wal of the data leads
+ * there. `used`: it has WAL that is not from an interrupted run. `unmounted`: /etc/fstab has a file system for it, which is not mounted.
+ * `volatile`: it is in memory. `covering`: a mount would hide files. `exposed`: another user than root can redirect a mount.
+ */
+export const walVolumeFacts = [
+  'exists',
+  'owned',
+  'linked',
+  'used',
+  'unmounted',
+  'volatile',
+  'covering',
+  'exposed',
+] as const;
+export type WalVolumeFact = (typeof walVolumeFacts)[number];
+
+/**
  * SELinux types of a directory. `wanted` is the type in the policy. `is` is the type on the disk, or undefined if the directory is missing.
  */
 export type LabelFacts = { readonly wanted: string; readonly is?: string };
@@ -151,6 +168,10 @@ export type HostFacts = {
   readonly labels?: Readonly<Record<string, LabelFacts | undefined>>;
   /** The state of `storage.device`; undefined without `storage` in the region file. */
   readonly storage?: StorageFacts | undefined;
+  /** The state of `postgres.wal.storage.device`; undefined without that key. */
+  readonly walStorage?: StorageFacts | undefined;
+  /** Undefined without `postgres.wal`. */
+  readonly walVolume?: ReadonlySet<WalVolumeFact> | undefined;
   /** What sbd's settings file is for. `level`: bootstrap has written it for `fencing.watchdog`. `disks`: it names shared disks. */
   readonly sbdUse?: 'level' | 'disks' | undefined;
   /** The devices of `fencing.sbd` or `fencing.watchdog`; undefined without these keys. */

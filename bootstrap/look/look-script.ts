@@ -26,6 +26,7 @@ import { healthRole } from '../../lib/postgres/server/health-role.ts';
 import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-settings.ts';
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
+import { formatWalVolumeScript } from '../wal-volume/scripts.ts';
 
 const clusterUnits = `pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service`;
 const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
@@ -177,5 +178,5 @@ export function formatHostFactsScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatWalVolumeScript(spec, layout)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
 }

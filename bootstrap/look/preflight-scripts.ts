@@ -32,6 +32,7 @@ import { selectSettingsToTest } from '../preflight/findings/source/settings.ts';
 import { isSafeExtensionName, type SourceInspection } from '../preflight/findings/source/source.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 import { listRequiredPrograms, parseSurvey, formatSurveyScript } from '../inventory/survey.ts';
+import { formatMemoryScript } from '../memory/measurement.ts';
 
 type HostNames = readonly string[];
 const listNames = (nodes: readonly Node[]): HostNames => nodes.map(({ name }) => name);
@@ -48,7 +49,11 @@ async function onEachNode<T>(names: HostNames, question: (name: string) => Promi
 /** Returns each node's distribution, programs and versions (its survey), or why commands cannot run there as root. */
 export async function surveyNodes(spec: RegionSpec, hosts: Hosts): Promise<Record<string, SurveyResult>> {
   // Only the survey shows whether a node needs semanage.
-  const script = formatSurveyScript([...listRequiredPrograms(spec), 'semanage'], listFenceAgents(spec));
+  const script = formatSurveyScript(
+    [...listRequiredPrograms(spec), 'semanage'],
+    listFenceAgents(spec),
+    formatMemoryScript(spec),
+  );
   return onEachNode(listNames(spec.nodes), async (name) => {
     const result = await runScript(hosts, name, script);
     try {

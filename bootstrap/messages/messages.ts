@@ -176,7 +176,7 @@ export const preflightErrors = {
   ],
   STORAGE_ABSENT: (r: HostDetails & { device: string }): MessageText => [
     `the block device ${r.device} does not exist`,
-    'Attach the disk, or correct storage.device (lsblk lists the devices).',
+    'Attach the disk, or correct its name in the region file (lsblk lists the devices).',
   ],
   STORAGE_NOT_BLANK: (r: HostDetails & { device: string; is: string }): MessageText => [
     `${r.device} is not blank: ${r.is}`,
@@ -185,6 +185,14 @@ export const preflightErrors = {
   STORAGE_LATE: (r: HostDetails & { device: string }): MessageText => [
     `the data already exist, and are not on ${r.device}`,
     'Remove storage from the region file, or move the data by hand: cfha bootstrap does not mount over existing data.',
+  ],
+  WAL_ELSEWHERE: (r: HostDetails & { at: string }): MessageText => [
+    `the data already exist, and their WAL is not in ${r.at}: cfha bootstrap does not move it`,
+    'Remove postgres.wal from the region file, or move the WAL of one stopped node after the other (docs/memory-and-wal-disk.md).',
+  ],
+  WAL_PLACE_UNUSABLE: (r: HostDetails & { at: string; because: string }): MessageText => [
+    `${r.at} cannot hold the WAL: ${r.because}`,
+    'Correct that on the node, or change postgres.wal. cfha removes nothing.',
   ],
   MOUNT_TAKEN: (r: HostDetails & { at: string; found: string; wanted: string }): MessageText => [
     `the source of the mount ${r.at} (active or in /etc/fstab) is ${r.found}, not ${r.wanted}`,

@@ -1,5 +1,6 @@
 // Lists the desired states (goals) that `cfha bootstrap` establishes on the nodes, in their order.
 import type { RegionContext } from '../context.ts';
+import { buildWalVolumeGoals } from '../wal-volume/goals.ts';
 import type { Goal } from './goal.ts';
 import {
   buildAgentAdoptedGoals,
@@ -37,6 +38,7 @@ export function listGoals(context: RegionContext): Goal[] {
     nodes.buildExecutableInstalledGoal,
     nodes.buildNamesResolvedGoal,
     provision.buildStorageMountedGoals,
+    buildWalVolumeGoals,
     nodes.buildPasswordFilesInstalledGoal,
     server.buildCertificatesInstalledGoals,
     server.buildLogDirectoryGoals,

@@ -9,6 +9,7 @@ import type { Passwords } from '../region-file/passwords.ts';
 import type { Message } from '../messages/messages.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import type { Survey } from '../inventory/survey.ts';
+import { resolveMemory } from '../memory/choice.ts';
 
 export type UsableHosts = readonly (Survey & { readonly host: string })[];
 
@@ -38,7 +39,14 @@ export function buildContextFromSurveys(
 ): RegionContext | Message {
   const installed = findLayoutAndDialect({ ...given.spec, nodes: listNodesWithReplacedLast(given) }, usable);
   if ('code' in installed) return installed;
-  return buildRegionContext({ ...given, ...installed, executable: executable ?? { path: '', bytes: 0, sha256: '' } });
+  const memories = usable.flatMap(({ memory }) => memory ?? []);
+  const spec = resolveMemory(given.spec, memories, installed.layout.data);
+  return buildRegionContext({
+    ...given,
+    ...installed,
+    spec,
+    executable: executable ?? { path: '', bytes: 0, sha256: '' },
+  });
 }
 
 /**

@@ -62,6 +62,8 @@ const reasonsByRefusedKey: Readonly<Record<string, string>> = {
     'only the power drills of cfha sites verify use a fence device, so add this key to the copy of global.yaml from which they run',
   'postgres.archive': 'a pair has the key archive, beside postgres',
   'postgres.source.backup': 'a pair cannot be built from a backup; run cfha backup restore, and use in_place',
+  'postgres.wal': 'only a region has this key',
+  'postgres.memory': 'only a region has this key; use postgres.settings',
   'postgres.parameters': 'a pair has no resource agent',
   'postgres.replication.synchronous_standbys': asynchronousText,
   'postgres.replication.vip': 'a pair has no virtual IP',

@@ -9,7 +9,13 @@ import { formatCapacityScript, parseCapacity } from '../../inventory/capacity.ts
 import { listArchiveSpaceFindings } from '../../preflight/findings/sizing.ts';
 import { routesUnit } from '../../inventory/paths.ts';
 import { findArchiveMount, findSiteMount, type Mount } from '../../inventory/mounts.ts';
-import { mountArgv, changeOwnerArgv, deriveNodeStorage, formatStorageScript } from '../../files/storage.ts';
+import {
+  mountArgv,
+  changeOwnerArgv,
+  deriveNodeStorage,
+  formatStorageScript,
+  type NodeStorage,
+} from '../../files/storage.ts';
 import {
   reloadSystemdCommand,
   listFileWrites,
@@ -20,19 +26,33 @@ import {
 } from './nodes.ts';
 
 export function buildStorageMountedGoals(context: RegionContext): Goal[] {
-  const { spec, layout } = context;
-  if (spec.storage === undefined) return [];
-  const wanted = (name: string) => deriveNodeStorage(spec, layout, name);
-  const listFileSystemProblems = ({ storage: found }: HostFacts): string[] =>
-    found?.state === 'made'
-      ? []
-      : [
-          `${spec.storage?.device ?? ''} has no file system that cfha created for this node (state: ${found?.state ?? 'unknown'})`,
-        ];
+  return buildDiskGoals(context, {
+    id: 'storage',
+    contents: 'the data',
+    wanted: (name) => deriveNodeStorage(context.spec, context.layout, name),
+    found: ({ storage }) => storage,
+  });
+}
+
+type Disk = {
+  readonly id: string;
+  readonly contents: string;
+  readonly wanted: (node: string) => NodeStorage | undefined;
+  readonly found: (host: HostFacts) => HostFacts['storage'];
+};
+
+/** Returns the goals that a device has a file system, and is mounted; none if the region file names no such device. */
+export function buildDiskGoals(context: RegionContext, { id, contents, wanted, found }: Disk): Goal[] {
+  const device = wanted(context.layout.first.name)?.device;
+  if (device === undefined) return [];
+  const listFileSystemProblems = (host: HostFacts): string[] => {
+    const state = found(host)?.state ?? 'unknown';
+    return state === 'made' ? [] : [`${device} has no file system that cfha created for this node (state: ${state})`];
+  };
   return [
     {
-      id: 'storage/made',
-      title: `${spec.storage.device} has a file system for the data on all nodes`,
+      id: `${id}/made`,
+      title: `${device} has a file system for ${contents} on all nodes`,
       ...requireOnEachNode(context, listFileSystemProblems, (_, on) => {
         const one = wanted(on);
         if (one === undefined) return [];
@@ -41,7 +61,7 @@ export function buildStorageMountedGoals(context: RegionContext): Goal[] {
         return [{ on, summary, run: ['sh', '-c', formatStorageScript(one), 'storage'] }];
       }),
     },
-    buildFileSystemMountedGoal(context, 'storage/mounted', (name) => wanted(name)?.mount),
+    buildFileSystemMountedGoal(context, `${id}/mounted`, (name) => wanted(name)?.mount),
   ];
 }
 

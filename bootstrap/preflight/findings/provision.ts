@@ -4,6 +4,7 @@ import type { RegionContext } from '../../context.ts';
 import type { HostFacts } from '../../look/facts.ts';
 import { listMounts } from '../../files/storage.ts';
 import type { Message } from '../../messages/messages.ts';
+import { listWalVolumeFindings } from '../../wal-volume/findings.ts';
 
 export function listStorageAndMountFindings(
   { spec, layout }: RegionContext,
@@ -12,6 +13,7 @@ export function listStorageAndMountFindings(
 ): Message[] {
   return [
     ...listStorageFindings(spec.storage?.device, host, found),
+    ...listWalVolumeFindings({ spec, layout }, host, found),
     ...listMountFindings({ spec, layout }, host, found),
   ];
 }

@@ -5,6 +5,7 @@ import { estimateMemoryDemand } from '../../../lib/postgres/settings/memory.ts';
 import { formatSize, parseSize } from '../../../lib/units/size.ts';
 import type { Capacity } from '../../inventory/capacity.ts';
 import type { Facts } from '../../look/facts.ts';
+import { deriveMemorySettings } from '../../memory/settings.ts';
 import type { Message } from '../../messages/messages.ts';
 import { type RegionSpec } from '../../region-file/schema.ts';
 
@@ -35,7 +36,10 @@ export function listSizingFindings(spec: RegionSpec, capacities: CapacitiesByHos
 
 function listMemoryFindings({ postgres }: RegionSpec, host: string, { memory, swap, hugePages }: Capacity): Message[] {
   if (memory === undefined) return [];
-  const { shared, needsHugePages, peak } = estimateMemoryDemand(postgres.settings);
+  const { shared, needsHugePages, peak } = estimateMemoryDemand({
+    ...deriveMemorySettings(postgres),
+    ...postgres.settings,
+  });
   const [kind, limit] = needsHugePages ? ['huge pages', hugePages] : ['memory and swap', memory + swap];
   if (shared >= limit)
     return [{ code: 'MEMORY_SHORT', host, wanted: formatSize(shared), found: formatSize(limit), kind }];

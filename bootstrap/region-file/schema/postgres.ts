@@ -8,7 +8,7 @@ import { backupSourceSchema } from './backup-source.ts';
 import { anyRoleName, databaseName, roleName } from './names.ts';
 import { databasesSchema, extensionsKey, rolesSchema } from './roles.ts';
 import { settingsSchema } from './settings.ts';
-import { sizeSchema } from './storage.ts';
+import { memorySchema, sizeSchema, walSchema } from './storage.ts';
 import { address, network, virtualIp } from '../../../lib/config-file/network-values.ts';
 import {
   absolutePath,
@@ -128,6 +128,16 @@ export const postgresSchema = mapping({
     serverPath.optional(),
     'data directory; it must not be a mount point itself',
     'the distribution’s: `/var/lib/postgresql/VERSION/main`, `/var/lib/pgsql/[VERSION/]data`',
+  ),
+  wal: key(
+    walSchema.optional(),
+    'a disk or directory for the WAL of a new region ([WAL disk](memory-and-wal-disk.md#a-disk-for-the-wal))',
+    'the WAL of a new region is in the data directory',
+  ),
+  memory: key(
+    memorySchema.optional(),
+    'memory from which cfha derives `shared_buffers` and three more settings; auto: that of the smallest node ([memory](memory-and-wal-disk.md#memory))',
+    'PostgreSQL’s defaults',
   ),
   space: key(sizeSchema.optional(), 'disk space that the data need; the preflight warns if there is less', '2 GB'),
   port: key(integer(1024, 65535).default(5432), 'port', '5432'),

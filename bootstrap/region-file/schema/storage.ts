@@ -1,8 +1,8 @@
 // Declares the region-file keys for the storage device, static routes and the mount of the WAL archive.
 import type * as z from 'zod';
 import { address, network } from '../../../lib/config-file/network-values.ts';
-import { absolutePath, checkedText, key, mapping, oneOf, text } from '../../../lib/config-file/values.ts';
-import { parseSize } from '../../../lib/units/size.ts';
+import { absolutePath, checkedText, key, mapping, oneOf, serverPath, text } from '../../../lib/config-file/values.ts';
+import { megabyte, parseSize } from '../../../lib/units/size.ts';
 
 /**
  * Returns the validator for the name of an LVM group, an LVM volume or a file system type. `must` describes the expected value in errors.
@@ -14,10 +14,16 @@ export const sizeSchema = checkedText(expectedSize, /^[\d.]+\s*[A-Za-z]+$/, {
   findFault: (size) => ((parseSize(size) ?? 0) > 0 ? undefined : expectedSize),
 });
 
+const expectedMemory = 'auto, or a size of at least 128MB, such as 16GB';
+
+export const memorySchema = checkedText(expectedMemory, /^(auto|[\d.]+\s*[A-Za-z]+)$/, {
+  findFault: (size) => (size === 'auto' || (parseSize(size) ?? 0) >= 128 * megabyte ? undefined : expectedMemory),
+});
+
 export const storageSchema = mapping({
   device: key(
     text('a block device, such as /dev/sdb', /^\/dev\/[A-Za-z0-9_./-]{1,80}$/),
-    'block device for the data, the same on every node; cfha refuses one that is not blank',
+    'block device, the same on every node; cfha refuses one that is not blank',
   ),
   mount: key(
     absolutePath.optional(),
@@ -32,6 +38,23 @@ export const storageSchema = mapping({
     }).optional(),
     'a logical volume on the device, which can be enlarged later',
     'the file system is on the device itself',
+  ),
+});
+
+const { device, filesystem, lvm } = storageSchema.shape;
+const diskSchema = mapping({ device, filesystem, lvm });
+
+export type DiskKeys = z.infer<typeof diskSchema>;
+
+export const walSchema = mapping({
+  directory: key(
+    serverPath,
+    'directory on each node, outside the data directory; the WAL is in its subdirectory `pg_wal`',
+  ),
+  storage: key(
+    diskSchema.optional(),
+    'a device that cfha formats and mounts at the directory, whose parent directories must be writable only by root',
+    'cfha mounts nothing',
   ),
 });
 

@@ -239,7 +239,7 @@ export const provocations: readonly Together[] = [
 ]; // prettier-ignore
 
 /** Findings about disks: provoked where disks are made. */
-export const ofDisks: readonly string[] = ['STORAGE_NOT_BLANK', 'STORAGE_LATE'];
+export const ofDisks: readonly string[] = ['STORAGE_NOT_BLANK', 'STORAGE_LATE', 'WAL_ELSEWHERE', 'WAL_PLACE_UNUSABLE'];
 
 /** Findings about sbd: provoked on machines (test/suites/machines/sbd.ts). */
 export const ofSbd: readonly string[] = ['SBD_WATCHDOG', 'SBD_DISK', 'SBD_LATE'];

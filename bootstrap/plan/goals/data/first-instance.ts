@@ -25,6 +25,7 @@ import { buildCarrySettingsCommand, buildCopyCommands } from './source-copies.ts
 import { listUpgradeCommands } from './source-upgrade.ts';
 import { testNewFilesCommand } from '../../../access/host-access.ts';
 import { findSocketDirectory } from '../../../files/private-socket.ts';
+import { buildFirstWalCommands } from '../../../wal-volume/goals.ts';
 
 /** A new instance needs no separate test of its files: it replaces nothing, and starts with them before it gets its name. */
 function listFirstInstanceCommands(context: RegionContext, host: HostFacts): Command[] {
@@ -52,8 +53,10 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
   const { layout, serverFiles, accessFile } = context;
   const { building, data, first } = layout;
   const { discard, fill, recover, attach, finish } = buildCopyCommands(context);
+  const wal = buildFirstWalCommands(context);
   return [
     ...discard,
+    ...wal.discard,
     prepareDirectoryCommand(context, first.name),
     ...listFillDataDirectoryCommands(context),
     ...fill,
@@ -64,6 +67,7 @@ function listNewInstanceCommands(context: RegionContext): Command[] {
     ...recover,
     ...listDatabaseCommands(context, building),
     ...attach,
+    ...wal.attach,
     renameDirectoryCommand(context, first.name),
     ...finish,
   ];
