@@ -221,7 +221,7 @@ export default tseslint.config(
       'lib/host/secret-input.ts',
       'lib/host/processes/ssh.ts',
       // Where an administrator names the file, with that administrator's rights.
-      'bootstrap/region-file/init/command.ts',
+      'bootstrap/region-file/init/secret-files.ts',
       'verify/report-files.ts',
       // cfha wal and cfha backup have become the server's user before.
       'wal/archive-changes.ts',

@@ -10,7 +10,7 @@ import type { ScriptOutput } from '../inventory/script-output.ts';
 import { walVolumeFacts, type HostFacts } from '../look/facts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 
-/** Returns the target of the link pg_wal. It is below the mount point, so that no server starts while the disk is not mounted. */
+/** Returns the target of the link pg_wal. The target is below the mount point, so that no server starts while the disk is not mounted. */
 export function findWalVolume({ postgres: { wal } }: RegionSpec): string | undefined {
   return wal && `${wal.directory}/pg_wal`;
 }

@@ -120,14 +120,22 @@ function describeCaller(): string {
   }
 }
 
+let isInputEnded = false;
+
+/** Whether the last question got Ctrl-D or the end of the input, instead of a line. */
+export const hasInputEnded = (): boolean => isInputEnded;
+
 /** Asks a question and returns the typed line. After Ctrl-D, returns an empty line. */
-function askAtTerminal(text: string, signal?: AbortSignal): Promise<string> {
+async function askAtTerminal(text: string, signal?: AbortSignal): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr, signal });
   // During a prompt, Ctrl-C reaches readline and sends no SIGINT to the process.
   lines.on('SIGINT', () => {
     process.stderr.write('\n');
     process.exit(130);
   });
-  const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-  return Promise.race([lines.question(cleanLines(text)), closed]).finally(() => lines.close());
+  const closed = new Promise<undefined>((resolve) => lines.once('close', () => resolve(undefined)));
+  const typed = await Promise.race([lines.question(cleanLines(text)), closed]).finally(() => lines.close());
+  isInputEnded = typed === undefined;
+  if (isInputEnded) process.stderr.write('\n');
+  return typed ?? '';
 }

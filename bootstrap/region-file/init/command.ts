@@ -1,7 +1,7 @@
 // The commands `cfha init`, which writes a region file, and `cfha schema`, which prints the JSON Schema of region files.
-import { writeFileSync } from 'node:fs';
+import { accessSync, constants } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findFileProblems } from './answer-problems.ts';
+import { findFileProblems, findS3Problems } from './answer-problems.ts';
 import { buildRegionFile, questions } from './questions.ts';
 import { formatCommentedFile } from './commented-file.ts';
 import type { PasswordFile } from './present-passwords.ts';
@@ -12,11 +12,21 @@ import { quoted } from '../../../lib/host/processes/shell.ts';
 import { createSpawnExec } from '../../../lib/host/processes/spawn.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 import { getOwn } from '../../../lib/own-property.ts';
-import { type InitTerminal, type CommandLineAnswers, readAnswers } from './interview.ts';
+import {
+  type InitTerminal,
+  type CommandLineAnswers,
+  type CommandLineChoices,
+  readAnswers,
+  readChoices,
+} from './interview.ts';
 import { readRunningCluster } from './cluster-reader.ts';
+import { addChoices } from './choices.ts';
+import { createPrivateFile, createSecretFiles, isTaken } from './secret-files.ts';
+import { formatErrorMessage } from '../../../lib/host/system-error.ts';
 
 export type InitOptions = {
   readonly answers: CommandLineAnswers;
+  readonly choices?: CommandLineChoices;
   readonly fromCluster: boolean;
   readonly preset?: 'manageiq' | undefined;
   /** The keys of `ssh` in the region file. */
@@ -31,7 +41,30 @@ export function schemaCommand({ out }: Output): number {
 
 /** Writes a region file. Exit codes: 0 written, 1 the cluster does not answer, 2 an answer is missing or invalid, or the file exists. */
 export async function initCommand(options: InitOptions, terminal: InitTerminal): Promise<number> {
+  const hasChoices = Object.values(options.choices ?? {}).some((flag) => flag !== undefined);
+  if (options.fromCluster && hasChoices)
+    return refuse(['--from-cluster describes the cluster as it is, and takes no choice such as --tls'], terminal);
   if (options.fromCluster) return initFromCluster(options, terminal);
+  const obstacle = options.output === undefined ? undefined : findOutputObstacle(options.output);
+  return obstacle === undefined ? initFromAnswers(options, terminal) : refuse([obstacle], terminal);
+}
+
+function refuse(problems: readonly string[], { err }: Output): number {
+  for (const problem of problems) err(`cfha: ${problem}\n`);
+  return 2;
+}
+
+/** Tests the path before the questions, so that no answer is typed in vain. */
+function findOutputObstacle(output: string): string | undefined {
+  try {
+    accessSync(dirname(output), constants.W_OK);
+    return isTaken(output) ? `${output} exists, and cfha init replaces no file` : undefined;
+  } catch (error) {
+    return `${output} cannot be written: ${formatErrorMessage(error)}`;
+  }
+}
+
+async function initFromAnswers(options: InitOptions, terminal: InitTerminal): Promise<number> {
   const answers = await readAnswers(options.answers, terminal);
   const missing = Object.entries(questions).filter(([name]) => getOwn(answers, name) === '');
   if (missing.length > 0) {
@@ -39,16 +72,32 @@ export async function initCommand(options: InitOptions, terminal: InitTerminal):
     terminal.err(`cfha: required options are missing:\n${flags.join('')}`);
     return 2;
   }
-  const plain = { ...buildRegionFile(answers), ...selectSshKeys(options) };
+  // A script that gives a required answer by a flag does not expect the optional questions.
+  const isInterview = Object.values(options.answers).every((flag) => flag === undefined);
+  const dialogue = isInterview ? terminal : { ...terminal, line: undefined };
+  const chosen = await readChoices(options.choices ?? {}, dialogue);
+  const plain = { ...addChoices(buildRegionFile(answers), chosen), ...selectSshKeys(options) };
   const file = options.preset === undefined ? plain : { ...plain, postgres: spellOutManageiqKeys(plain.postgres) };
-  const wrong = findFileProblems(answers, file);
-  for (const what of wrong) terminal.err(`cfha: ${what}\n`);
-  if (wrong.length > 0) return 2;
-  return writeRegionFile(
-    formatCommentedFile(file, ['Write each password into the named file, alone on one line, with mode 0600.']),
-    options,
-    terminal,
-  );
+  const wrong = [findS3Problems(chosen), findFileProblems(answers, file)].find((problems) => problems.length > 0);
+  return wrong === undefined ? writeNewRegion(file, options, dialogue) : refuse(wrong, terminal);
+}
+
+/** Writes the region file and, unless that goes to standard output, the password files beside it. */
+function writeNewRegion(file: Readonly<Record<string, unknown>>, options: InitOptions, terminal: InitTerminal): number {
+  const text = formatCommentedFile(file, ['Each password is alone in a file with mode 0600, beside this one.']);
+  const code = writeRegionFile(text, options, terminal);
+  if (code !== 0 || options.output === undefined) return code;
+  try {
+    const steps = [
+      ...createSecretFiles(file, dirname(options.output), terminal),
+      ...('backup' in file ? [] : ['Before production, add the key backup: this region takes no backups']),
+      `Run cfha bootstrap ${quoted(options.output)} --plan`,
+    ];
+    terminal.out(`\nNext:\n${steps.map((step) => `- ${step}\n`).join('')}`);
+    return 0;
+  } catch (error) {
+    return refuse([`a password file cannot be written: ${formatErrorMessage(error)}`], terminal);
+  }
 }
 
 /** Returns the key `ssh` with the values that flags have set. Without such a flag, the file leaves the key out. */
@@ -73,8 +122,10 @@ async function initFromCluster(options: InitOptions, terminal: InitTerminal): Pr
     options,
     terminal,
   );
-  if (code === 0 && options.output !== undefined) writePasswordFiles(made.passwords, dirname(options.output), terminal);
-  return code;
+  if (code !== 0 || options.output === undefined) return code;
+  writePasswordFiles(made.passwords, dirname(options.output), terminal);
+  terminal.out(`Next: put the passwords into their files, then run cfha adopt ${quoted(options.output)} --plan\n`);
+  return 0;
 }
 
 /** Writes the passwords that the CIB contains into the files that the region file names. An existing file is not overwritten. */
@@ -82,7 +133,7 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
   for (const { file, password } of passwords) {
     const path = join(folder, file);
     try {
-      writeFileSync(path, `${password}\n`, { flag: 'wx', mode: 0o600 });
+      createPrivateFile(path, `${password}\n`);
       out(`Wrote ${path} with a password from the CIB\n`);
     } catch (error) {
       err(`cfha: ${path} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
@@ -94,19 +145,17 @@ function writePasswordFiles(passwords: readonly PasswordFile[], folder: string, 
  * Writes the region file to the given path or to standard output. Refuses to overwrite an existing file. The file gets mode 0600, because
  * options of fence devices can be secret.
  */
-function writeRegionFile(text: string, { output, fromCluster }: InitOptions, { out, err }: Output): number {
+function writeRegionFile(text: string, { output }: InitOptions, { out, err }: Output): number {
   if (output === undefined) {
     out(text);
     return 0;
   }
   try {
-    writeFileSync(output, text, { flag: 'wx', mode: 0o600 });
+    createPrivateFile(output, text);
   } catch (error) {
     err(`cfha: ${output} cannot be written: ${error instanceof Error ? error.message : String(error)}\n`);
     return 2;
   }
-  out(
-    `Wrote ${output}. Next: put the passwords into their files, then run cfha ${fromCluster ? 'adopt' : 'bootstrap'} ${quoted(output)} --plan\n`,
-  );
+  out(`Wrote ${output}\n`);
   return 0;
 }

@@ -1,44 +1,76 @@
 // Asks the questions of `cfha init` that no flag has answered.
-import { findAnswerProblems } from './answer-problems.ts';
+import { findAnswerProblems, findChoiceProblems } from './answer-problems.ts';
+import { choices, unaskedChoices, usesS3, type Choices } from './choices.ts';
 import { questions, type Answers, type Question } from './questions.ts';
 import type { Output } from '../../../lib/host/terminal.ts';
 
-/** The output of `cfha init`, and the function that reads an answer from the terminal. */
+/** The output of `cfha init`, and the functions that read from the terminal. */
 export type InitTerminal = Output & {
   /** Prints a question and returns the line that is typed. Without a terminal, this property is undefined. */
   readonly line: ((text: string) => Promise<string>) | undefined;
+  /** Whether the last question got Ctrl-D, or the end of piped answers. */
+  readonly hasInputEnded?: () => boolean;
+  /** Asks without an echo. Returns undefined after Ctrl-C or Ctrl-D. */
+  readonly askSecret?: (question: string) => string | undefined;
 };
 export type CommandLineAnswers = Readonly<Record<keyof Answers, string | undefined>>;
+export type CommandLineChoices = Readonly<Partial<Record<keyof Choices, string | undefined>>>;
 
 export async function readAnswers(given: CommandLineAnswers, terminal: InitTerminal): Promise<Answers> {
   const answers: Record<string, string> = {};
   for (const name of Object.keys(questions) as (keyof Answers)[]) {
     const flag = given[name];
-    answers[name] = flag === undefined ? await askQuestion(name, terminal) : applyDefaultAnswer(name, flag);
+    const question = { ...questions[name], findProblems: (answer: string) => findAnswerProblems(name, answer) };
+    answers[name] = applyDefaultAnswer(question, flag ?? (await askQuestion(question, terminal)) ?? '');
   }
   return answers as Answers;
 }
 
-/** The maximum number of times that a question is asked. Without a limit the question would repeat forever after Ctrl-D. */
+export function canAsk({ line, hasInputEnded }: InitTerminal): boolean {
+  return line !== undefined && hasInputEnded?.() !== true;
+}
+
+/** The end of the input skips the remaining questions. */
+export async function readChoices(given: CommandLineChoices, terminal: InitTerminal): Promise<Choices> {
+  const chosen = { ...unaskedChoices };
+  for (const name of Object.keys(choices) as (keyof Choices)[]) {
+    const isOpen = canAsk(terminal) && (name !== 's3' || usesS3(chosen));
+    const answer = given[name] ?? (isOpen ? await askChoice(name, terminal) : undefined);
+    if (answer !== undefined) chosen[name] = answer.trim();
+  }
+  return chosen;
+}
+
+function askChoice(name: keyof Choices, terminal: InitTerminal): Promise<string | undefined> {
+  terminal.err(`\n${choices[name].explains}\n`);
+  return askQuestion({ ...choices[name], findProblems: (answer) => findChoiceProblems(name, answer) }, terminal);
+}
+
+type CheckedQuestion = Question & { readonly findProblems: (answer: string) => readonly string[] };
+
 const maxAttempts = 3;
 
 /**
  * Asks up to `maxAttempts` times until the answer is valid, so that a typing error does not discard the other answers. Returns the last
- * answer.
+ * answer; undefined without a terminal, and at the end of the input.
  */
-async function askQuestion(name: keyof Answers, terminal: InitTerminal, attempt = 1): Promise<string> {
-  const typed = await terminal.line?.(formatQuestion(questions[name]));
-  const answer = applyDefaultAnswer(name, typed ?? '');
-  const problems = findAnswerProblems(name, answer);
-  if (typed === undefined || problems.length === 0 || attempt === maxAttempts) return answer;
+async function askQuestion(
+  question: CheckedQuestion,
+  terminal: InitTerminal,
+  attempt = 1,
+): Promise<string | undefined> {
+  const typed = await terminal.line?.(formatQuestion(question));
+  if (typed === undefined || !canAsk(terminal)) return undefined;
+  const answer = applyDefaultAnswer(question, typed);
+  const problems = question.findProblems(answer);
+  if (problems.length === 0 || attempt === maxAttempts) return answer;
   for (const problem of problems) terminal.err(`cfha: ${problem}\n`);
-  return askQuestion(name, terminal, attempt + 1);
+  return askQuestion(question, terminal, attempt + 1);
 }
 
 const formatQuestion = ({ asks, example, usual = `for example ${example}` }: Question): string =>
   `${asks} (${usual}): `;
 
-function applyDefaultAnswer(name: keyof Answers, answer: string): string {
-  const { usual = '' }: Question = questions[name];
+function applyDefaultAnswer({ usual = '' }: Question, answer: string): string {
   return answer.trim() === '' ? usual : answer.trim();
 }

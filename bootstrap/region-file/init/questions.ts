@@ -35,7 +35,7 @@ export const questions = {
 
 export type Answers = Readonly<Record<keyof typeof questions, string>>;
 
-const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+export const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 /** Parses `db1=vm-17 db2="DB 2"`. A value with blanks or commas needs quotes. */
 export const parsePairs = (text: string): [string, string][] =>
   [...text.matchAll(/([^\s,=]+)=?(?:(["'])(.*?)\2(?![^\s,])|([^\s,]*))/g)].map(
@@ -44,6 +44,7 @@ export const parsePairs = (text: string): [string, string][] =>
 
 export function buildRegionFile(answers: Answers) {
   const [address = '', prefix = ''] = answers.vip.split(/\/(.*)/);
+  const ownerFile = answers.owner === 'fencing' ? 'owner.password' : `${answers.owner}.password`;
   return {
     region: answers.region,
     nodes: parsePairs(answers.nodes).map(([name, at]) => ({ name, address: at })),
@@ -56,7 +57,7 @@ export function buildRegionFile(answers: Answers) {
     },
     postgres: {
       replication: { mode: 'async', user: 'replicator', password: { file: 'replicator.password' } },
-      database: { name: answers.database, owner: answers.owner, password: { file: `${answers.owner}.password` } },
+      database: { name: answers.database, owner: answers.owner, password: { file: ownerFile } },
       clients: splitWords(answers.clients),
     },
   };

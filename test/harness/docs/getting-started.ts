@@ -17,9 +17,9 @@ const nodesOf = { servers: ['db1', 'db2'], administrator: [administrator] } as c
 /** All that differs between the page and the testbed, whose nodes share the processors and the clock of this machine. */
 const siteValues = {
   'vcenter.example.com': switchAddress,
-  'failover: normal': 'failover: safe',
   '--max-gap 20s': '--max-gap 300s',
-  'accept: []': 'accept: [CLOCK_NOT_KEPT]',
+  'cat region.yaml':
+    "sed -i 's/^# cluster:/cluster:/; s/^# accept:.*/accept: [CLOCK_NOT_KEPT]/' region.yaml; cat region.yaml",
 };
 
 const findInHome = ({ layout }: Testbed, name: string): string =>
@@ -29,8 +29,7 @@ const findInHome = ({ layout }: Testbed, name: string): string =>
 function readTypedText(testbed: Testbed, script: string): string {
   if (script.includes('cat >>~/.ssh/authorized_keys'))
     return readFileSync(findInHome(testbed, '.ssh/id_ed25519.pub'), 'utf8');
-  if (script.includes('cat >/etc/cfha/vcenter.password'))
-    return `${readFileSync(testbed.layout.vcenter.password, 'utf8')}\n`;
+  if (script.includes('cat >fencing.password')) return `${readFileSync(testbed.layout.vcenter.password, 'utf8')}\n`;
   return '';
 }
 
@@ -74,7 +73,7 @@ async function followPage(testbed: Testbed): Promise<void> {
   }
   // The page promises applications this address, role and password.
   const query = `PGPASSWORD=$(cat) psql -At -h 10.77.0.100 -U cloudforms vmdb_production -c 'select pg_is_in_recovery()'`;
-  const password = await runScript(testbed, administrator, 'cat /etc/cfha/cloudforms.password');
+  const password = await runScript(testbed, administrator, 'cat cloudforms.password');
   const { stdout, stderr } = await testbed.exec('db1', ['sh', '-c', query], { input: password });
   expect(stdout === 'f\n', `an application does not reach a primary: ${stdout}${stderr}`);
 }

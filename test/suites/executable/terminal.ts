@@ -1,31 +1,13 @@
 // The built cfha at a terminal of its own (script(1)): it asks, and takes Ctrl-C and Ctrl-D for what they are.
-import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ourAgent } from '../../harness/agent/programs.ts';
 import type { Rig } from '../../harness/agent/side.ts';
 import type { Case } from '../../harness/suite/case.ts';
+import { talkTo, type Talk, type Typed } from '../../harness/suite/dialogue.ts';
 
-type Talk = Readonly<{ code: number; text: string }>;
-
-/** Runs cfha, and types each text when what it waits for has been printed. */
-function talk(args: string, typed: readonly (readonly [waitsFor: string, types: string])[]): Promise<Talk> {
-  const child = spawn('script', ['-qefc', `${join(dirname(ourAgent()), 'cfha')} ${args}`, '/dev/null'], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-    timeout: 30_000,
-  });
-  const left = [...typed];
-  let [text, from] = ['', 0];
-  child.stdout.setEncoding('utf8').on('data', (more: string) => {
-    text += more;
-    const [next] = left;
-    if (next === undefined || !text.slice(from).includes(next[0])) return;
-    left.shift();
-    from = text.length;
-    child.stdin.write(next[1]);
-  });
-  return new Promise((resolve) => child.once('close', (code) => resolve({ code: code ?? -1, text })));
-}
+const talk = (args: string, typed: Typed): Promise<Talk> =>
+  talkTo(`${join(dirname(ourAgent()), 'cfha')} ${args}`, typed);
 
 const answers = ['dc1', 'db1=10.77.0.11 db2=10.77.0.12'];
 
@@ -46,7 +28,7 @@ async function asks(root: string): Promise<string[]> {
       ...judge(interrupted, { code: 130, says: '): ' }),
       ...(existsSync(file) ? ['a file, after Ctrl-C'] : []),
     ];
-    const nothing = await talk(command, Array(4).fill(['): ', '\x04'])); // the region, and three times the nodes
+    const nothing = await talk(command, Array(2).fill(['): ', '\x04'])); // the region, and the nodes
     problems.push(...judge(nothing, { code: 2, says: 'cfha: ' }));
     const asked = await talk(
       command,

@@ -246,7 +246,7 @@ const settings: readonly Mechanism[] = [
   },
   {
     name: 'the first example verifies the vCenter’s certificate',
-    reversals: [{ file: 'docs/getting-started.md', text: 'username: cfha, ssl: 1 }', without: 'username: cfha, ssl_insecure: 1 }' }],
+    reversals: [{ file: 'docs/getting-started.md', text: 'username=cfha ssl=1', without: 'username=cfha ssl_insecure=1' }],
     cases: ['the first example has the certificate of the vCenter verified'],
   },
   {

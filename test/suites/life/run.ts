@@ -8,6 +8,6 @@ import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
 
 await runSuite({
-  cases: [...nodeCases, ...roleCases, placementCase, pageDuringFailover, ...endCases],
+  cases: [firstRegion, ...nodeCases, ...roleCases, placementCase, pageDuringFailover, ...endCases],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

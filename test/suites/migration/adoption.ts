@@ -58,8 +58,8 @@ export const described: Step<Stage> = {
       .replace('replicator.password', passwords.replicator.file)
       .replace('vcenter.password', passwords.vcenter.file)
       .replace('cloudforms.password', passwords.cloudforms.file)
-      .replace(/^# ssh:$/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
-      .replace(/^# accept:$/m, 'accept: [CLOCK_NOT_KEPT]');
+      .replace(/^# ssh:.*/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
+      .replace(/^# accept:.*/m, 'accept: [CLOCK_NOT_KEPT]');
     withRegionFile(stage, file, adapted);
     expect(readFileSync(join(folder, file), 'utf8').includes('postgresql-ms'), 'the clone has another id');
   },

@@ -11,8 +11,7 @@ import { formatCommentedFile } from '../../../bootstrap/region-file/init/comment
 import { selectSettingsToPreserve } from '../../../bootstrap/region-file/init/present-settings.ts';
 import type { RunningCluster } from '../../../bootstrap/region-file/init/cluster-facts.ts';
 import { deriveRegionFile } from '../../../bootstrap/region-file/init/running-cluster.ts';
-import { parseRegionFile } from '../../../bootstrap/region-file/region-file.ts';
-import { listRegionFileKeys } from '../../../bootstrap/region-file/key-list.ts';
+import { parseRegionFile, parseRegionSpec } from '../../../bootstrap/region-file/region-file.ts';
 import { initCommand, schemaCommand } from '../../../bootstrap/region-file/init/command.ts';
 import { regionFileSchema } from '../../../bootstrap/region-file/schema.ts';
 import { parseCibConfiguration } from '../../../lib/pacemaker/cib/configuration.ts';
@@ -52,20 +51,13 @@ describe('a region file made of answers', () => {
     });
   });
 
-  it('has a comment for every key that may stand in it', () => {
+  it('is short, and its examples are valid without their #', () => {
     const lines = text.split('\n');
-    // What is within a password, a node or a key that is left out is on the page.
-    const told = listRegionFileKeys().filter(
-      ({ path }) =>
-        !/\.password\.|\[\]|^(ssh|quorum|tls|monitoring|backup|maintenance|scan|poolers|feed|cluster|agent|storage|postgres\.log|verify|postgres\.archive|firewall|fencing\.(sbd|watchdog)|postgres\.source)\./.test(
-          path,
-        ),
-    );
-    const missing = told.filter(({ path }) => {
-      const at = lines.findIndex((line) => new RegExp(`^ *(# )?${path.split('.').at(-1) ?? ''}:`).test(line));
-      return at < 1 || !/^ *# /.test(lines[at - 1] ?? '');
+    expect(lines.length).toBeLessThan(35);
+    expect(lines.filter((line) => line.length > 110)).toEqual([]);
+    expect(parseRegionSpec(text.replaceAll(/^( *)# (?=[a-z]+: )/gm, '$1'))).toMatchObject({
+      spec: { tls: {}, backup: { repository: {} }, monitoring: {}, postgres: { memory: 'auto' } },
     });
-    expect(missing).toEqual([]);
   });
 
   it.each([
@@ -268,9 +260,15 @@ const nothing = Object.fromEntries(Object.keys(answers).map((name) => [name, und
 
 describe('cfha init', () => {
   it('asks for what no flag gives', async () => {
-    const { said, terminal } = aTerminal(['', ...Object.values(answers).slice(1)]);
+    const { said, terminal } = aTerminal(['', ...Object.values(answers).slice(1), '', '', 'none']);
     expect(await initCommand({ answers: nothing, fromCluster: false, output: undefined }, terminal)).toBe(0);
-    expect(parse(said.out)).toMatchObject({ region: 'dc1', vip: { prefix: 24 } });
+    expect(parse(said.out)).toMatchObject({
+      region: 'dc1',
+      vip: { prefix: 24 },
+      tls: { issue: 'internal' },
+      monitoring: { allow: ['10.77.0.0/24', '10.78.0.0/24'] },
+      postgres: { memory: 'auto', replication: { mode: 'sync' } },
+    });
   });
 
   it('asks again after an empty or invalid answer, and keeps the other answers', async () => {

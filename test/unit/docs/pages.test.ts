@@ -151,10 +151,10 @@ test('the picture in architecture.md has the imports that dependency-cruiser all
 });
 
 test.each(['docs/getting-started.md', 'docs/bootstrap.md'])('the region files of %s have the certificate of the vCenter verified', (page) => {
-  const options = [...read(page).matchAll(/^ +options: \{ ip: vc([^}]*)\}/gm)].map(([, list = '']) => list);
+  const options = [...read(page).matchAll(/(?:^ +options: \{ ip: |--fence-options 'ip=)vc([^}']*)/gm)].map(([, list = '']) => list);
   expect(options.length).toBeGreaterThan(0);
   for (const list of options) {
-    expect(list).toMatch(/\bssl: 1\b/);
+    expect(list).toMatch(/\bssl(: |=)1\b/);
     expect(list).not.toContain('ssl_insecure');
   }
 }); // prettier-ignore

@@ -23,8 +23,8 @@ async function described(stage: Stage): Promise<string> {
     .replace('vcenter.password', vcenter.file)
     .replace('replicator.password', replicator.file)
     .replace('cloudforms.password', cloudforms.file)
-    .replace(/^# ssh:$/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
-    .replace(/^# accept:$/m, 'accept: [CLOCK_NOT_KEPT]');
+    .replace(/^# ssh:.*/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
+    .replace(/^# accept:.*/m, 'accept: [CLOCK_NOT_KEPT]');
 }
 
 type Adoption = Readonly<{ path: string; primary: string; standby: string }>;

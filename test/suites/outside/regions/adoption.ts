@@ -12,8 +12,8 @@ async function describeCluster(stage: Stage): Promise<string> {
   await install(stage, first);
   const written = await shell(stage, first, 'cd /root; cfha init --from-cluster -o region.yaml >&2; cat region.yaml');
   const text = written
-    .replace(/^# ssh:$/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
-    .replace(/^# accept:$/m, 'accept: [CLOCK_NOT_KEPT]');
+    .replace(/^# ssh:.*/m, `ssh: { identity: ${stage.testbed.layout.key} }`)
+    .replace(/^# accept:.*/m, 'accept: [CLOCK_NOT_KEPT]');
   return withRegionFile(stage, 'adopted.yaml', text).region.path;
 }
 

@@ -1,0 +1,89 @@
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { parse } from 'yaml';
+import { initCommand, type InitOptions } from '../../../../bootstrap/region-file/init/command.ts';
+import { buildRegionFile, questions, type Answers } from '../../../../bootstrap/region-file/init/questions.ts';
+import { parseRegionFile } from '../../../../bootstrap/region-file/region-file.ts';
+
+const answers = Object.fromEntries(Object.entries(questions).map(([name, { example }]) => [name, example])) as Answers;
+const noFlags = {} as Answers;
+const s3 = 'endpoint=s3.example.com access_key=ID';
+let folder = '';
+beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'cfha-init-'))));
+afterEach(() => rmSync(folder, { recursive: true }));
+const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+
+/** The input ends after the typed lines. */
+async function init(options: Partial<InitOptions>, typed: readonly string[] = []) {
+  let [text, asked] = ['', 0];
+  const print = (more: string): void => void (text += more);
+  const code = await initCommand(
+    { answers, fromCluster: false, output: join(folder, 'region.yaml'), ...options },
+    {
+      out: print,
+      err: print,
+      line: () => Promise.resolve(typed[asked++] ?? ''),
+      hasInputEnded: () => asked > typed.length,
+      askSecret: () => 'canary',
+    },
+  );
+  return { code, text, asked };
+}
+
+describe('the choices of cfha init', () => {
+  it('lead to a file that bootstrap reads, with private and distinct secrets', async () => {
+    const typed = [...Object.values(answers), 'snyc', '', '', 's3://bucket/a/b', s3, '', '', '/dev/sdc'];
+    const { text } = await init({ answers: noFlags }, typed);
+    expect(parseRegionFile(read('region.yaml'), folder)).toMatchObject({
+      spec: {
+        backup: { repository: { s3: { bucket: 'bucket', path: '/a/b' } } },
+        postgres: { wal: { storage: { device: '/dev/sdc' } } },
+      },
+      passwords: { fencing: { fencing: 'canary' } },
+    });
+    expect(readdirSync(folder).map((name) => statSync(join(folder, name)).mode & 0o777)).toEqual(Array(6).fill(0o600));
+    expect(new Set(['replicator.password', 'cloudforms.password', 'backup.key'].map(read)).size).toBe(3);
+    expect(text).toMatch(/backup\.key to a safe place/);
+    expect(text).not.toMatch(/canary|[\da-f]{48}/);
+  });
+
+  it.each([
+    ['flags', answers, [], 0],
+    ['lines', noFlags, Object.values(answers), 10],
+  ])('add no key for a script that gives the required answers as %s', async (_, ...[flags, typed, asked]) => {
+    expect(await init({ answers: flags }, typed)).toMatchObject({ code: 0, asked });
+    expect(parse(read('region.yaml'))).toEqual(buildRegionFile(answers));
+    expect(existsSync(join(folder, 'fencing.password'))).toBe(false);
+  });
+
+  it('replace no password, and follow no link', async () => {
+    writeFileSync(join(folder, 'backup.key'), 'precious');
+    symlinkSync('elsewhere', join(folder, 'replicator.password'));
+    expect(await init({ choices: { backups: 'filer:/backups' } })).toMatchObject({ code: 0 });
+    expect([read('backup.key'), existsSync(join(folder, 'elsewhere'))]).toEqual(['precious', false]);
+  });
+
+  it.each([
+    [{ tls: 'maybe' }, /tls\.issue/],
+    [{ memory: '1MB' }, /at least 128MB/],
+    [{ wal: 'sdc' }, /absolute path/],
+    [{ backups: 's3://bucket' }, /needs --s3-options/],
+    [{ s3 }, /needs --backups/],
+    [{ backups: 's3://bucket', s3: `${s3} secret_key=canary` }, /^(?!.*canary).*file of its own/],
+  ])('write nothing for %j', async (choices, cause) => {
+    const { code, text } = await init({ choices });
+    expect(text).toMatch(cause);
+    expect([code, readdirSync(folder)]).toEqual([2, []]);
+  });
+});
