@@ -20,6 +20,7 @@ import { listCibUpdateCommands } from '../../plan/goals/configuration.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
 import { copyClusterFileCommand } from '../../plan/goals/replacement.ts';
 import type { StepContext } from './step.ts';
+import { findRoleDifferences } from '../../plan/cib/role-differences.ts';
 
 function requireConfiguration(
   { all }: StepContext,
@@ -45,6 +46,7 @@ export function buildFenceableGoal(step: StepContext): Goal {
     title: `Pacemaker knows how to fence ${step.node}, and its role`,
     ...requireConfiguration(step, (found) => [
       ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
+      ...findRoleDifferences(spec, found),
       // With the short wait of two nodes, the first two of three would fence the third at each start.
       ...(found.properties['dc-deadtime'] === '3s' && spec.nodes.length > 2
         ? findNvpairDifferences('property', [{ 'dc-deadtime': '' }, found.properties], (pcs, pairs) =>

@@ -1,9 +1,10 @@
 // The goals with which a running node hands its duties to the nodes that stay, so that clients do not notice its stop.
 import { getOwn } from '../../../lib/own-property.ts';
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { formatReaders, parseReaders, readersAttribute } from '../../../lib/pacemaker/node-roles.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { executablePath } from '../../inventory/paths.ts';
-import { getHostFacts, type Facts } from '../../look/facts.ts';
+import { findClusterFacts, getHostFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { buildJobsInstalledGoal } from '../../plan/goals/jobs.ts';
 import { buildMonitoringRunningGoals } from '../../plan/goals/monitoring.ts';
@@ -30,6 +31,7 @@ export function listHandoverGoals(step: StepContext): Goal[] {
     ...buildMonitoringRunningGoals(staying),
     buildJobsInstalledGoal(staying),
     buildStandbyGoal(step, successors),
+    buildAsynchronousGoal(step),
   ];
 }
 
@@ -64,4 +66,30 @@ export function mayBeAwaited(step: StepContext, facts: Facts): boolean {
   const primary = findPrimary(step.all, facts);
   const awaited = primary === undefined ? undefined : getHostFacts(facts, primary).replicationUse?.awaited;
   return awaited?.some((name) => isSameNode(name, step.node) || name === findSlotName(step)) ?? true;
+}
+
+/** As a reader, the node leaves the synchronous standbys while it still confirms commits. */
+function buildAsynchronousGoal(step: StepContext): Goal {
+  const { node, on, all } = step;
+  const resource = all.spec.cluster.resources.postgresql;
+  const findReaders = (facts: Facts) =>
+    parseReaders(getOwn(findClusterFacts(facts)?.configuration.resources, resource)?.meta);
+  return {
+    id: 'asynchronous',
+    title: `no commit waits for ${node}`,
+    withinSeconds: 180,
+    lacks: (facts) =>
+      lackUnless(
+        findReaders(facts).has(node.toLowerCase()) && !mayBeAwaited(step, facts),
+        `${node} may be a synchronous standby`,
+      ),
+    commands: (facts) => {
+      if (findClusterFacts(facts) === undefined) return [];
+      const readers = formatReaders(new Map([[node.toLowerCase(), { delaySeconds: 0 }], ...findReaders(facts)]));
+      const setting = [`--set-parameter=${readersAttribute}`, `--parameter-value=${readers}`];
+      return [
+        { on, summary: `make ${node} a reader`, run: ['crm_resource', `--resource=${resource}`, '--meta', ...setting] },
+      ];
+    },
+  };
 }

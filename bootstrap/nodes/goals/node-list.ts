@@ -33,10 +33,10 @@ renew_pause() {
   cibadmin --modify --allow-create --scope=crm_config "$(printf %s "$pause" | sed "$times")"
 }
 await() {
-  what=$1; shift
-  limit=$(($(date +%s) + 300))
+  seconds=$1 what=$2; shift 2
+  limit=$(($(date +%s) + seconds))
   while renew_pause || exit; ! "$@"; do
-    [ "$(date +%s)" -lt "$limit" ] || { echo "waited 300 s for $what" >&2; exit 1; }
+    [ "$(date +%s)" -lt "$limit" ] || { echo "waited $seconds s for $what" >&2; exit 1; }
     sleep 0.3
   done
 }
@@ -50,14 +50,16 @@ end_pause() { ${formatCommandLine(endPauseArgv)}; }
 trap end_pause EXIT
 online='//node_state[@join="member"][@in_ccm!="false"][@in_ccm!="0"]'
 operations="lrm//lrm_resource[@id='$resource']/lrm_rsc_op"
-await 'the monitors to end' lacks "$online/\${operations}[@op-status='-1' or (@interval!='0' and not(contains(@id, '_last_failure_')))]"
+# The history keeps a monitor that a stop or a change of the role has ended.
+running="@interval!='0' and not(contains(@id, '_last_failure_')) and not(../*[@interval='0']/@call-id > @call-id)"
+await 90 'the monitors to end' lacks "$online/\${operations}[(@interval='0' and @op-status='-1') or ($running)]"
 crm_resource --resource="$resource" --set-parameter=node_list --parameter-value="$list"
 for node; do
   state="\${online}[@uname='$node']"
   has "$state" || continue
   last=$(cibadmin --query --xpath="$state/$operations" | sed -n 's/.* call-id="\\([0-9]*\\)".*/\\1/p' | sort -n | tail -n 1)
   crm_resource --refresh --resource="$resource" --node="$node" || lacks "$state"
-  await "the probe on $node" lacks "\${state}[not(\${operations}[@call-id > \${last:-0}][@op-status!='-1'])]"
+  await 300 "the probe on $node" lacks "\${state}[not(\${operations}[@call-id > \${last:-0}][@op-status!='-1'])]"
 done
 crm_resource --resource="$clone" --meta --force --set-parameter=clone-max --parameter-value="$count"`;
 
