@@ -3,7 +3,7 @@ import { isSameNode } from '../../lib/pacemaker/node-name.ts';
 import type { ReportedNode, StatusObject } from '../../operate/observation/status-object.ts';
 import { isUnknown } from '../../operate/status/answer.ts';
 import { describeNode, isSynchronous } from '../../operate/status/node-table.ts';
-import { element as e, type Html } from './html.ts';
+import { element as e, type Content, type Html } from './html.ts';
 import { drawNote, drawSection, drawSign, type Tone } from './parts.ts';
 import type { Summary } from './summary.ts';
 
@@ -15,7 +15,7 @@ export function drawNodes({ status, nodes }: Summary): Html {
       nodes.map((node) => drawNode(node, node.answers ? 'unknown' : 'bad')),
     );
   const primary = nodes.find(({ name }) => name === status.primary);
-  const draw = (node: ReportedNode): Html => drawNode(node, judgeNode(node, status));
+  const draw = (node: ReportedNode): Html => drawNode(node, judgeNode(node, status), drawReadersVip(node, status));
   const branches = nodes
     .filter((node) => node !== primary)
     .map((node) => e('li', {}, drawReplication(node), draw(node)));
@@ -52,7 +52,11 @@ function judgeNode(node: ReportedNode, status: StatusObject): Tone {
   return status.writable && !isNamed && (node.name === status.primary || streams(node)) ? 'good' : 'warning';
 }
 
-function drawNode(node: ReportedNode, tone: Tone): Html {
+function drawReadersVip({ name }: ReportedNode, { readers_vip: vip }: StatusObject): Content {
+  return vip?.node === name && e('p', { class: 'readers' }, `clients read here at ${vip.address}`);
+}
+
+function drawNode(node: ReportedNode, tone: Tone, footer?: Content): Html {
   const cells = describeNode(node);
   const details = [...cells]
     .filter(([head]) => !['Node', 'Role', 'State'].includes(head))
@@ -69,5 +73,6 @@ function drawNode(node: ReportedNode, tone: Tone): Html {
     ),
     e('p', {}, cells.get('State')),
     drawNote(details),
+    footer,
   );
 }

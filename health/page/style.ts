@@ -70,6 +70,7 @@ const tree = `
 .node header { display: flex; gap: .5rem; align-items: center }
 .node h3 { flex: 1 }
 .node .note { display: flex; flex-wrap: wrap; gap: 0 .875rem }
+.readers { margin-top: .5rem; padding-top: .375rem; border-top: 1px solid var(--rule); color: var(--accent); font-size: .8125rem }
 .vacant { padding-block: 2rem; border: 2px dashed var(--bad); color: var(--bad); font-weight: 600; text-align: center }
 .role { max-width: 60%; padding: .0625rem .625rem; border-radius: .75rem; background: var(--page); font-size: .75rem; font-weight: 600 }
 .tree > .node .role { background: var(--accent); color: var(--card) }

@@ -39,7 +39,9 @@ function readOwnStatus(check: HealthCheckResult, host: string): NodeStatus {
 
 /** The record is some seconds old, while the local server has just been asked. The other nodes' endpoints are not asked. */
 function addOwnServer(recorded: StatusObject, own: NodeStatus): StatusObject {
-  const combined = combineStatus([{ ...own, region: { ...recorded, nodes: [] } }], []);
+  // Neither writes nor a failover depend on a reader, so the recorder alone judges its server.
+  const isReader = recorded.nodes.some(({ name, reader }) => reader === true && isSameNode(name, own.node));
+  const combined = isReader ? recorded : combineStatus([{ ...own, region: { ...recorded, nodes: [] } }], []);
   const endsSafeFailover = recorded.writable && recorded.problems.length === 0 && combined.problems.length > 0;
   const worse = combined.code > recorded.code || endsSafeFailover ? combined : recorded;
   const nodes = recorded.nodes.map((node) => (isSameNode(node.name, own.node) ? correctOwnNode(node, own) : node));

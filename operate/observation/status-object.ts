@@ -37,7 +37,7 @@ export const statusSchema = z.looseObject({
   not_writable: text,
   primary: text,
   address: text,
-  readers_vip: z.looseObject({ says: z.string() }).nullish(),
+  readers_vip: z.looseObject({ address: z.string(), node: text, says: z.string() }).nullish(),
   preferred_primary: z.looseObject({ says: z.string() }).nullish(),
   loss_bytes: z.number().nullable(),
   change: z.object({ phase: z.string(), node: z.string(), says: z.string().optional() }).nullable(),

@@ -46,6 +46,12 @@ describe('the status page', () => {
     expect(pageOf({ record })).toContain('<b>48 bytes</b></div><p>that db2');
   });
 
+  it('does not doubt the failover because of its own server, if that is a reader', () => {
+    const nodes = state.status.nodes.map((node) => ({ ...node, reader: node.name === 'db2' }));
+    const ofReader = { at: 0, region: { ...ofStandby.region, status: { ...state.status, nodes } } };
+    expect(summarize(findingWith(disconnected, { record: ofReader }), '').status?.problems).toEqual([]);
+  });
+
   it('expires no later than its record', () => {
     expect(pageOf({ record }, 1000)).toContain('data-valid-ms="10000"');
     expect(pageOf({ record }, 17_000)).toContain('data-valid-ms="3000"');

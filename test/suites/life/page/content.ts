@@ -43,8 +43,12 @@ async function showsHealthyRegion({ page }: Desk): Promise<void> {
 async function showsFiveNodes({ page, record }: Desk): Promise<void> {
   const jobs = { 'cfha-backup': jobResult(30, 'the disk is full'), 'cfha-proof': jobResult(480) };
   const absent = aNodeView('db5', { online: false, role: undefined });
-  record(recordOf({ nodes: [primary('db1'), synchronous('db2', jobs), standby('db3'), standby('db4'), absent] }));
+  const readersVip = { id: 'readers', address: '10.77.0.101', maxLagSeconds: 30, on: 'db3' };
+  record(
+    recordOf({ readersVip, nodes: [primary('db1'), synchronous('db2', jobs), standby('db3'), standby('db4'), absent] }),
+  );
   await untilShown(page, '.node', /db5.*offline/);
+  await untilShown(page, '.node', /db3.*read here at 10\.77\.0\.101/);
   await untilShown(page, '.tree ul', /^synchronousdb2.*asynchronousdb3.*asynchronousdb4.*no replicationdb5/);
   await untilShown(page, '#backups', /failed.*the disk is full.*20 days ago.*too old/);
   assert.equal(await page.locator('#backups .good').count(), 1);

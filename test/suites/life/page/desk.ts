@@ -13,6 +13,7 @@ import { serve, untilAnswer, type Served, type Site } from '../../../harness/hea
 import { copied, start } from '../../../harness/postgres/instance.ts';
 import { isEnclosed } from '../../../harness/postgres/rig.ts';
 import type { Case } from '../../../harness/suite/case.ts';
+import type { Level } from '../../../harness/suite/entry.ts';
 import { openPage, untilVerdict } from './browser.ts';
 import { recordOf } from './records.ts';
 
@@ -62,10 +63,10 @@ function openRecorder() {
 }
 
 /** Returns a test that begins with the page of a healthy region. */
-export function pageCase(name: string, play: (desk: Desk) => Promise<void>): Case<World> {
+export function pageCase(name: string, play: (desk: Desk) => Promise<void>, level: Level = 'default'): Case<World> {
   return {
     name: `page: ${name}`,
-    level: 'default',
+    level,
     play: async (world) => {
       const [browser, served] = await Promise.all([world.browser, startServers(world.site)]);
       const { page, complaints } = await openPage(browser);

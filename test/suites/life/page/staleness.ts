@@ -58,13 +58,19 @@ export const staleness = [
       await untilGreen(page);
     },
   ),
-  pageCase('it is out of date behind a proxy’s own page, and without JavaScript', async ({ page, browser }) => {
-    await page.route(page.url(), (route) => route.fulfill({ contentType: 'text/html', body: '<main>Sign in</main>' }));
-    await untilOutOfDate(page, 'not this page');
-    const { page: plain } = await openPage(browser, { javaScriptEnabled: false });
-    await plain.goto(page.url());
-    assert.match(await plain.getByRole('alert').innerText(), /needs JavaScript/);
-    assert.equal(await hasGreen(plain), false);
-    await plain.close();
-  }),
+  pageCase(
+    'it is out of date behind a proxy’s own page, and without JavaScript',
+    async ({ page, browser }) => {
+      await page.route(page.url(), (route) =>
+        route.fulfill({ contentType: 'text/html', body: '<main>Sign in</main>' }),
+      );
+      await untilOutOfDate(page, 'not this page');
+      const { page: plain } = await openPage(browser, { javaScriptEnabled: false });
+      await plain.goto(page.url());
+      assert.match(await plain.getByRole('alert').innerText(), /needs JavaScript/);
+      assert.equal(await hasGreen(plain), false);
+      await plain.close();
+    },
+    'full',
+  ),
 ];
