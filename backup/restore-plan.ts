@@ -3,10 +3,11 @@ import { OperationalError } from '../lib/host/processes/exec.ts';
 import { describeError, type Job } from '../lib/jobs/job.ts';
 import type { ServerSettings } from '../lib/postgres/second-server/settings.ts';
 import type { Backup } from '../wal/archive-contents/backups.ts';
+import { formatEndTime } from './backup-text.ts';
 import { findNewestMarker, writeMarker } from './markers.ts';
 import type { RecoveryPlan } from './recovery/plan.ts';
 import type { Marker } from './rules/marker.ts';
-import { selectBackup, type RestoreTarget } from './rules/target.ts';
+import { isInTimelineHistory, selectBackup, type Lineage, type RestoreTarget } from './rules/target.ts';
 import { openBackupStore, type BackupStore } from './store.ts';
 import { expectNewestCommits } from './timelines.ts';
 
@@ -63,7 +64,12 @@ function requireBackup({ backups, lineage }: BackupStore, { target, from }: Rest
   const backup = selectBackup(candidates, lineage, target);
   if (backup === undefined)
     throw new OperationalError(
-      `no backup${from === undefined ? '' : ` ${from}`} can be restored to that target on timeline ${lineage.timeline}. See cfha backup list`,
+      `no backup${from === undefined ? '' : ` ${from}`} can be restored to that target on timeline ${lineage.timeline}${describeOldest(backups, lineage)}. See cfha backup list`,
     );
   return backup;
+}
+
+function describeOldest(backups: readonly Backup[], lineage: Lineage): string {
+  const oldest = backups.find((backup) => isInTimelineHistory(backup, lineage));
+  return oldest === undefined ? '' : `; the oldest backup has ended at ${formatEndTime(oldest)}`;
 }

@@ -77,7 +77,11 @@ async function planJobs(world: World): Promise<void> {
   await plan(world, `backup take ${settings}`, steps);
   await plan(world, `backup run ${settings}`, steps);
   await plan(world, `backup prove ${settings}`, new RegExp(`restore the backup ${second} .*/cfha-proof`));
-  await plan(world, `backup restore --to latest --into ${world.root}/new ${settings}`, new RegExp(`${second}.*/new`));
+  await plan(
+    world,
+    `backup restore --to latest --into ${world.root}/new ${settings}`,
+    new RegExp(`marker.*${second}.*/new`),
+  );
   const taken = await change(
     world,
     `backup take --json ${settings}`,
