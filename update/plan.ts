@@ -31,6 +31,8 @@ import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 export type Restore = {
   /** The options that select the point to restore, such as `--to`, as `cfha backup restore` takes them. */
   readonly target: readonly string[];
+  /** The same options before their time was resolved. */
+  readonly typedTarget: readonly string[];
   readonly listSteps: (region: ConnectedRegion, procedure: Procedure) => readonly Step[];
   readonly describeLosses: (region: ConnectedRegion, procedure: Procedure) => Promise<readonly string[]>;
   readonly describeRollback: (region: ConnectedRegion, procedure: Procedure) => OwnRollback;
@@ -59,7 +61,11 @@ function refuseIf(holds: boolean, because: string): void {
   if (holds) throw new OperationalError(because);
 }
 
-const joinTarget = ({ restore }: ProcedureRequest): string => restore?.target.join() ?? '';
+/** The command that has started a restore also continues it, although its "10 minutes ago" now means a later time. */
+function hasSameTarget({ target, typedTarget, awaitsAccept }: Procedure, { restore }: ProcedureRequest): boolean {
+  if (restore === undefined || target.join() === restore.target.join()) return true;
+  return !awaitsAccept && typedTarget?.join() === restore.typedTarget.join();
+}
 
 /** Returns the plan for a new update, upgrade or restore. If the region has an unfinished one, the plan continues or ends that one. */
 export async function planProcedure(
@@ -84,7 +90,7 @@ export async function planProcedure(
   refuseIf(rolledBack !== undefined, 'a rollback is in progress. Continue it with --back');
   if (request.accept === true) return planAccept(region, recorded);
   refuseIf(
-    target.join() !== joinTarget(request),
+    !hasSameTarget(recorded, request),
     `a restore with ${target.join(' ')} is unfinished. Continue it, or end it with --accept or --back`,
   );
   return planForward(region, recorded, request);
@@ -118,7 +124,14 @@ async function planNewProcedure(
   const procedure: Procedure =
     restore === undefined
       ? { ...common, ...(await chooseUpdateKind(region, view, common)) }
-      : { ...common, kind: 'restore', successor: primary, to: from, target: [...restore.target] };
+      : {
+          ...common,
+          kind: 'restore',
+          successor: primary,
+          to: from,
+          target: [...restore.target],
+          typedTarget: [...restore.typedTarget],
+        };
   if (procedure.kind === 'rolling update') return procedure;
   refuseIf(
     rejoin.length === 0,

@@ -138,8 +138,9 @@ export function listRestoreSteps(region: ConnectedRegion, procedure: Procedure):
   ];
 }
 
-export const restoreTo = (target: readonly string[]): Restore => ({
+export const restoreTo = (target: readonly string[], typedTarget = target): Restore => ({
   target,
+  typedTarget,
   listSteps: listRestoreSteps,
   describeLosses: describeRestoreLosses,
   describeRollback: describeRestoreRollback,

@@ -38,6 +38,8 @@ const startSchema = z.object({
 // Format 2 must not have the key `done`. A cfha that knows only format 1 would take the ids for unknown texts, and so for unchanged data.
 const recordSchema = startSchema.extend({
   format: z.literal(2),
+  /** `target` as the administrator has typed it, perhaps with a time such as "10 minutes ago". */
+  typedTarget: z.array(z.string()).optional(),
   /** The values of --set, each as NAME=VALUE. */
   settings: z.array(z.string()),
   /** The path of postgresql.conf if that file is outside the data directory. */

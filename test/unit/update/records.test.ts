@@ -217,3 +217,22 @@ describe('bootstrap', () => {
     expect([lock, locks.size]).toMatchObject([{ code: 'PROCEDURE_UNFINISHED' }, 0]);
   });
 });
+
+it('an interrupted restore to a relative time continues to the time of its first run', async () => {
+  const [target, typedTarget] = [['--to=2026-12-01 10:05:00+00'], ['--to=10 minutes ago']];
+  const record = {
+    ...starts.restore,
+    format: 2,
+    target,
+    typedTarget,
+    settings: [],
+    finished: ids(restore).slice(0, 1),
+  };
+  const plan = (typed: readonly string[], awaitsAccept = false) =>
+    planProcedure(aRegion({ db1: JSON.stringify({ ...record, awaitsAccept }) }), {
+      restore: restoreTo(['--to=2026-12-01 10:30:00+00'], typed),
+    });
+  expect((await plan(typedTarget)).procedure.target).toEqual(target);
+  await expect(plan(['--to=5 minutes ago'])).rejects.toThrow('10:05:00+00 is unfinished');
+  await expect(plan(typedTarget, true)).rejects.toThrow('10:05:00+00 is unfinished');
+});
