@@ -15,8 +15,8 @@ export type Values = Readonly<Record<string, unknown>>;
 /** yargs has validated the values against the declaration from which `declareCommand` derives their type. */
 type ParsedCall = Readonly<{ node: CommandNode; command: Command; args: readonly string[]; values: Values }>;
 
-/** Tells a region file from the name of a node, a check or a resource. */
-const regionFilePattern = /^(?!-).*(\/|\.ya?ml$)/is;
+/** Tells a region file from the name of a node, a check or a resource, and from a quoted name of SQL. */
+const regionFilePattern = /^(?![-"]|.*\.".*"$).*(\/|\.ya?ml$)/is;
 
 /** Writes the region file among the arguments of a command for one node as `--file`, so that the others keep their positions. */
 export function markRegionFile(node: CommandNode, args: readonly string[]): readonly string[] {

@@ -17,7 +17,7 @@ export type RestoreTarget =
 export type Lineage = Pick<TimelineHistory, 'timeline' | 'ancestors'>;
 
 export const targetFormsText =
-  'latest, a time such as "2026-12-19 14:30:05+01", an LSN such as 3/A1000060, or the name of a restore point';
+  'latest, a time such as "2026-12-19 14:30:05+01" or "10 minutes ago", an LSN such as 3/A1000060, or the name of a restore point';
 
 type ParsedTarget = RestoreTarget | { readonly problem: string };
 

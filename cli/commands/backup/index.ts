@@ -3,7 +3,7 @@ import { declareCommand, type Family } from '../../declaration.ts';
 import { jobChangeOptions, jobExitCodes, jobOptions } from '../../options/job.ts';
 import { declareSwitch } from '../../options/values.ts';
 import { runBackupCommand } from './job.ts';
-import { restoreDeclaration, restoreRegionDeclaration } from './restore.ts';
+import { restoreDeclaration, restoreRegionDeclaration, restoreTableDeclaration } from './restore.ts';
 
 const importBackupCommands = () => import('../../../backup/commands.ts');
 
@@ -105,6 +105,7 @@ export const backupFamily: Family = {
     takeDeclaration,
     proveDeclaration,
     restoreDeclaration,
+    restoreTableDeclaration,
     restoreRegionDeclaration,
     runDeclaration,
   ],

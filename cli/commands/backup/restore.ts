@@ -1,9 +1,16 @@
-// cfha backup restore and restore-region
+// cfha backup restore, restore-table and restore-region
 import { resolve } from 'node:path';
 import { findServerPathFault } from '../../../lib/config-file/path-rules.ts';
 import { parseAddedSettings } from '../../../backup/rules/added-settings.ts';
-import { formatTarget, parseTarget, targetFormsText, type RestoreTarget } from '../../../backup/rules/target.ts';
+import {
+  formatTarget,
+  formatTime,
+  parseTarget,
+  targetFormsText,
+  type RestoreTarget,
+} from '../../../backup/rules/target.ts';
 import { timeOfDayMs } from '../../../lib/host/clock.ts';
+import { parseTime, type Moment } from '../../../lib/units/time.ts';
 import { declareCommand } from '../../declaration.ts';
 import { procedureExitCodes, procedureOptions, regionFilePositional } from '../../options/shared.ts';
 import { jobChangeOptions, jobExitCodes } from '../../options/job.ts';
@@ -66,7 +73,7 @@ export const restoreDeclaration = declareCommand({
     temporary === true ||
     'the destination is missing: add --into DIRECTORY or --temporary',
   examples: [
-    ['cfha backup restore --to "2026-12-19 14:30" --temporary', 'to dump a table that was dropped after that time'],
+    ['cfha backup restore --to "2026-12-19 14:30" --temporary', 'to read the data of that time'],
     ['cfha backup restore --to latest --into /var/lib/pgsql/restored', 'replay all WAL in the archive'],
     ['cfha backup restore --to latest --temporary --set shared_buffers=8GB', 'replay faster'],
   ],
@@ -87,6 +94,54 @@ export const restoreDeclaration = declareCommand({
   },
 });
 
+export const restoreTableDeclaration = declareCommand({
+  word: 'restore-table',
+  summary: 'Bring a dropped table back under a new name, beside the live data',
+  group: 'data',
+  target: 'one node',
+  prefers: 'primary',
+  effect: 'changes data',
+  positionals: {
+    table: { type: 'string', demandOption: true, describe: 'TABLE or SCHEMA.TABLE, as in SQL; default schema: public' },
+  },
+  options: {
+    database: declareText('Database of the table; default: the only one besides postgres'),
+    as: declareText('Name of the new table, which must not exist; default: TABLE_restored, in the same schema'),
+    to: {
+      ...declareText(`Recovery target: ${targetFormsText}; default: just before the last DROP`),
+      coerce: parseTargetOption,
+    },
+    'dropped-before': {
+      ...declareText('Search for the last DROP before this time'),
+      conflicts: 'to',
+      coerce: parseDroppedBeforeOption,
+    },
+    ...backupAndTimelineOptions,
+    ...addedSettingsOption,
+    ...jobChangeOptions,
+  },
+  check: ({ to, timeline }) =>
+    to !== undefined || timeline === undefined || '--timeline needs --to, because only the primary’s WAL is searched',
+  examples: [
+    ['cfha backup restore-table sales.orders --plan', 'print the time of the DROP'],
+    ['cfha backup restore-table region.yaml sales.orders', 'from an administrator’s host, as sales.orders_restored'],
+    ['cfha backup restore-table vms --to "10 minutes ago" --as vms_before', 'after a wrong DELETE or UPDATE'],
+  ],
+  exitCodes: jobExitCodes,
+  resolveTimes: ({ to, droppedBefore }) => ({
+    ...(to && { to: formatTarget(to) }),
+    ...(droppedBefore && { 'dropped-before': formatTime(droppedBefore.atMs, droppedBefore.micros) }),
+  }),
+  run: async ({ table, as, database, to, droppedBefore, from, timeline, set = {}, ...options }, context) => {
+    const { planTableRestore, restoreTable } = await import('../../../backup/table/command.ts');
+    const request = { table, as, database, target: to, droppedBefore, from, timeline, settings: set };
+    const call = { ...options, name: 'backup restore-table', lock: 'restore', confines: true };
+    return runBackupCommand(context, call, (job) =>
+      job.perform({ plan: () => planTableRestore(job, request), run: () => restoreTable(job, request) }),
+    );
+  },
+});
+
 export const restoreRegionDeclaration = declareCommand({
   word: 'restore-region',
   summary: 'Restore the whole region to a point in time; the former data are kept until --accept',
@@ -96,7 +151,10 @@ export const restoreRegionDeclaration = declareCommand({
   positionals: { file: regionFilePositional },
   options: {
     ...procedureOptions,
-    to: { ...declareText(`Recovery target: ${targetFormsText}`), coerce: parseTargetOption },
+    to: {
+      ...declareText(`Recovery target: ${targetFormsText}`),
+      coerce: (typed: string) => ({ typed, resolved: formatTarget(parseTargetOption(typed)) }),
+    },
     ...backupAndTimelineOptions,
     ...addedSettingsOption,
   },
@@ -110,17 +168,25 @@ export const restoreRegionDeclaration = declareCommand({
   ],
   exitCodes: procedureExitCodes,
   run: async ({ to, from, timeline, set: settings, ...options }, { terminal }) => {
-    const values = Object.entries({ to: to && formatTarget(to), from, timeline });
-    const target = values.flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`));
+    const listOptions = (point: string | undefined): readonly string[] =>
+      Object.entries({ to: point, from, timeline }).flatMap(([name, value]) =>
+        value === undefined ? [] : `--${name}=${value}`,
+      );
     const { restoreTo } = await import('../../../backup/restore-region/steps.ts');
     const { procedureCommand } = await import('../../../update/command.ts');
-    return procedureCommand({ ...options, restore: restoreTo(target), settings }, terminal());
+    const restore = restoreTo(listOptions(to?.resolved), listOptions(to?.typed));
+    return procedureCommand({ ...options, restore, settings }, terminal());
   },
 });
 
 function parseTargetOption(text: string): RestoreTarget {
   const target = parseTarget(text, timeOfDayMs());
   return 'problem' in target ? refuseValue('to', text, target.problem) : target;
+}
+
+function parseDroppedBeforeOption(text: string): Moment {
+  const time = parseTime(text, { nowMs: timeOfDayMs(), toward: 'past' });
+  return 'problem' in time ? refuseValue('dropped-before', text, time.problem) : time;
 }
 
 function parseDirectoryOption(text: string): string {

@@ -10,6 +10,7 @@ import { pairCases } from './pair.ts';
 import { reachCases } from './reach-cases.ts';
 import { destinationCase } from './recovery/destination-case.ts';
 import { settingsCases } from './recovery/settings-cases.ts';
+import { tableCases } from './recovery/table-cases.ts';
 import { tablespaceCases } from './recovery/tablespace-cases.ts';
 import { targetCases } from './recovery/target-cases.ts';
 import { toolCases } from './tools.ts';
@@ -18,6 +19,7 @@ await runSuite({
   cases: [
     ...cases,
     ...tablespaceCases,
+    ...tableCases,
     ...targetCases,
     ...settingsCases,
     destinationCase,

@@ -10,6 +10,8 @@ import { agentCases } from './rejoin/agent-cases.ts';
 import { walCases } from './rejoin/wal-cases.ts';
 import { restoreCases } from './restore-cases.ts';
 import { sourceCases } from './source-cases.ts';
+import { tableCopyCases } from './table/copy-cases.ts';
+import { tableSearchCases } from './table/search-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 import { upkeepCases } from './upkeep-cases.ts';
 
@@ -17,6 +19,8 @@ const cases = [
   ...fixtureCases,
   ...confinementCases,
   ...restoreCases,
+  ...tableSearchCases,
+  ...tableCopyCases,
   ...archiveCases,
   ...upkeepCases,
   ...agentCases,

@@ -67,20 +67,24 @@ it.each([
 it.each([
   ['rejoin r.yaml db2 --on db1 --clone', 'rejoin db2 --clone --resource=pg'],
   ['check --file r.yaml lag -w 5', 'check lag -w 5 --resource=pg'],
+  ['backup restore-table r.yaml s.t --as u', 'backup restore-table s.t --as u'],
+  ['backup restore-table r.yaml s."a/b"', 'backup restore-table s."a/b"'],
   ['backup take r.yaml --full', 'backup take --full'],
   ['backup restore r.yaml --to latest --plan', 'backup restore --plan --to=latest'],
 ])('for cfha %s, the node runs cfha %s', async (line, expected) => {
   expect(await buildNodeLine(line)).toBe(expected);
 });
 
-it.each(['switchover r.yaml --at 14:30', 'backup restore r.yaml --plan --to 14:30'])(
-  'cfha %s sends the time with its zone',
-  async (line) => {
-    const time = (await buildNodeLine(line))?.split('=').at(-1) ?? '';
-    expect(time).toMatch(/(Z|\+00)$/);
-    expect(new Date(time).toTimeString()).toMatch(/^14:30:00/);
-  },
-);
+it.each([
+  'switchover r.yaml --at 14:30',
+  'backup restore r.yaml --plan --to 14:30',
+  'backup restore-table r.yaml t --to 14:30',
+  'backup restore-table r.yaml t --dropped-before 14:30',
+])('cfha %s sends the time with its zone', async (line) => {
+  const time = (await buildNodeLine(line))?.split('=').at(-1) ?? '';
+  expect(time).toMatch(/(Z|\+00)$/);
+  expect(new Date(time).toTimeString()).toMatch(/^14:30:00/);
+});
 
 it.each([
   ['resume --on db1', '--on needs the region file'],

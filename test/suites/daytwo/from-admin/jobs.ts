@@ -23,6 +23,9 @@ async function restoreLastCommits(stage: Stage, primary: string): Promise<void> 
   const into = `${stage.paths.home}/restored`;
   await cfha(stage, `backup restore FILE --to ${to} --into ${into} --json`);
   await stage.must(primary, ['test', '-s', `${into}/PG_VERSION`]);
+  const database = await sqlOn(stage, primary, 'select current_database()');
+  await cfha(stage, `backup restore-table FILE dropped --database ${database} --json`);
+  assert.equal(await sqlOn(stage, primary, 'table dropped_restored'), '1');
 }
 
 async function runEach(stage: Stage, lines: readonly string[]): Promise<void> {

@@ -1,0 +1,70 @@
+// Runs statements with no more rights than a table's owner has. Constraints, domains and generated columns call the owner's functions, which
+// could undo a SET ROLE. So the statements run within REFRESH MATERIALIZED VIEW, where PostgreSQL forbids that (docs/decisions/0056).
+import { readText } from '../../../lib/postgres/client/row.ts';
+import type { Session } from '../../../lib/postgres/client/session.ts';
+import { quoteIdentifier } from '../../../lib/postgres/sql/quoting.ts';
+
+/** `mayFail`: if the statement does not fit the live database, it is skipped. */
+export type OwnerStatement = { readonly sql: string; readonly mayFail?: boolean };
+
+export type OwnerSession = {
+  /** Returns the error of each statement; an empty text for one that has succeeded. */
+  readonly run: (statements: readonly OwnerStatement[]) => Promise<readonly string[]>;
+  /** Returns the one value of a query. */
+  readonly read: (sql: string) => Promise<string>;
+  /** Removes the objects of the session from the schema. */
+  readonly close: () => Promise<unknown>;
+};
+
+/** The SQLSTATEs for a missing object or right, and for a refused value. A full disk, for example, is none of them. */
+export const misfitStates = /^(0A|2[23F]|3[89F]|42|55000|P0)/;
+
+/** A temporary table with the column `line`, which the owner can read. */
+export const stagedRows = 'pg_temp.cfha_rows';
+const queue = 'pg_temp.cfha_statements';
+
+/** Returns the statement that takes back what ALTER DEFAULT PRIVILEGES has granted on the current role's relations in a schema. */
+export const formatRevokeSql = (schemaOid: string): string => `do $$ declare one record; begin
+ for one in select distinct c.oid::regclass as rel, grantee from pg_class c, aclexplode(relacl)
+  where relnamespace = ${schemaOid} and grantee <> relowner and pg_get_userbyid(relowner) = current_user loop
+  execute format('revoke all on %s from %s', one.rel, case one.grantee when 0 then 'public' else one.grantee::regrole::text end);
+ end loop; end $$`;
+
+const runnerBody = `declare one record; begin
+ for one in select * from ${queue} order by n loop
+  if not one.may_fail then execute one.sql; continue; end if;
+  begin execute one.sql; exception when others then
+   if sqlstate !~ '${misfitStates.source}' then raise; end if;
+   update ${queue} set answer = concat(sqlerrm, ' (', sqlstate, ')') where n = one.n;
+  end;
+ end loop; return true; end`;
+
+/** Creates `schema`, in which the owner may create tables. `live` must be in a transaction. */
+export async function openOwnerSession(live: Session, schema: string, owner: string): Promise<OwnerSession> {
+  const [role, runner] = [quoteIdentifier(owner), `${schema}.${schema}`];
+  await live.query(`create schema ${schema};
+ create table ${queue} (n int8, sql text, may_fail bool, answer text default '') on commit drop;
+ create table ${stagedRows} (line text) on commit drop;
+ ${formatRevokeSql('pg_my_temp_schema()')};
+ create function ${runner}() returns bool language plpgsql as $$ ${runnerBody} $$;
+ create materialized view ${runner} as select ${runner}() with no data;
+ alter materialized view ${runner} owner to ${role};
+ grant all on schema ${schema} to ${role};
+ grant execute on function ${runner} to ${role};
+ grant select, update (answer) on ${queue} to ${role};
+ grant select on ${stagedRows} to ${role}`);
+  const run: OwnerSession['run'] = async (statements) => {
+    await live.query(
+      `insert into ${queue} (sql, may_fail, n) select * from unnest($1::text[], $2::bool[]) with ordinality`,
+      [statements.map(({ sql }) => sql), statements.map(({ mayFail = false }) => mayFail)],
+    );
+    const rows = await live.query(`refresh materialized view ${runner};
+ with done as (delete from ${queue} returning n, answer) select answer from done order by n`);
+    return rows.map((row) => readText(row, 'answer'));
+  };
+  return {
+    run,
+    read: async (sql) => (await run([{ sql: `update ${queue} set answer = (${sql})` }])).join(''),
+    close: () => live.query(`drop materialized view ${runner}; drop function ${runner}`),
+  };
+}

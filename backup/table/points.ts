@@ -1,0 +1,55 @@
+// Lists the points in the WAL at which a table is looked for: the one that the administrator has named, or those before its DROP.
+import { timeOfDayMs } from '../../lib/host/clock.ts';
+import { OperationalError } from '../../lib/host/processes/exec.ts';
+import type { Job } from '../../lib/jobs/job.ts';
+import { formatLsn } from '../../lib/postgres/wal/lsn.ts';
+import type { Moment } from '../../lib/units/time.ts';
+import { formatEndTime } from '../backup-text.ts';
+import type { RestoreRequest } from '../restore-plan.ts';
+import { formatTarget, formatTime, isInTimelineHistory, type RestoreTarget } from '../rules/target.ts';
+import { openBackupStore } from '../store.ts';
+import type { GivenNames, TableNames } from './names.ts';
+import { findPossibleDrops } from './search/drops.ts';
+
+export type TableRequest = GivenNames &
+  Omit<RestoreRequest, 'target'> & {
+    readonly target: RestoreTarget | undefined;
+    readonly droppedBefore: Moment | undefined;
+  };
+
+/** `droppedAt`: the time of the commit that follows the point, if the search has found that commit. */
+export type Point = { readonly request: RestoreRequest; readonly says: string; readonly droppedAt?: string };
+
+/** The caller asks for another point if the last one was wrong. When none is left, the generator throws. */
+export async function* listPoints(job: Job, request: TableRequest, names: TableNames): AsyncGenerator<Point, never> {
+  const { target } = request;
+  if (target === undefined) return yield* listDropPoints(job, request, names);
+  const says = formatTarget(target);
+  if (target.kind === 'time' && target.atMs > timeOfDayMs())
+    throw new OperationalError(`${says} is in the future. Name an earlier time with --to`);
+  yield { request: { ...request, target }, says };
+  throw new OperationalError(
+    `the database ${names.database} had no table ${names.original.sql} at ${says}. Leave out --to to search for its DROP`,
+  );
+}
+
+const isBefore = (one: Moment, other: Moment): boolean => (one.atMs - other.atMs || one.micros - other.micros) < 0;
+
+async function* listDropPoints(job: Job, request: TableRequest, names: TableNames): AsyncGenerator<Point, never> {
+  const { droppedBefore } = request;
+  const store = await openBackupStore(job);
+  const oldest = store.backups.find((backup) => isInTimelineHistory(backup, store.lineage));
+  if (oldest === undefined) throw new OperationalError('no backup leads to the present data. See cfha backup list');
+  job.progress(`searching the WAL for the DROP of ${names.original.sql}`);
+  for await (const { lsn, time } of findPossibleDrops(job, store, { keys: names.keys, from: oldest.end })) {
+    if (droppedBefore !== undefined && !isBefore(time, droppedBefore)) continue;
+    const droppedAt = formatTime(time.atMs, time.micros);
+    const says = `just before the probable DROP at ${droppedAt} (LSN ${formatLsn(lsn)})`;
+    yield { request: { ...request, target: { kind: 'lsn', at: lsn } }, says, droppedAt };
+    job.progress('that commit has not dropped the table; searching the earlier WAL');
+  }
+  const end = droppedBefore === undefined ? 'now' : formatTime(droppedBefore.atMs, droppedBefore.micros);
+  throw new OperationalError(
+    `the WAL has no DROP of ${names.original.sql} in the database ${names.database} between the oldest backup (${formatEndTime(oldest)}) and ${end}. Check the name and its schema. After a DELETE or TRUNCATE, name a time with --to`,
+  );
+}

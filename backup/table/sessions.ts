@@ -1,0 +1,56 @@
+// Opens the sessions between which a table is copied.
+import { describeError, type Job } from '../../lib/jobs/job.ts';
+import { maxProgramHours } from '../../lib/jobs/programs.ts';
+import { queryServer, withSession } from '../../lib/jobs/server.ts';
+import { limits } from '../../lib/limits.ts';
+import { readCount, requireRow, type Row } from '../../lib/postgres/client/row.ts';
+import type { Session } from '../../lib/postgres/client/session.ts';
+
+const application = 'cfha backup restore-table';
+
+const settings = {
+  // Both servers must write a value as the same text.
+  timezone: 'UTC',
+  lc_monetary: 'C',
+  xmloption: 'content',
+  array_nulls: 'on',
+  quote_all_identifiers: 'off',
+  default_tablespace: '',
+  temp_tablespaces: '',
+  constraint_exclusion: 'off',
+  session_replication_role: 'replica', // no event trigger sees the temporary objects
+  log_parameter_max_length: '0', // the rows stay out of the server's log
+};
+
+/** From PostgreSQL 14 on, a statement ends when its client is killed. */
+const watchClientSql = `select pg_backend_pid() as pid,
+ (select set_config(name, '1s', false) from pg_settings where name = 'client_connection_check_interval')`;
+
+const terminateSql = 'select pg_terminate_backend(pid) from pg_stat_activity where pid = $1 and application_name = $2';
+
+export async function queryRow(session: Session, sql: string, values?: readonly unknown[]): Promise<Row> {
+  return requireRow((await session.query(sql, values))[0]);
+}
+
+/** Calls `work` with a session of the superuser. Ctrl-C ends the session and its running statement. */
+export function withCopySession<T>(
+  { signal, progress }: Job,
+  place: { readonly data: string; readonly database: string },
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const [timeoutMs, maxBytes] = [maxProgramHours * 3_600_000, limits.restoredRow.max];
+  return withSession({ ...place, application, settings, timeoutMs, maxBytes }, async (session) => {
+    const pid = readCount(await queryRow(session, watchClientSql), 'pid');
+    signal.throwIfAborted();
+    signal.addEventListener('abort', session.destroy);
+    try {
+      return await work(session);
+    } finally {
+      signal.removeEventListener('abort', session.destroy);
+      if (signal.aborted)
+        await queryServer(place.data, terminateSql, [pid, application]).catch((error: unknown) =>
+          progress(`the server’s process ${pid} may still run: ${describeError(error)}`),
+        );
+    }
+  });
+}

@@ -1,0 +1,37 @@
+// Runs cfha backup restore-table, whose arguments may have blanks.
+import assert from 'node:assert/strict';
+import type { Instance } from '../postgres/instance.ts';
+import { startJob, type World } from './servers.ts';
+
+type RestoredTable = Readonly<{
+  restored_as: string;
+  dropped_at: string | null;
+  rows: number;
+  omitted: readonly string[];
+  warnings: readonly string[];
+}>;
+
+type TableCommand = Readonly<{
+  restore: (...words: readonly string[]) => Promise<RestoredTable>;
+  /** Returns the time of the DROP that the plan names. */
+  findDrop: (...words: readonly string[]) => Promise<string>;
+  refuse: (says: RegExp, ...words: readonly string[]) => Promise<void>;
+}>;
+
+export function openTableCommand(world: World, server: Instance): TableCommand {
+  const run = async (code: number, words: readonly string[], says: RegExp): Promise<string> => {
+    const { child, output, ended } = startJob(world, server, ['backup', 'restore-table', ...words]);
+    await ended;
+    const [found] = says.exec(output()) ?? [];
+    assert(
+      child.exitCode === code && found !== undefined,
+      `${words.join(' ')}: exit code ${String(child.exitCode)}\n${output()}`,
+    );
+    return found;
+  };
+  return {
+    restore: async (...words) => JSON.parse(await run(0, [...words, '--json'], /^\{.*/m)) as RestoredTable,
+    findDrop: (...words) => run(0, [...words, '--plan'], /(?<=DROP at )\S+ \S+/),
+    refuse: async (says, ...words) => void (await run(1, words, says)),
+  };
+}
