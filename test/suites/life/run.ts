@@ -3,6 +3,7 @@ import { onTestbed } from '../../harness/suite/on-testbed.ts';
 import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { endCases } from './ends/cases.ts';
+import { firstRegion } from './init/first-region.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
