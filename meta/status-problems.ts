@@ -199,7 +199,7 @@ export type Problem = {
 export const statusWarnings = {
   ARCHIVE_FAILING: [
     'the primary cannot archive WAL, which fills its disk',
-    'Read the error in the log of the server. Free space in the archive, or mount it again. If the log has no error, look for an archive_command that hangs.',
+    'Read the error in the log of the server. Free space in the archive, mount it again, or repair the access to its S3 server. If the log has no error, look for an archive_command that hangs.',
   ],
   BACKUP_OLD: [
     'there is no backup yet, the last one has failed, or the newest one is older than 36 hours',

@@ -14,6 +14,7 @@ import {
 } from './replacement.ts';
 import { describeError } from '../lib/jobs/job.ts';
 import { runUpgradeScript, upgradeData, upgradeTrialCopy } from './upgrade-data.ts';
+import { listRepositorySteps } from './repository.ts';
 
 // The shell function `move FROM TO` moves the content of a WAL archive. The file cfha-archive.json, which marks a directory as an archive,
 // is moved last. So if TO has that file, the whole archive has been moved.
@@ -122,6 +123,7 @@ export function listMajorUpgradeSteps(region: ConnectedRegion, procedure: Proced
       ),
     ),
     ...clones,
+    ...listRepositorySteps(region, successor, to),
   ];
 }
 
@@ -134,6 +136,7 @@ export function describeUpgradeRollback(region: ConnectedRegion, procedure: Proc
         await runUpgradeScript(region, procedure, 'discard');
     },
     steps: listArchiveRollbackSteps(region, procedure),
+    lastSteps: listRepositorySteps(region, procedure.primary, procedure.from),
   };
 }
 

@@ -26,6 +26,7 @@ import {
 import { expectStreaming, listRollingSteps, type RollingOptions } from './rolling.ts';
 import { runUpgradeScript } from './upgrade-data.ts';
 import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
+import { expectRepositoryUpgradable } from './repository.ts';
 
 /** What `cfha backup restore-region` contributes to a procedure. */
 export type Restore = {
@@ -177,6 +178,7 @@ async function findInstallation(region: ConnectedRegion, version: number): Promi
     region.spec.postgres.archive?.restore_command?.includes('pgbackrest') === false,
     'postgres.archive.restore_command could restore WAL of the former version into the upgraded server. Remove postgres.archive for the upgrade',
   );
+  await expectRepositoryUpgradable(region, version);
   const surveys = await Promise.all(
     listNodes(region).map(async (node) =>
       parseSurvey(

@@ -127,7 +127,12 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
 export const mightHaveChangedData = ({ finished }: Procedure): boolean => finished.includes('last-check');
 
 /** The part of --back that depends on the kind of procedure. `discard` removes unfinished work. `steps` run while the region is stopped. */
-export type OwnRollback = { readonly discard: () => Promise<unknown>; readonly steps: readonly Step[] };
+export type OwnRollback = {
+  readonly discard: () => Promise<unknown>;
+  readonly steps: readonly Step[];
+  /** These run when the region is back. */
+  readonly lastSteps?: readonly Step[];
+};
 
 /** Returns the steps of --back. */
 export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure, own: OwnRollback): readonly Step[] {
@@ -153,6 +158,7 @@ export function listRollbackSteps(region: ConnectedRegion, procedure: Procedure,
     ...own.steps,
     ...listEarlierDataSteps(region, primary, { ...from, config }),
     removeNext,
+    ...(own.lastSteps ?? []),
   ];
 }
 

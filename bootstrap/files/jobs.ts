@@ -14,6 +14,7 @@ import { findWalArchive } from './wal-archive.ts';
 import { formatWatcherService } from './watcher.ts';
 import { unitFilePath } from '../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot, startWithTimers, type Directives } from '../../lib/host/system-files/unit-text.ts';
+import { findRepository, repositoryFiles } from '../repository/repository.ts';
 
 /**
  * The background jobs, each with its key in the region file and the systemd unit to enable. `scan` searches a standby for corruption.
@@ -70,15 +71,22 @@ const formatTimer = (job: string, calendar: string): string =>
     Install: startWithTimers,
   });
 
+function buildBackupSettings(spec: RegionSpec): Pick<JobSettings, 'backup' | 'pgbackrestConfig'> {
+  if (spec.backup === undefined) return {};
+  const { repository, ...backup } = spec.backup;
+  if (repository === undefined) return { backup };
+  return { backup: { ...backup, pgbackrest: findRepository(spec)?.stanza }, pgbackrestConfig: repositoryFiles.config };
+}
+
 function buildJobSettings(spec: RegionSpec, { data, bindir: programs }: NodeLayout): JobSettings {
-  const { backup, maintenance, scan, postgres } = spec;
+  const { maintenance, scan, postgres } = spec;
   const archive = findWalArchive(spec);
   return {
     data,
     programs,
     standbys: spec.nodes.filter((node) => node.replay_delay === undefined).length - 1,
     resource: spec.cluster.resources.postgresql,
-    backup,
+    ...buildBackupSettings(spec),
     scan,
     archive: archive?.by === 'cfha' ? { directory: archive.directory, keepDays: archive.keepDays } : undefined,
     maintenance: maintenance && {

@@ -3,10 +3,9 @@ import type { Argv } from '../../lib/host/processes/exec.ts';
 import { rootScriptArgv } from '../../lib/host/files/owner-script.ts';
 import { quoted } from '../../lib/host/processes/shell.ts';
 import { selinuxTypes } from '../../lib/postgres/selinux.ts';
-import { findWalArchive } from './wal-archive.ts';
 import { serviceUser } from './data-directory.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
-import { findArchiveMount, findSiteMount } from '../inventory/mounts.ts';
+import { findArchiveKeys, findArchiveMount, findSiteMount } from '../inventory/mounts.ts';
 import { groupLogDirectory } from '../inventory/paths.ts';
 import { deriveNodeStorage } from './storage.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
@@ -74,9 +73,8 @@ export function needsPolicyRules(spec: RegionSpec): boolean {
  * mount point in the site's key `mounts.write` of the sites file.
  */
 function listLocalArchives(spec: RegionSpec, node: string): readonly string[] {
-  const archive = findWalArchive(spec);
   const mount = findArchiveMount(spec) ?? findSiteMount(spec, node, 'write');
-  const directory = archive?.by === 'cfha' ? archive.directory : mount?.at;
+  const directory = findArchiveKeys(spec).directory ?? mount?.at;
   return directory === undefined || mount?.type.startsWith('nfs') === true ? [] : [directory];
 }
 

@@ -6,13 +6,23 @@ import { formatUnit, startWithTimers } from '../../lib/host/system-files/unit-te
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { executablePath } from '../inventory/paths.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
+import { findRepository, listRepositoryCommands, type Repository } from '../repository/repository.ts';
 
-/** How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's commands archive it. */
+/**
+ * How a region archives its WAL. `cfha`: `cfha wal` copies the WAL into a directory. `own`: the administrator's commands archive it.
+ * `repository`: pgBackRest, as bootstrap has set it up.
+ */
 export type WalArchive =
   | { readonly by: 'cfha'; readonly directory: string; readonly keepDays: number }
+  | { readonly by: 'repository'; readonly repository: Repository }
   | { readonly by: 'own'; readonly archiveCommand: string; readonly restoreCommand: string };
 
-export function findWalArchive({ postgres: { archive } }: RegionSpec): WalArchive | undefined {
+export function findWalArchive(spec: RegionSpec): WalArchive | undefined {
+  const repository = findRepository(spec);
+  return repository === undefined ? readArchiveKeys(spec) : { by: 'repository', repository };
+}
+
+function readArchiveKeys({ postgres: { archive } }: RegionSpec): WalArchive | undefined {
   const {
     directory,
     keep_days,
@@ -26,6 +36,7 @@ export function findWalArchive({ postgres: { archive } }: RegionSpec): WalArchiv
 }
 
 function listArchiveCommands(archive: WalArchive): { archive: string; restore: string } {
+  if (archive.by === 'repository') return listRepositoryCommands(archive.repository);
   return archive.by === 'own'
     ? { archive: archive.archiveCommand, restore: archive.restoreCommand }
     : { archive: `${executablePath} wal archive %p %f`, restore: `${executablePath} wal restore %f %p` };
@@ -65,7 +76,8 @@ export function listArchivePrograms(spec: RegionSpec): readonly string[] {
 export const pruneTimerUnit = 'cfha-wal-prune.timer';
 const walConfFile = '/etc/cfha/wal.conf';
 export const pruneServiceFile = '/etc/systemd/system/cfha-wal-prune.service';
-const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
+export const pruneTimerFile = `/etc/systemd/system/${pruneTimerUnit}`;
+export const archiveFilePaths = [walConfFile, pruneServiceFile, pruneTimerFile];
 
 type ArchiveConfigFile = { path: string; mode: string; owner: string; content: string; description: string };
 

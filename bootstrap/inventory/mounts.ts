@@ -39,9 +39,15 @@ export function buildArchiveMount(at: string, mount: MountKeys, isReadOnly = fal
   return { at, from: mount.from, type, pass: '0', needsEmptyDirectory: true, ...access };
 }
 
-/** Returns the mount of a region's WAL archive; undefined without `postgres.archive.mount`. */
-export function findArchiveMount({ postgres: { archive } }: RegionSpec): Mount | undefined {
-  const { directory, mount } = archive ?? {};
+type ArchiveKeys = { readonly directory?: string | undefined; readonly mount?: MountKeys | undefined };
+
+/** Returns the keys that say in which directory the region stores its WAL. */
+export const findArchiveKeys = ({ postgres, backup }: RegionSpec): ArchiveKeys =>
+  postgres.archive ?? backup?.repository ?? {};
+
+/** Returns the mount of a region's WAL archive or repository; undefined without the key `mount`. */
+export function findArchiveMount(spec: RegionSpec): Mount | undefined {
+  const { directory, mount } = findArchiveKeys(spec);
   return directory === undefined || mount === undefined ? undefined : buildArchiveMount(directory, mount);
 }
 

@@ -153,6 +153,7 @@ if [ -n "$version" ]; then
 fi
 dnf -y -q --setopt=install_weak_deps=False install "$@" || {
   echo 'Pacemaker, pcs and the fence agents are in the repository HighAvailability: dnf repolist shows whether it is enabled' >&2
+  case " $* " in *' pgbackrest '*) echo 'pgBackRest is in the repositories of PGDG and EPEL' >&2 ;; esac
   exit 1
 }`;
 

@@ -13,6 +13,7 @@ import { decodeBase64, parseScriptOutput, type ScriptOutput } from './script-out
 import { listFenceAgents } from './fence-devices.ts';
 import { parseFenceMetadata, type FenceMetadata } from '../../lib/pacemaker/fencing/metadata.ts';
 import { parseMemoryFacts, type MemoryFacts } from '../memory/measurement.ts';
+import { hasRepository } from '../repository/repository.ts';
 
 /** What the survey script found on one host: distribution, installed programs, versions and locales. */
 export type Survey = {
@@ -106,7 +107,7 @@ export function listRequiredPrograms(spec: RegionSpec): string[] {
   ];
 }
 
-/** Returns the programs that the region file's keys for storage, NFS and log rotation require. */
+/** Returns the programs that the region file's keys for storage, NFS, backups and log rotation require. */
 function listStorageAndLogPrograms(spec: RegionSpec): string[] {
   const { storage, postgres, nodes } = spec;
   const disks = [storage, postgres.wal?.storage].filter((disk) => disk !== undefined);
@@ -116,6 +117,7 @@ function listStorageAndLogPrograms(spec: RegionSpec): string[] {
     ...(disks.some(({ lvm }) => lvm !== undefined) ? ['vgcreate'] : []),
     ...(mounts.some(({ type }) => type.startsWith('nfs')) ? ['mount.nfs'] : []),
     ...(postgres.log.rotate === 'logrotate' ? ['logrotate'] : []),
+    ...(hasRepository(spec) ? ['pgbackrest', 'zstd'] : []),
   ];
 }
 

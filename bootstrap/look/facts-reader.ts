@@ -30,6 +30,7 @@ import type {
 import { decodeLosslessly } from '../../lib/host/files/lossless-text.ts';
 import { hideQuotedPiece } from '../files/configuration-test.ts';
 import { parseWalVolumeFacts } from '../wal-volume/scripts.ts';
+import { parseRepositoryState } from '../repository/state.ts';
 
 /**
  * Returns the host's facts, and `known`: the hash of the cfha executable, which the script's next run reuses if the file is unchanged.
@@ -62,6 +63,10 @@ export function parseHostFacts(result: Result, resource: string): { host: HostFa
     vipAnswers: answer.one('vip') === 'answers',
     archive: parseArchiveIdentity(decodeBase64(answer.one('archive'))),
     ...(answer.one('backup') === undefined ? {} : { hasBackup: true }),
+    repository: answer
+      .all('repository')
+      .map((output) => parseRepositoryState(decodeBase64(output)))
+      .at(-1),
     runnablePrograms: answer.all('runs'),
     cluster: parseClusterFacts(decodeBase64(answer.one('cib')), resource),
   };

@@ -6,6 +6,7 @@ import type { CorosyncConf } from '../../lib/pacemaker/corosync-conf.ts';
 import type { OperationTime } from '../../lib/pacemaker/cib/operations.ts';
 import type { InvalidLine } from '../access/access-merge.ts';
 import type { Configuration } from '../../lib/pacemaker/cib/configuration.ts';
+import type { RepositoryState } from '../repository/state.ts';
 
 export type FileFacts = { readonly sha256: string; readonly mode: string; readonly owner: string };
 
@@ -185,6 +186,8 @@ export type HostFacts = {
   readonly archive?: { readonly systemId: string; readonly id: string } | undefined;
   /** Set if that archive has a backup of `cfha backup`. */
   readonly hasBackup?: true;
+  /** What the node sees of `backup.repository`; undefined before pgBackRest is configured. */
+  readonly repository?: RepositoryState | undefined;
   /** The programs in archive_command and restore_command that the service user can run. */
   readonly runnablePrograms?: readonly string[];
   readonly cluster:

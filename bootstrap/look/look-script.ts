@@ -2,7 +2,13 @@
 // each desired state (goal). The script changes nothing, and runs again after the commands of each goal.
 import { ownerShellFunctions } from '../../lib/host/files/owner-script.ts';
 import { formatAssignments } from '../../lib/host/processes/shell.ts';
-import { findWalArchive, listArchiveConfigFiles, listArchivePrograms, pruneTimerUnit } from '../files/wal-archive.ts';
+import {
+  archiveFilePaths,
+  findWalArchive,
+  listArchiveConfigFiles,
+  listArchivePrograms,
+  pruneTimerUnit,
+} from '../files/wal-archive.ts';
 import { serviceUser } from '../files/data-directory.ts';
 import { formatLabelsScript } from '../files/selinux.ts';
 import { logDirectoryScript } from '../files/server-log.ts';
@@ -27,6 +33,8 @@ import { formatPgOptionsAssignment } from '../../lib/postgres/client/session-set
 import { monitoringUnits } from '../files/monitoring.ts';
 import { jobFilePaths, jobs } from '../files/jobs.ts';
 import { formatWalVolumeScript } from '../wal-volume/scripts.ts';
+import { findRepository, repositoryFiles } from '../repository/repository.ts';
+import { formatRepositoryFactsScript } from '../repository/state.ts';
 
 const clusterUnits = `pcsd.service corosync.service pacemaker.service corosync-qdevice.service ${sbdUnit} cfha-routes.service cfha-firewall.service`;
 const optionalUnits = [...monitoringUnits, ...jobs.map(({ unit }) => unit)];
@@ -160,7 +168,10 @@ export function formatHostFactsScript(
   layout: NodeLayout,
   { name = layout.first.name, known = '', functions = ownerShellFunctions } = {},
 ): string {
-  const archiveFiles = listArchiveConfigFiles(spec, layout).map(({ path }) => path);
+  const archiveFiles =
+    findRepository(spec) === undefined
+      ? listArchiveConfigFiles(spec, layout).map(({ path }) => path)
+      : [...archiveFilePaths, ...Object.values(repositoryFiles)];
   const variables = {
     files: [...listComparedFiles(spec, layout), ...archiveFiles, ...jobFilePaths, sbdSettingsPath(layout)].join('\n'),
     ...listArchiveVariables(spec),
@@ -178,5 +189,5 @@ export function formatHostFactsScript(
     options: formatPgOptionsAssignment(),
     question: formatServerFactsSql(spec),
   };
-  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatWalVolumeScript(spec, layout)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
+  return `${formatAssignments(variables)}${functions}${hostFactsProgram}${formatStorageAndRoutesScript(spec, layout, name)}${formatWalVolumeScript(spec, layout)}${formatRepositoryFactsScript(spec)}${formatSbdFactsScript(spec, layout)}${formatLabelsScript(spec, layout, name)}echo end\n`;
 }

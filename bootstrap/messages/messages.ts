@@ -290,9 +290,25 @@ export const preflightErrors = {
     `${r.place}, where the region would archive its WAL, belongs to another database`,
     'To bring that database back from its backup, set postgres.source.backup: true (docs/disaster-recovery.md). Otherwise give the region an empty archive of its own.',
   ],
+  REPOSITORY_UNUSABLE: (r: HostDetails & { place: string; because: string }): MessageText => [
+    `the repository ${r.place} cannot be used: ${r.because}`,
+    'For S3, create the bucket, and check endpoint, region, access_key and secret_key; name a private CA in ca. A directory must exist, and belong to postgres.',
+  ],
+  REPOSITORY_KEY_WRONG: (r: { place: string }): MessageText => [
+    `the key does not decrypt ${r.place}`,
+    'Use the key with which the repository was created; its nodes have it in /etc/cfha/pgbackrest.conf. A new key needs a new stanza (docs/off-site.md).',
+  ],
+  REPOSITORY_KEY_SHORT: (r: { least: number }): MessageText => [
+    `backup.repository.key has fewer than ${String(r.least)} characters, so a reader of the repository can guess it`,
+    'Generate a key: (umask 077; openssl rand -base64 36 >backup.key)',
+  ],
+  PGBACKREST_TOO_OLD: (r: HostDetails & { found: string; needed: string; version: number }): MessageText => [
+    `PostgreSQL ${String(r.version)} needs pgBackRest ${r.needed} or later, and the node has ${r.found}`,
+    'Install the package pgbackrest of PGDG on all nodes.',
+  ],
   COPY_SHARES_ARCHIVE: (r: { place: string; region: string; original: string }): MessageText => [
     `the region ${r.region} would write into ${r.place}, the archive of ${r.original === '' ? 'a database without a region' : `the region ${r.original}`}`,
-    'For a test copy, name that archive in postgres.source.backup (directory and mount, pgbackrest or barman), and change or remove postgres.archive and backup. To bring back a lost region, keep its name.',
+    'For a test copy, name that archive in postgres.source.backup (directory and mount, repository, pgbackrest or barman), and change or remove postgres.archive and backup. To bring back a lost region, keep its name.',
   ],
   SOURCE_EXTENSION_MISSING: (r: HostDetails & { extensions: string }): MessageText => [
     `extensions of the source are not installed: ${r.extensions}`,
@@ -609,6 +625,14 @@ export const preflightNotes = {
   BACKUP_TABLESPACE_MOVES: (r: HostDetails & { location: string; chosen: string }): MessageText => [
     `the tablespace of ${r.location} is restored into ${r.chosen}, because postgres cannot use its directory, or other data are there`,
     'To keep its place, mount its volume on all nodes, and create the empty directory for the user postgres.',
+  ],
+  REPOSITORY_KEY_NEW: (r: { place: string }): MessageText => [
+    `the backups in ${r.place} will be encrypted: without backup.repository.key they cannot be restored`,
+    'Copy the key, the region file and its password files to a place that survives the loss of this site, such as a password manager. Do not put them into the repository.',
+  ],
+  REPOSITORY_DOWN: (r: HostDetails & { place: string; because: string }): MessageText => [
+    `the repository ${r.place} has worked with these settings, but cannot be used now: ${r.because}`,
+    'Bootstrap does its other work, and fails at the end. Repair the repository soon: unarchived WAL fills the disk of the primary.',
   ],
   BACKUP_UNREAD: (r: HostDetails & { because: string }): MessageText => [
     `the backups cannot be checked before the node has its routes: ${r.because}`,

@@ -33,10 +33,15 @@ const nodeSteps = {
   switchover: /^switch over to (\S+): clients wait about two seconds$/,
 } as const;
 
-export type StepId = keyof typeof regionSteps | `${keyof typeof nodeSteps}:${string}`;
+/** The steps that cfha 1.0.0 does not have. */
+const laterSteps = ['upgrade-stanza'] as const;
+
+export type StepId = (typeof laterSteps)[number] | keyof typeof regionSteps | `${keyof typeof nodeSteps}:${string}`;
 
 const isStepId = (id: string): boolean =>
-  Object.hasOwn(regionSteps, id) || Object.keys(nodeSteps).some((name) => id.startsWith(`${name}:`));
+  laterSteps.some((name) => name === id) ||
+  Object.hasOwn(regionSteps, id) ||
+  Object.keys(nodeSteps).some((name) => id.startsWith(`${name}:`));
 
 export const stepIdSchema = z.custom<StepId>((id) => typeof id === 'string' && isStepId(id));
 

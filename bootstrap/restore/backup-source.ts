@@ -4,6 +4,7 @@ import { findWalArchive } from '../files/wal-archive.ts';
 import { buildArchiveMount, findArchiveMount, type Mount } from '../inventory/mounts.ts';
 import type { RegionSpec } from '../region-file/schema.ts';
 import type { BackupSourceKeys } from '../region-file/schema/backup-source.ts';
+import { describeRepository, findRepository, type Repository } from '../repository/repository.ts';
 
 /** An archive of `cfha wal` with its directory as `name`, a stanza of pgBackRest, or a server of Barman. */
 export type BackupPlace = {
@@ -11,7 +12,14 @@ export type BackupPlace = {
   readonly name: string;
   /** The file system of the directory, if the region file names it. */
   readonly mount?: Mount | undefined;
+  /** Set if the region file configures pgBackRest. */
+  readonly repository?: Repository;
 };
+
+export function toPlace(repository: Repository): BackupPlace {
+  const { stanza, directory = '', mount } = repository;
+  return { tool: 'pgbackrest', name: stanza, mount: mount && buildArchiveMount(directory, mount), repository };
+}
 
 export type BackupSource = {
   readonly place: BackupPlace;
@@ -38,6 +46,8 @@ export function findBackupSource(spec: RegionSpec): BackupSource | undefined {
 }
 
 function findNamedPlace(spec: RegionSpec, { directory, mount, ...tools }: BackupSourceKeys): BackupPlace | undefined {
+  const repository = findRepository(spec, 'source');
+  if (repository !== undefined) return toPlace(repository);
   if (directory === undefined) return findExternalTool(tools);
   if (mount !== undefined) return { tool: 'cfha', name: directory, mount: buildArchiveMount(directory, mount) };
   return directory === spec.postgres.archive?.directory ? findOwnPlace(spec) : { tool: 'cfha', name: directory };
@@ -45,13 +55,17 @@ function findNamedPlace(spec: RegionSpec, { directory, mount, ...tools }: Backup
 
 /** Returns where the region itself stores its WAL and backups; undefined if cfha knows no such place. */
 export function findOwnPlace(spec: RegionSpec): BackupPlace | undefined {
+  const repository = findRepository(spec);
+  if (repository !== undefined) return toPlace(repository);
   const directory = spec.postgres.archive?.directory;
   if (directory === undefined) return findExternalTool(spec.backup);
   return { tool: 'cfha', name: directory, mount: findArchiveMount(spec) };
 }
 
-export const describePlace = ({ tool, name }: BackupPlace): string =>
-  ({ cfha: name, pgbackrest: `the stanza ${name} of pgBackRest`, barman: `the server ${name} of Barman` })[tool];
+export const describePlace = ({ tool, name, repository }: BackupPlace): string =>
+  repository !== undefined
+    ? describeRepository(repository)
+    : { cfha: name, pgbackrest: `the stanza ${name} of pgBackRest`, barman: `the server ${name} of Barman` }[tool];
 
 /** Returns the administrator's own archive_command; empty if the region has none. */
 export function findOwnArchiveCommand(spec: RegionSpec): string {
@@ -60,9 +74,10 @@ export function findOwnArchiveCommand(spec: RegionSpec): string {
 }
 
 /** Whether the region file sends WAL or backups to this place: as its own place, or by an archive_command that has the place's name. */
-export function isWrittenByRegion(spec: RegionSpec, { tool, name, mount }: BackupPlace): boolean {
+export function isWrittenByRegion(spec: RegionSpec, place: BackupPlace): boolean {
+  const { tool, name, mount } = place;
   const own = findOwnPlace(spec);
-  if (own?.tool === tool && own.name === name && own.mount?.from === mount?.from) return true;
+  if (own !== undefined && describePlace(own) === describePlace(place) && own.mount?.from === mount?.from) return true;
   const words = findOwnArchiveCommand(spec).split(tool === 'cfha' ? /[\s='"]/ : /[^\w-]/);
   return words.some((word) => `${word}/`.startsWith(`${name}/`));
 }

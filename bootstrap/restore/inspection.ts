@@ -10,7 +10,7 @@ import { decodeBase64, parseScriptOutput, type ScriptOutput } from '../inventory
 import { parseArchiveIdentity } from '../look/facts-reader.ts';
 import type { HostFacts } from '../look/facts.ts';
 import type { BackupPlace, BackupSource } from './backup-source.ts';
-import { readPlaceArgv } from './read-only-view.ts';
+import { formatPlaceInput, readPlaceArgv } from './read-only-view.ts';
 import { regionNameFilter } from '../files/data-directory.ts';
 
 const listedBackupSchema = z.object({ ended: z.iso.datetime() });
@@ -58,6 +58,7 @@ barman)
   base=$(barman show-servers "$2" | sed -n 's/^[[:space:]]*basebackups_directory: //p')
   [ ! -f "$base/$3/data/$4" ] || cat -- "$base/$3/data/$4" ;;
 pgbackrest)
+  [ -z "$5" ] || export PGBACKREST_CONFIG="$5"
   for label in "$3" "\${3%_*}"; do
     folder=backup/$2/$label/pg_data
     file=$(pgbackrest --stanza="$2" --log-level-console=off repo-ls --filter="^$4([.](gz|bz2|lz4|zst))?\\$" "$folder")
@@ -95,7 +96,7 @@ ask list problem list
 ask plan refusal restore --plan "$@"
 id=$(grep -hoE '"(id|backup)":"[0-9][A-Za-z0-9_-]*"' "$work/list" "$work/plan" | tail -n 1 | cut -d '"' -f 4)
 [ "$tool" = cfha ] || [ -n "$id" ] || { echo end; exit; }
-backup_file() { as_user "$user" timeout 120 sh -euc "$printing" print "$tool" "$archive" "$id" "$1" | head -c 262144; }
+backup_file() { as_user "$user" timeout 120 sh -euc "$printing" print "$tool" "$archive" "$id" "$1" "$config" | head -c 262144; }
 backup_file PG_VERSION | report version
 backup_file cfha.conf >"$work/cfha.conf"
 ${regionNameFilter} <"$work/cfha.conf" | report region
@@ -123,7 +124,7 @@ export function inspectOwnerCommand({ layout }: RegionContext, place: BackupPlac
 
 /** Returns the command that prints the owner and the backups of a place. With `options`, it also plans that restore. */
 export function inspectBackupsCommand(
-  { spec, layout, executable }: RegionContext,
+  { spec, layout, executable, passwords }: RegionContext,
   { place, to, options: words }: BackupSource,
 ): CommandWithInputFile {
   const variables = { to, region: spec.region, printing: printBackupFileProgram };
@@ -131,6 +132,7 @@ export function inspectBackupsCommand(
   const program = `${printOwnerProgram}${printBackupsProgram}echo end`;
   return {
     argv: readPlaceArgv({ layout, place, variables, words }, 'inspect-backups', program),
+    input: formatPlaceInput(passwords, place),
     inputFile: executable.path,
   };
 }

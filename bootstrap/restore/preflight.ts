@@ -1,6 +1,6 @@
 // Runs the preflight's inspections of the region's archive, and of the backups in `postgres.source.backup`.
 import { getOwn } from '../../lib/own-property.ts';
-import type { RegionContext } from '../context.ts';
+import type { RegionSpec } from '../region-file/schema.ts';
 import type { Facts, HostFacts } from '../look/facts.ts';
 import type { Message } from '../messages/messages.ts';
 import { isRegionBuilt } from '../preflight/preflight.ts';
@@ -15,6 +15,9 @@ import {
 import { listForeignArchiveFindings, listRestoreFindings } from './findings.ts';
 import { inspectBackupsCommand, inspectOwnerCommand, parsePlaceFacts, type PlaceFacts } from './inspection.ts';
 import { checkPlaces, type Inspector } from './places.ts';
+import { lacksRoutes } from './read-only-view.ts';
+import { findRepository } from '../repository/repository.ts';
+import { collectRepositoryFindings } from '../repository/preflight.ts';
 
 /** Returns the findings about the region's archive. Until the first node has its data, also those about `postgres.source.backup`. */
 export async function collectArchiveFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
@@ -22,6 +25,18 @@ export async function collectArchiveFindings(inspector: Inspector, facts: Facts)
   const first = getOwn(facts.hosts, context.layout.first.name);
   // Without the built executable, the preflight fails with NOT_BUILT. A pair of sites has archives of its own.
   if (first === undefined || context.executable.path === '' || context.spec.pair !== undefined) return [];
+  const ofRepositories = await collectRepositoryFindings(inspector, facts);
+  // A repository that cannot be opened would be reported a second time, as one without backups.
+  if (ofRepositories.some(({ code }) => code !== 'REPOSITORY_KEY_NEW')) return ofRepositories;
+  return [...ofRepositories, ...(await checkArchives(inspector, first, facts))];
+}
+
+/** Returns the region's own place, unless that is a repository, which has its own checks. */
+const findOwnArchive = (spec: RegionSpec): BackupPlace | undefined =>
+  findRepository(spec) === undefined ? findOwnPlace(spec) : undefined;
+
+async function checkArchives(inspector: Inspector, first: HostFacts, facts: Facts): Promise<Message[]> {
+  const { context } = inspector;
   if (first.data.state === 'ours') return checkArchiveOfData(inspector, first, first.data.systemId);
   if (isRegionBuilt(context, facts)) return [];
   const source = findBackupSource(context.spec);
@@ -49,7 +64,7 @@ async function checkArchiveOfData(inspector: Inspector, host: HostFacts, systemI
 /** An archive that cannot be read yet is no finding: bootstrap creates it, or mounts it and tests it then (goals/archive.ts). */
 async function checkArchiveOfNewData(inspector: Inspector): Promise<Message[]> {
   const { spec, adoption } = inspector.context;
-  const place = findOwnPlace(spec);
+  const place = findOwnArchive(spec);
   if (place === undefined || adoption !== undefined || keepsSystemId(spec)) return [];
   return listForeignArchiveFindings(place, await inspectOwnPlace(inspector, place));
 }
@@ -58,18 +73,12 @@ async function checkBackupSource(inspector: Inspector, source: BackupSource, fac
   const { context, hosts } = inspector;
   const { spec, layout } = context;
   const found = parsePlaceFacts(await hosts.run(layout.first.name, inspectBackupsCommand(context, source)));
-  if (found.problem !== undefined && lacksRoutes(context, facts))
+  if (found.problem !== undefined && lacksRoutes(spec, facts, layout.first.name))
     return [{ code: 'BACKUP_UNREAD', host: layout.first.name, because: found.problem }];
-  const place = isWrittenByRegion(spec, source.place) ? undefined : findOwnPlace(spec);
+  const place = isWrittenByRegion(spec, source.place) ? undefined : findOwnArchive(spec);
   const own = place && { place, found: await inspectOwnPlace(inspector, place) };
   return [
     ...listRestoreFindings(context, { source, found, own }),
     ...(found.plan === undefined ? [] : await checkPlaces(inspector, found.plan, facts)),
   ];
-}
-
-/** Whether the first node has yet to get routes of the region file, without which it may not reach the archive. */
-function lacksRoutes({ layout: { first } }: RegionContext, facts: Facts): boolean {
-  const present = getOwn(facts.hosts, first.name)?.routes ?? [];
-  return first.routes.some(({ to }) => !present.some((route) => route.to === to));
 }

@@ -95,6 +95,8 @@ const jobSettingsSchema = z.object({
   /** The WAL archive that `cfha wal` manages. `mirror`: on a site of a pair, the read-only copy of the other site's archive. */
   archive: z.object({ directory: serverPath, mirror: serverPath.optional(), keepDays: integer(1, 3650) }).optional(),
   backup: backupSchema.optional(),
+  /** The configuration file that bootstrap has written for `backup.repository`. */
+  pgbackrestConfig: z.string().optional(),
   maintenance: maintenanceSchema.optional(),
   scan: scanSchema.optional(),
 });

@@ -9,6 +9,7 @@ import { parameters } from '../../meta/parameters.ts';
 import type { HistoryEntry } from '../../operate/history/entry.ts';
 import type { CibFacts } from '../../verify/static/facts.ts';
 import { createScriptVariables } from '../../verify/static/node-script.ts';
+import { repositoryFiles } from '../../bootstrap/repository/repository.ts';
 
 export const statusFileNames = { text: 'status.txt', json: 'status.json' } as const;
 
@@ -76,6 +77,9 @@ versions() {
 }
 machine() { uptime; free -m; df -h; ip address; ip route; timeout 5 timedatectl; ps -eww -o pid,user,etime,args | awk "$processes"; }
 for file in /etc/cfha/*password* /etc/cfha/*secret* /root/.pgpass; do secret "$file"; done
+for option in cipher-pass s3-key-secret; do
+  [ ! -f ${repositoryFiles.config} ] || echo "secret $(head -c 20000 ${repositoryFiles.config} | sed -n "s/^repo1-$option=//p" | base64 -w0)"
+done
 for file in "$passfile" "$(getent passwd "$user" | cut -d : -f 6)/.pgpass"; do
   [ -z "$file" ] || echo "secret $(as_user "$user" timeout 5 head -c 20000 "$file" 2>/dev/null | base64 -w0)"
 done

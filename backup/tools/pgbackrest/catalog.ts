@@ -9,6 +9,8 @@ import { parseManifest, type Manifest } from './manifest.ts';
 
 export type Pgbackrest = ToolProgram & {
   readonly stanza: string;
+  /** How an administrator calls pgBackRest for this stanza. */
+  readonly call: string;
   /** Returns true unless the version of pgBackRest is before 2.`minor`. */
   readonly isVersionFrom: (minor: number) => Promise<boolean>;
 };
@@ -27,11 +29,13 @@ export function openPgbackrestProgram(job: Job, stanza: string, outputLevel: 'of
     const [, installed = minor] = /pgBackRest 2\.(\d+)/.exec(await runProgram(job, ['pgbackrest', 'version'])) ?? [];
     return Number(installed) >= minor;
   };
-  return { ...openToolProgram(job, ['pgbackrest', `--stanza=${stanza}`, ...logging]), stanza, isVersionFrom };
+  const { pgbackrestConfig: config } = job.settings;
+  const call = ['pgbackrest', ...(config === undefined ? [] : [`--config=${config}`]), `--stanza=${stanza}`] as const;
+  return { ...openToolProgram(job, [...call, ...logging]), stanza, call: call.join(' '), isVersionFrom };
 }
 
 export async function readCatalog(program: Pgbackrest): Promise<Catalog> {
-  const stanza = parseStanza(await program.run('info', '--output=json'), program.stanza);
+  const stanza = parseStanza(await program.run('info', '--output=json'), program.stanza, program.call);
   const [backups, problems]: [StoredBackup[], string[]] = [[], [...stanza.problems]];
   for (const listed of stanza.repositories.flatMap((one) => one.backups)) {
     const backup = await catchToolError(describeBackup(program, listed));

@@ -53,13 +53,17 @@ async function listParts(program: Pgbackrest, { catalog, only }: Selection): Pro
 }
 
 /** After a major upgrade without `stanza-upgrade`, the stanza still lists the backups of the former cluster as the current ones. */
-async function compareWithLocalCluster(job: Job, { stanza }: Pgbackrest, catalog: Catalog): Promise<readonly string[]> {
+async function compareWithLocalCluster(
+  job: Job,
+  { stanza, call }: Pgbackrest,
+  catalog: Catalog,
+): Promise<readonly string[]> {
   const { data } = job.settings;
   if (isMissing(join(data, 'global/pg_control'))) return [];
   const { systemId } = parseControlData(await tryProgram(job, controlDataArgv(locateProgram(job, 'pg_ctl'), data)));
   return systemId === catalog.systemId
     ? []
-    : [`the stanza ${stanza} is for another database cluster than ${data}. ${formatUpgradeRemedy(stanza)}`];
+    : [`the stanza ${stanza} is for another database cluster than ${data}. ${formatUpgradeRemedy(call)}`];
 }
 
 /** Returns a sentence if the backup has copied pages with a wrong checksum. pgBackRest only warns about them, and `verify` accepts them. */

@@ -50,7 +50,7 @@ export type Stanza = {
 const statusCodes = { ok: 0, noStanza: 1, noBackup: 2, noStanzaData: 3 };
 
 /** Throws if no repository can be used. `pgbackrest info` itself exits with 0 even then. */
-export function parseStanza(json: string, name: string): Stanza {
+export function parseStanza(json: string, name: string, call = `pgbackrest --stanza=${name}`): Stanza {
   // A system identifier has 64 bits, more than a number of JavaScript.
   const [info] = infoSchema.safeParse(parseJson(json.replaceAll(/(?<="system-id":)\d+/g, '"$&"'))).data ?? [];
   if (info === undefined)
@@ -62,7 +62,7 @@ export function parseStanza(json: string, name: string): Stanza {
     .at(-1);
   const states = info.repo.map((repo) => ({
     key: repo.key,
-    problem: describeStatus(repo, name) ?? describeOtherCluster(findLastCluster(info, repo.key), current, name),
+    problem: describeStatus(repo, name, call) ?? describeOtherCluster(findLastCluster(info, repo.key), current, call),
   }));
   const problems = states.flatMap(({ problem }) => problem ?? []);
   if (current === undefined) throw new OperationalError(problems.join('; '));
@@ -80,20 +80,19 @@ const findLastCluster = ({ db }: Info, key: number): Cluster | undefined =>
 const isSameCluster = (a: Cluster | undefined, b: Cluster | undefined): boolean =>
   a?.['system-id'] === b?.['system-id'] && a?.version === b?.version;
 
-function describeStatus({ key, status }: Info['repo'][number], name: string): string | undefined {
+function describeStatus({ key, status }: Info['repo'][number], name: string, call: string): string | undefined {
   if (status.code === statusCodes.ok || status.code === statusCodes.noBackup) return undefined;
   return status.code === statusCodes.noStanza || status.code === statusCodes.noStanzaData
-    ? `pgBackRest reports no stanza ${name} in repo${key}. If the repository is mounted, run on the primary, as postgres: pgbackrest --stanza=${name} stanza-create`
+    ? `pgBackRest reports no stanza ${name} in repo${key}. If the repository is mounted, run on the primary, as postgres: ${call} stanza-create`
     : `pgBackRest cannot read repo${key}: ${status.message.split('\n')[0] ?? ''}`;
 }
 
-function describeOtherCluster(last: Cluster | undefined, current: Cluster | undefined, name: string) {
+function describeOtherCluster(last: Cluster | undefined, current: Cluster | undefined, call: string) {
   if (last === undefined || isSameCluster(last, current)) return undefined;
-  return `pgBackRest’s repo${last['repo-key']} is for an earlier database cluster. ${formatUpgradeRemedy(name)}`;
+  return `pgBackRest’s repo${last['repo-key']} is for an earlier database cluster. ${formatUpgradeRemedy(call)}`;
 }
 
-export const formatUpgradeRemedy = (name: string): string =>
-  `On the primary, as postgres: pgbackrest --stanza=${name} stanza-upgrade`;
+export const formatUpgradeRemedy = (call: string): string => `On the primary, as postgres: ${call} stanza-upgrade`;
 
 /** A cluster has several IDs in one repository if an upgrade was undone. */
 function selectRepository({ db, archive, backup }: Info, key: number, current: Cluster): Repository {

@@ -14,11 +14,13 @@ import {
   listNodeNames,
 } from './nodes.ts';
 import { asServiceUserArgv } from './data/standby-data.ts';
+import { buildRepositoryConfiguredGoal, buildStanzaCreatedGoal } from '../../repository/goals.ts';
 
 /** Returns the goals for the WAL archive that must be reached before PostgreSQL starts with archive_mode. */
 export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
   if (archive === undefined) return [];
+  if (archive.by === 'repository') return [buildRepositoryConfiguredGoal(context, archive.repository)];
   return archive.by === 'own'
     ? [buildArchiveProgramsRunnableGoal(context)]
     : [buildArchiveConfiguredGoal(context, archive)];
@@ -27,6 +29,7 @@ export function buildArchiveGoalsBeforeInstance(context: RegionContext): Goal[] 
 /** Returns the goals for the WAL archive that need a PostgreSQL instance on the first node. */
 export function buildArchiveGoalsAfterInstance(context: RegionContext): Goal[] {
   const archive = findWalArchive(context.spec);
+  if (archive?.by === 'repository') return [buildStanzaCreatedGoal(context, archive.repository)];
   return archive?.by === 'cfha' ? [buildArchiveReadyGoal(context, archive), buildPruneTimerRunningGoal(context)] : [];
 }
 

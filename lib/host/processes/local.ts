@@ -1,6 +1,6 @@
 // Runs programs on this host for cfha, with execa. The agent uses spawn.ts, which loads faster.
 import { createReadStream } from 'node:fs';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { limits } from '../../limits.ts';
 import { describeOutputExcess, programPath, type Command, type Result } from './exec.ts';
@@ -9,6 +9,7 @@ import { encodeLosslessly } from '../files/lossless-text.ts';
 
 /** A command whose standard input can come from a local file, for input that is too large for memory. */
 export type CommandWithInputFile = Command & {
+  /** The file's content follows `input`. */
   readonly inputFile?: string;
   /** The handle of an open file, which is read from its beginning. */
   readonly inputHandle?: number;
@@ -46,13 +47,19 @@ export const localExec: ExecWithInputFile = async (command) => {
 };
 
 function selectInput({
-  input,
+  input = '',
   inputFile,
   inputHandle,
 }: CommandWithInputFile): { input: Uint8Array | Readable } | { inputFile: string } {
   if (inputHandle !== undefined)
     return { input: createReadStream('', { fd: inputHandle, autoClose: false, start: 0 }) };
-  return inputFile === undefined ? { input: encodeLosslessly(input ?? '') } : { inputFile };
+  if (inputFile === undefined) return { input: encodeLosslessly(input) };
+  return input === '' ? { inputFile } : { input: Readable.from(readAfter(input, inputFile), { objectMode: false }) };
+}
+
+async function* readAfter(text: string, file: string): AsyncGenerator<Uint8Array> {
+  yield encodeLosslessly(text);
+  yield* createReadStream(file) as AsyncIterable<Uint8Array>;
 }
 
 function classifyFailure(result: { timedOut: boolean; code?: string | undefined }): NonNullable<Result['failure']> {

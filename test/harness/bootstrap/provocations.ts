@@ -301,7 +301,7 @@ export const ofSources = [
   'SOURCE_LOCKS_SHORT',
 ] as const;
 
-/** Findings about `postgres.source.backup`: provoked in test/suites/production/backup-source-cases.ts. */
+/** Findings about backups: provoked in backup-source-cases.ts and repository-cases.ts of test/suites/production/, an old pgBackRest in a unit test. */
 export const ofBackups = [
   'BACKUP_MISSING',
   'BACKUP_OUT_OF_REACH',
@@ -315,6 +315,12 @@ export const ofBackups = [
   'BACKUP_RESTORED',
   'BACKUP_TABLESPACE_MOVES',
   'REGION_IS_COPY',
+  'REPOSITORY_UNUSABLE',
+  'REPOSITORY_KEY_WRONG',
+  'REPOSITORY_KEY_SHORT',
+  'REPOSITORY_KEY_NEW',
+  'REPOSITORY_DOWN',
+  'PGBACKREST_TOO_OLD',
 ] as const;
 
 /** Findings about `--replace`: provoked in replacement.ts. */

@@ -9,21 +9,29 @@ import type { Command, Goal } from '../../goal.ts';
 import { listNodeNames } from '../nodes.ts';
 import { findPrimary } from '../region.ts';
 import { asServiceUserArgv } from './standby-data.ts';
+import { findRepository } from '../../../repository/repository.ts';
+import { buildArchivingProvedGoal, buildFormerArchiveRetiredGoal, findSeenState } from '../../../repository/goals.ts';
 
 export function buildBackupTakenGoals(context: RegionContext): Goal[] {
   const { backup } = context.spec;
   if (backup === undefined) return [];
   const awaitsArchiving = (facts: Facts): boolean =>
     Object.values(facts.hosts).some(({ pendingRestart }) => pendingRestart.some(({ name }) => name === 'archive_mode'));
+  const restarts = (facts: Facts) => (awaitsArchiving(facts) ? ['PostgreSQL, which does not archive WAL yet'] : []);
+  const taken: Goal = {
+    id: 'backup/taken',
+    title: 'the region has a backup',
+    withinSeconds: 30,
+    lacks: (facts) => listMissingBackups(context, facts),
+    restarts,
+    commands: (facts) => listBackupCommands(context, findPrimary(context, facts) ?? context.layout.first.name),
+  };
+  const repository = findRepository(context.spec);
+  if (repository === undefined) return [taken];
   return [
-    {
-      id: 'backup/taken',
-      title: 'the region has a backup',
-      withinSeconds: 30,
-      lacks: (facts) => listMissingBackups(context, facts),
-      restarts: (facts) => (awaitsArchiving(facts) ? ['PostgreSQL, which does not archive WAL yet'] : []),
-      commands: (facts) => listBackupCommands(context, findPrimary(context, facts) ?? context.layout.first.name),
-    },
+    { ...buildArchivingProvedGoal(context, repository), restarts },
+    taken,
+    buildFormerArchiveRetiredGoal(context),
   ];
 }
 
@@ -33,8 +41,17 @@ function hasSucceededBefore(facts: Facts): boolean {
   return (findNewestJobResult(results, 'backup')?.succeededAt ?? 0) > 0;
 }
 
-function listMissingBackups({ spec, layout }: RegionContext, facts: Facts): string[] {
+function lacksRepositoryBackup(context: RegionContext, facts: Facts): boolean {
+  const repository = findRepository(context.spec);
+  if (repository === undefined) return false;
+  const states = Object.values(facts.hosts).map((host) => findSeenState(context, repository, host));
+  return !states.some((seen) => seen?.state === 'used' && seen.hasBackup);
+}
+
+function listMissingBackups(context: RegionContext, facts: Facts): string[] {
+  const { spec, layout } = context;
   if (!hasSucceededBefore(facts)) return ['no node has taken a backup'];
+  if (lacksRepositoryBackup(context, facts)) return ['no node sees a backup in the repository'];
   const directory = spec.postgres.archive?.directory;
   const isEmpty = directory !== undefined && getOwn(facts.hosts, layout.first.name)?.hasBackup !== true;
   return isEmpty ? [`${directory} has no backup`] : [];

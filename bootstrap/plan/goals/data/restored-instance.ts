@@ -7,6 +7,7 @@ import { parseRestoreResult, restoreBackupArgv, stopRestoreArgv } from '../../..
 import { separateCopyArgv } from '../../../restore/separation.ts';
 import type { Command } from '../../goal.ts';
 import { asServiceUserArgv } from './standby-data.ts';
+import { formatPlaceInput } from '../../../restore/read-only-view.ts';
 
 export function buildRestoreCommands(
   context: RegionContext,
@@ -19,6 +20,7 @@ export function buildRestoreCommands(
       on,
       summary: `restore from ${describePlace(source.place)} up to ${source.to}`,
       run: restoreBackupArgv(context, source),
+      input: formatPlaceInput(context.passwords, source.place),
       showsProgress: true,
       readNotes: (result) => [{ code: 'BACKUP_RESTORED', ...parseRestoreResult(result) }],
     },

@@ -1,0 +1,116 @@
+// Opens the repositories of the region file from the nodes, before the nodes have any of their settings. Nothing is written.
+import { cleanLine } from '../../lib/host/foreign-text.ts';
+import { maskSecrets } from '../../lib/host/log.ts';
+import type { RegionContext } from '../context.ts';
+import { decodeBase64, parseScriptOutput } from '../inventory/script-output.ts';
+import type { Facts } from '../look/facts.ts';
+import type { Message } from '../messages/messages.ts';
+import { listPasswords } from '../region-file/passwords.ts';
+import { findBackupSource, isWrittenByRegion, keepsSystemId, toPlace } from '../restore/backup-source.ts';
+import type { Inspector } from '../restore/places.ts';
+import { formatPlaceInput, lacksRoutes, readPlaceArgv } from '../restore/read-only-view.ts';
+import { getCredentials } from './files.ts';
+import { findInstance, wasProved } from './goals.ts';
+import { describeRepository, findRepository, type Repository } from './repository.ts';
+import { encodeOutputFilter, parseRepositoryState, type RepositoryState } from './state.ts';
+import { findNeededRelease } from './versions.ts';
+
+/** pgBackRest derives its key by a single hash, so a short one can be guessed. */
+const minKeyLength = 16;
+
+// `info` takes a missing bucket for a missing stanza; `repo-ls` does not. A missing pgBackRest is a finding of its own.
+// shellcheck disable=SC2154 -- `readPlaceArgv` assigns the variables
+const inspectionProgram = `command -v pgbackrest >/dev/null || { echo end; exit; }
+echo "release $(pgbackrest version)"
+ask() { as_user "$user" timeout 60 pgbackrest --config="$config" --stanza="$name" --io-timeout=5 --log-level-stderr=error "$@"; }
+inspect() {
+  if [ "$use" = own ] && [ -z "$from" ] && [ -d "$directory" ] && ! as_user "$user" test -w "$directory"; then
+    echo "the user $user cannot write to the directory"
+    return
+  fi
+  open_place && ask --output=json info >"$work/info" || return
+  if ! grep -qa 'missing stanza' "$work/info" || ask repo-ls >/dev/null; then cat "$work/info"; fi
+}
+echo "repository $(inspect 2>&1 | ${encodeOutputFilter})"
+echo end`;
+
+type Inspection = { readonly host: string; readonly release: string; readonly seen: RepositoryState };
+type Subject = { readonly context: RegionContext; readonly facts: Facts; readonly repository: Repository };
+
+async function inspect({ context, hosts }: Inspector, repository: Repository, host: string): Promise<Inspection[]> {
+  const { layout, passwords } = context;
+  const place = toPlace(repository);
+  const argv = readPlaceArgv(
+    { layout, place, variables: { use: repository.use } },
+    'inspect-repository',
+    inspectionProgram,
+  );
+  const output = parseScriptOutput(
+    await hosts.run(host, { argv, input: formatPlaceInput(passwords, place), timeoutMs: 300_000 }),
+  );
+  const release = output.one('release');
+  return release === undefined
+    ? []
+    : [{ host, release, seen: parseRepositoryState(decodeBase64(output.one('repository'))) }];
+}
+
+/** Returns the findings about `backup.repository`. Until a node has the data, also those about the repository of the source. */
+export async function collectRepositoryFindings(inspector: Inspector, facts: Facts): Promise<Message[]> {
+  const { context } = inspector;
+  const check = async (repository: Repository | undefined, names: readonly string[]): Promise<Message[]> => {
+    if (repository === undefined) return [];
+    const subject = { context, facts, repository };
+    const all = (await Promise.all(names.map((host) => inspect(inspector, repository, host)))).flat();
+    const obstacles = all.flatMap((one) => listAccessFindings(subject, one));
+    return obstacles.length > 0
+      ? obstacles
+      : listContentFindings(
+          subject,
+          all.map(({ seen }) => seen),
+        );
+  };
+  const restoring = findInstance(facts) === undefined ? [context.layout.first.name] : [];
+  return [
+    ...(await check(findRepository(context.spec), Object.keys(facts.hosts))),
+    ...(await check(findRepository(context.spec, 'source'), restoring)),
+  ];
+}
+
+function listAccessFindings({ context, facts, repository }: Subject, { host, release, seen }: Inspection): Message[] {
+  const { version } = context.layout;
+  const needed = findNeededRelease(release, version);
+  if (needed !== undefined) return [{ code: 'PGBACKREST_TOO_OLD', host, found: cleanLine(release), needed, version }];
+  if (seen.state !== 'unreadable') return [];
+  const because = maskSecrets(seen.because, listPasswords(context.passwords));
+  if (lacksRoutes(context.spec, facts, host)) return [{ code: 'BACKUP_UNREAD', host, because }];
+  const code = wasProved(context, repository, facts) ? 'REPOSITORY_DOWN' : 'REPOSITORY_UNUSABLE';
+  return [{ code, host, place: describeRepository(repository), because }];
+}
+
+function listContentFindings(subject: Subject, states: readonly RepositoryState[]): Message[] {
+  const { repository } = subject;
+  const place = describeRepository(repository);
+  if (states.some(({ state }) => state === 'locked')) return [{ code: 'REPOSITORY_KEY_WRONG', place }];
+  const used = states.find((one) => one.state === 'used');
+  if (used === undefined) return states.length === 0 ? [] : listEmptyFindings(subject, place);
+  return repository.use === 'own' && isOfOther(subject, used.systemId) ? [{ code: 'ARCHIVE_OF_OTHER', place }] : [];
+}
+
+function listEmptyFindings({ context, facts, repository }: Subject, place: string): Message[] {
+  const isSource = findBackupSource(context.spec)?.place.repository?.use === repository.use;
+  if (isSource && findInstance(facts) === undefined) {
+    const because = 'it lacks that stanza; the key stanza must name the region that has taken the backups';
+    return [{ code: 'BACKUP_MISSING', host: context.layout.first.name, place, because }];
+  }
+  const isShort = getCredentials(context.passwords, repository).key.length < minKeyLength;
+  return [isShort ? { code: 'REPOSITORY_KEY_SHORT', least: minKeyLength } : { code: 'REPOSITORY_KEY_NEW', place }];
+}
+
+/** The system identifier of data that are yet to be copied or adopted is compared later, by the goal `repository/stanza`. */
+function isOfOther({ context: { spec, adoption }, facts }: Subject, systemId: string): boolean {
+  const instance = findInstance(facts);
+  if (instance !== undefined) return instance.systemId !== systemId;
+  const source = findBackupSource(spec);
+  if (source !== undefined) return !isWrittenByRegion(spec, source.place);
+  return adoption === undefined && !keepsSystemId(spec);
+}
