@@ -21,16 +21,19 @@ export function findInstallation(
 ): Source {
   const packaged = join(debian, String(major), 'bin');
   if (existsSync(join(packaged, 'postgres'))) return { source: 'debian', bin: packaged };
-  const micromamba = path
-    .split(delimiter)
-    .map((dir) => join(dir, 'micromamba'))
-    .find(isExecutable);
+  const micromamba = findMicromamba(path);
   if (micromamba !== undefined)
     return { source: 'conda-forge', bin: join(cacheRoot, `postgresql-${major}`, 'bin'), micromamba };
   throw new Refusal(
     `PostgreSQL ${major} is not installed: install Debian's package postgresql-${major}, or put micromamba on PATH`,
   );
 }
+
+export const findMicromamba = (path = process.env['PATH'] ?? ''): string | undefined =>
+  path
+    .split(delimiter)
+    .map((dir) => join(dir, 'micromamba'))
+    .find(isExecutable);
 
 function isExecutable(file: string): boolean {
   try {
@@ -51,20 +54,32 @@ export async function ensureInstallation(
   places?: Parameters<typeof findInstallation>[1],
 ): Promise<string> {
   const found = findInstallation(major, places);
-  if (found.source === 'debian') return found.bin;
-  const dir = join(found.bin, '..');
+  if (found.source === 'conda-forge')
+    await ensureCondaPackage(
+      { micromamba: found.micromamba, name: `postgresql=${major}`, dir: join(found.bin, '..') },
+      say,
+    );
+  return found.bin;
+}
+
+type CondaPackage = Readonly<{ micromamba: string; name: string; dir: string }>;
+
+/** Installs a package of conda-forge into a directory of the testbed's cache, once. */
+export async function ensureCondaPackage(
+  { micromamba, name, dir }: CondaPackage,
+  say?: (line: string) => void,
+): Promise<void> {
   // The programs contain their own path, so they cannot be moved when the installation is complete.
   const complete = join(dir, 'complete');
-  if (existsSync(complete)) return found.bin;
+  if (existsSync(complete)) return;
   mkdirSync(cacheRoot, { recursive: true });
   await whileLocked(`${dir}.lock`, async () => {
     if (existsSync(complete)) return; // another run has installed them meanwhile
-    say?.(`installing PostgreSQL ${major} of conda-forge, once: ${dir}`);
+    say?.(`installing ${name} of conda-forge, once: ${dir}`);
     rmSync(dir, { recursive: true, force: true });
     const create = ['create', '--quiet', '--yes', '--prefix', dir, '--override-channels', '--channel', 'conda-forge'];
-    const argv = [found.micromamba, ...create, `postgresql=${major}`];
+    const argv = [micromamba, ...create, name];
     await must('sh', ['-c', 'umask 022; exec "$@"', 'sh', ...argv], { timeoutMs: 600_000 });
     writeFileSync(complete, '');
   });
-  return found.bin;
 }

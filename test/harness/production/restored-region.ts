@@ -15,6 +15,7 @@ import { start, stop, type Instance } from '../postgres/instance.ts';
 import { expectContent, unloggedRows, type Content } from './content.ts';
 import { startSource, type SourceServer } from './source-move.ts';
 import type { Stage } from './stage.ts';
+import { addCredentials } from '../backup/repository.ts';
 
 /** Starts the production database with the files that it has on a node of the region dc1, whose agent's file the backups lack. */
 export async function startOriginal(
@@ -71,7 +72,13 @@ export function addRegion(stage: World): RestoredRegion {
     const plain = contextOf({ root: folder, port: 5432, bindir: stage.rig.programs }, postgres);
     const [spec, executable] = [change({ ...plain.spec, region: name }), { ...plain.executable, path: stage.cfha }];
     const first = { ...plain.layout.first, routes: spec.nodes[0]?.routes ?? [] };
-    return buildRegionContext({ ...plain, spec, executable, layout: { ...plain.layout, first } });
+    return buildRegionContext({
+      ...plain,
+      spec,
+      executable,
+      passwords: addCredentials({ ...plain, spec }),
+      layout: { ...plain.layout, first },
+    });
   };
   const hosts: Pick<Hosts, 'run'> = { run: (_, command) => localExec({ ...command, timeoutMs: 600_000 }) };
   return {

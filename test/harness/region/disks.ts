@@ -19,7 +19,7 @@ export type Disks = Readonly<{
 const attaching = '[ -b "$1" ] || mknod "$1" b "$2" "$3"; ln -sfn "$1" "/dev/$4"';
 
 /** Plays with disks; at the end the nodes that had them are without power, and the disks are gone. */
-export async function withDisks(testbed: Testbed, play: (disks: Disks) => Promise<void>): Promise<void> {
+export async function withDisks<T>(testbed: Testbed, play: (disks: Disks) => Promise<T>): Promise<T> {
   const folder = join(testbed.layout.dir, 'disks');
   mkdirSync(folder, { recursive: true });
   const made: string[] = [];
@@ -39,7 +39,7 @@ export async function withDisks(testbed: Testbed, play: (disks: Disks) => Promis
     nodes.add(node);
   };
   try {
-    await play({ make, attach });
+    return await play({ make, attach });
   } finally {
     // What is mounted in a node is so until its namespaces are gone.
     for (const node of nodes) await testbed.power('off', node);

@@ -131,7 +131,7 @@ async function answersSsh(layout: Layout, node: string): Promise<boolean> {
 }
 
 /** The host's pid of the node's init; undefined before systemd has become it. */
-function initOf(layout: Layout, node: string): number | undefined {
+export function initOf(layout: Layout, node: string): number | undefined {
   const payload = `${groupsOf(layout, node)[0]}/payload`;
   const lists = [`${payload}/init.scope/cgroup.procs`, `${payload}/cgroup.procs`].filter((path) => existsSync(path));
   const pids = lists.flatMap((path) => readFileSync(path, 'utf8').split('\n').filter(Boolean).map(Number));

@@ -7,8 +7,9 @@ import { firstRegion } from './init/first-region.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
+import { offSiteCase } from './off-site/case.ts';
 
 await runSuite({
-  cases: [firstRegion, ...nodeCases, ...roleCases, placementCase, pageDuringFailover, ...endCases],
+  cases: [firstRegion, ...nodeCases, ...roleCases, placementCase, pageDuringFailover, offSiteCase, ...endCases],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });

@@ -14,6 +14,7 @@ import { tableCopyCases } from './table/copy-cases.ts';
 import { tableSearchCases } from './table/search-cases.ts';
 import { upgradeCases } from './upgrade-cases.ts';
 import { upkeepCases } from './upkeep-cases.ts';
+import { repositoryCases } from './repository-cases.ts';
 
 const cases = [
   ...fixtureCases,
@@ -27,6 +28,7 @@ const cases = [
   ...walCases,
   ...sourceCases,
   ...backupSourceCases,
+  ...repositoryCases,
   ...upgradeCases,
 ];
 
