@@ -111,7 +111,7 @@ function formatCheckTable(checks: readonly JudgedCheck[]): string {
     return [
       e('code', {}, escapeMarkup(code)),
       severity,
-      e('span', { class: kind }, verdict),
+      e('span', { class: kind }, verdict === 'broken' && !isFailedCheck(check) ? 'advised' : verdict),
       escapeMarkup(says),
       escapeMarkup(evidence.join('; ')),
     ];

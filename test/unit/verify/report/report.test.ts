@@ -144,6 +144,10 @@ describe('the limits of the HTML report', () => {
     },
   );
 
+  it('calls no check broken that the verdict counts as advised', () => {
+    expect(pageOf(someFindings(), 'dc1')).toMatch(/^(?!.*>broken<).*0 broken, 1 advised.*>advised</s);
+  });
+
   it('counts the seconds of the steps from the failure, as its label says', () => {
     expect(pageOf(someFindings(), 'dc1')).toContain('<td>0.0 s</td><td>the postmaster of db1 is killed');
   });
