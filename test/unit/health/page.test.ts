@@ -5,7 +5,7 @@ import { summarize } from '../../../health/page/summary.ts';
 import { buildRegionRecord } from '../../../operate/recorder/region-record.ts';
 import { buildRegionState } from '../../../operate/state/region-state.ts';
 import { listAnswers } from '../../../operate/status/status-text.ts';
-import { aView } from '../operate/pretend-view.ts';
+import { aView, primary, standby } from '../operate/pretend-view.ts';
 import { findingWith, primaryState, siteSummary, standbyState } from './states.ts';
 
 const lags = [{ node: 'db2', bytes: 48 }];
@@ -50,6 +50,14 @@ describe('the status page', () => {
     const nodes = state.status.nodes.map((node) => ({ ...node, reader: node.name === 'db2' }));
     const ofReader = { at: 0, region: { ...ofStandby.region, status: { ...state.status, nodes } } };
     expect(summarize(findingWith(disconnected, { record: ofReader }), '').status?.problems).toEqual([]);
+  });
+
+  it('shows a reader with its delay', () => {
+    const nodes = [primary('db1'), standby('db2'), standby('db3', { reader: { delaySeconds: 3600 } })];
+    const withReader = buildRegionState(aView({ nodes }), { local: primaryState, fencing: [], now: new Date(0) });
+    expect(pageOf({ record: { at: 0, region: buildRegionRecord(withReader) } })).toMatch(
+      />db3<.*>reader<.*delay of 3600 s/,
+    );
   });
 
   it('expires no later than its record', () => {
