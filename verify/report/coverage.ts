@@ -17,12 +17,17 @@ export function listUntestedDrills(
   });
 }
 
+/** A pair of sites logs no phase `fenced`, but its drill `power` uses the fence device. */
+function hasUsedFencing({ name, played }: DrillResult): boolean {
+  return played !== undefined && (name === 'power' || played.phases.some(({ phase }) => phase === 'fenced'));
+}
+
 /** Returns the limits of the verdict, as sentences; none if every drill has run. */
 export function describeCoverage(result: VerificationResult, known: readonly KnownDrill[]): readonly string[] {
   const untested = listUntestedDrills(result, known);
   if (untested.length === 0) return [];
   const count = `Not tested: ${untested.length} of ${known.length} drills.`;
   if (!untested.some(({ name }) => name === 'fence')) return [count];
-  const hasFenced = result.drills.some(({ played }) => played?.phases.some(({ phase }) => phase === 'fenced'));
+  const hasFenced = result.drills.some(hasUsedFencing);
   return [count, hasFenced ? 'Fencing was not tested for each node.' : 'Fencing was not tested.'];
 }

@@ -66,7 +66,7 @@ export const verifications: readonly Case[] = [
       expect(drills.filter(({ verdict }) => verdict === 'held').length === played, 'not every drill held');
       expect(changed?.length === 0, `not as it was: ${changed?.join('; ') ?? 'not compared'}`);
       const html = await pair.sh(gtm, 'cat /root/report.html');
-      expect((html.match(/<svg/g) ?? []).length === played, 'the page does not draw every drill');
+      expect((html.match(/<svg [^>]*class="timeline"/g) ?? []).length === played, 'the page does not draw every drill');
       expect((await pair.sh(gtm, 'grep -c "<testcase" /root/report.xml')).trim() !== '0', 'no test cases');
       await nothingLeft(pair);
     },
