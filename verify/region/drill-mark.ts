@@ -16,7 +16,11 @@ async function runEverywhere(hosts: Hosts, text: string): Promise<readonly strin
   return (await Promise.all(hosts.names.map(run))).flat();
 }
 
-export async function withDrillMark<T>({ hosts, log }: DrillContext, view: View, drills: () => Promise<T>): Promise<T> {
+export async function withDrillMark<T>(
+  { hosts, log }: Pick<DrillContext, 'hosts' | 'log'>,
+  view: View,
+  drills: () => Promise<T>,
+): Promise<T> {
   if (readPreference(view.meta) === undefined) return drills();
   const folder = dirname(drillMarkFile);
   try {

@@ -37,7 +37,7 @@ export function findAddressProblems(top: UntypedMapping, nodes: readonly Unvalid
     ...(readers['prefix'] === undefined
       ? findVirtualIpProblems('vip.readers', { ...readers, prefix: vip['prefix'] }, nodes)
       : []),
-    // A further address with its own prefix may be in any network. It only must not be that of a node.
+    // A further address with its own prefix may be in any network, but must not be that of a node.
     ...anywhere.flatMap(([path, one]) => {
       const owners = nodes.filter(({ address }) => isSameKnownAddress(address, one['address']));
       return findVirtualIpProblems(path, one, owners);

@@ -5,7 +5,7 @@ import { children, type Element, type Values } from '../cib/element.ts';
 import { isResourceRunning } from '../cib/operations.ts';
 import { readPrimitive } from '../cib/sections.ts';
 
-/** The meta attribute with the limit in seconds. It also tells this resource from every other virtual IP. */
+/** The meta attribute with the limit in seconds, which also tells this resource from every other virtual IP. */
 export const maxLagAttribute = 'cfha-max-lag';
 
 /** The transient node attribute of the standby that the watcher has chosen. */
