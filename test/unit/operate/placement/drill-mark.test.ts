@@ -6,10 +6,10 @@ import { aView } from '../pretend-view.ts';
 const preferring = { 'cfha-preferred-primary': 'db1' };
 
 it.each([
-  [{}, 0, 'drills', 'a drill broke'],
-  [preferring, 0, 'touch drills rm', 'a drill broke'],
-  [preferring, 1, 'touch rm log', 'cannot be written: db1: full'],
-])('with %j and scripts that exit with %i, the order is: %s', async (meta, code, order, error) => {
+  { meta: {}, code: 0, order: 'drills', error: 'a drill broke' },
+  { meta: preferring, code: 0, order: 'touch drills rm', error: 'a drill broke' },
+  { meta: preferring, code: 1, order: 'touch rm log', error: 'cannot be written: db1: full' },
+])('marks the drills only in a region with a preferred primary: $order', async ({ meta, code, order, error }) => {
   const story: string[] = [];
   const run: Hosts['run'] = (_, { input }) => {
     story.push(/touch|rm/.exec(String(input))?.[0] ?? '');
