@@ -22,7 +22,7 @@ import { copyClusterFileCommand } from '../../plan/goals/replacement.ts';
 import type { StepContext } from './step.ts';
 import { findRoleDifferences } from '../../plan/cib/role-differences.ts';
 
-function requireConfiguration(
+export function requireConfiguration(
   { all }: StepContext,
   compare: (found: Configuration) => CibDifference[],
 ): Omit<Goal, 'id' | 'title'> {
@@ -43,7 +43,7 @@ export function buildFenceableGoal(step: StepContext): Goal {
   const wanted = { ...desired, clone: { ...desired.clone, meta: {} }, preference: {}, levels: [] };
   return {
     id: 'configured',
-    title: `Pacemaker knows how to fence ${step.node}, and its role`,
+    title: `Pacemaker knows how to fence ${step.node}`,
     ...requireConfiguration(step, (found) => [
       ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
       ...findRoleDifferences(spec, found),

@@ -18,6 +18,7 @@ import {
   uninterruptedArgv,
   type StepContext,
 } from './step.ts';
+import { buildRolesGoal } from './roles.ts';
 
 export function listHandoverGoals(step: StepContext): Goal[] {
   const staying = selectNodes(
@@ -27,6 +28,7 @@ export function listHandoverGoals(step: StepContext): Goal[] {
   const successors = staying.spec.nodes.filter(({ role }) => role !== 'reader').map(({ name }) => name);
   return [
     buildExecutableInstalledGoal(step.others),
+    buildRolesGoal(step, successors),
     buildStreamingGoal(staying, successors),
     ...buildMonitoringRunningGoals(staying),
     buildJobsInstalledGoal(staying),

@@ -46,6 +46,7 @@ import {
   uninterruptedArgv,
   type StepContext,
 } from './step.ts';
+import { buildRolesGoal } from './roles.ts';
 
 export function listJoinGoals(step: StepContext): Goal[] {
   const { node, all, others } = step;
@@ -60,6 +61,7 @@ export function listJoinGoals(step: StepContext): Goal[] {
     ...listGoalsOfOthers(step).map((goal) => ({ ...goal, id: `others/${goal.id}` })),
     ...listPreparationGoals(step),
     buildFenceableGoal(step),
+    buildRolesGoal(step, [node]),
     buildBannedGoal(step),
     ...membership.map((goal) => requireNewAddress(goal, step)).toSpliced(1, 0, buildFencingLevelsGoal(step)),
     buildStreamingGoal(all, [node]),

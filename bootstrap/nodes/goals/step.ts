@@ -9,6 +9,7 @@ import { findClusterFacts, type Facts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { buildRegionHealthyGoal } from '../../plan/goals/region.ts';
 import { isChanging, type NodeChange } from '../change.ts';
+import { findReaderProblems } from '../../plan/reader-health.ts';
 
 export type StepContext = {
   /** The node that joins or leaves. */
@@ -70,10 +71,12 @@ export function buildStreamingGoal(context: RegionContext, names: readonly strin
     recoveries: (facts) => buildRegionHealthyGoal(context).recoveries?.(facts) ?? [],
     lacks: (facts) =>
       names.flatMap((name) =>
-        lackUnless(
-          /^(STREAMING|LATEST)/.test(readDataStatus(context, facts, name)),
-          `${name} does not stream from the primary`,
-        ),
+        context.spec.nodes.some((node) => node.name === name && node.role === 'reader')
+          ? findReaderProblems(selectNodes(context, [name]).spec, facts)
+          : lackUnless(
+              /^(STREAMING(?!\|READER)|LATEST)/.test(readDataStatus(context, facts, name)),
+              `${name} does not stream from the primary`,
+            ),
       ),
     commands: () => [],
   };

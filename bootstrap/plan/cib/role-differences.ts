@@ -13,7 +13,7 @@ import {
 import type { RegionSpec } from '../../region-file/schema.ts';
 import type { CibDifference } from './configuration-differences.ts';
 
-export function findRoleDifferences(spec: RegionSpec, found: Configuration): CibDifference[] {
+export function findNodeRoleDifferences(spec: RegionSpec, found: Configuration): CibDifference[] {
   const { postgresql } = spec.cluster.resources;
   const present = parseReaders(getOwn(found.resources, postgresql)?.meta);
   // A reader that the file no longer lists keeps its role until it has left the cluster.

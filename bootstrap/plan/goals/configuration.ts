@@ -15,7 +15,7 @@ import {
 } from '../cib/configuration-differences.ts';
 import { buildDesiredConfiguration } from '../cib/desired-configuration.ts';
 import { isOwnAgent } from '../../../meta/agent-names.ts';
-import { findRoleDifferences } from '../cib/role-differences.ts';
+import { findNodeRoleDifferences } from '../cib/role-differences.ts';
 
 /**
  * Returns how Pacemaker's configuration differs from the region file. Without a cluster, the whole desired configuration counts as missing.
@@ -24,7 +24,7 @@ function findConfigurationDifferences({ spec, layout, adoption }: RegionContext,
   const configuration = findClusterFacts(facts)?.configuration ?? emptyConfiguration;
   const all = [
     ...findCibDifferences(buildDesiredConfiguration(spec, layout), configuration),
-    ...findRoleDifferences(spec, configuration),
+    ...findNodeRoleDifferences(spec, configuration),
   ];
   const agent = getOwn(configuration.resources, spec.cluster.resources.postgresql)?.agent;
   // `cfha adopt` corrects most differences together with the change of the resource agent (see adoption.ts), so these are left out here.

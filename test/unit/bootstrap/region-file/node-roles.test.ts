@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { findRoleDifferences } from '../../../../bootstrap/plan/cib/role-differences.ts';
+import { findNodeRoleDifferences } from '../../../../bootstrap/plan/cib/role-differences.ts';
 import { findNodeRoleProblems } from '../../../../bootstrap/region-file/consistency/node-roles.ts';
 import { parseCibConfiguration } from '../../../../lib/pacemaker/cib/configuration.ts';
 import { aFile, aSpec } from '../pretend-hosts.ts';
@@ -34,5 +34,5 @@ it.each([
   const spec = aSpec({
     nodes: [...aFile.nodes, ...more.map((keys) => ({ name: 'DB3', address: '10.77.0.13', ...keys }))],
   });
-  expect(findRoleDifferences(spec, found).flatMap(({ descriptions }) => descriptions)).toEqual(wanted);
+  expect(findNodeRoleDifferences(spec, found).flatMap(({ descriptions }) => descriptions)).toEqual(wanted);
 });
