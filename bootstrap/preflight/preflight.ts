@@ -27,6 +27,7 @@ import { findSourceLocation } from '../region-file/schema.ts';
 import { findPackaging } from '../../lib/postgres/packagings.ts';
 import { listAutomaticInstallations, listAutomaticRestarts, type AutomaticUpdates } from '../look/automatic-updates.ts';
 import { listFormerAddressFindings } from '../nodes/former-address.ts';
+import { listNodeRoleFindings } from './node-roles.ts';
 
 export type PreflightInput = {
   readonly facts: Facts;
@@ -76,6 +77,7 @@ export function listRegionFindings(context: RegionContext, { facts, probes, port
     ...listApplicationNotes(context, facts),
     ...listManualAccessNotes(context, facts),
     ...listStandbySiteFindings(facts),
+    ...listNodeRoleFindings(context, facts, isBuilt),
     ...(isBuilt ? [...listWrongAgentFindings(context, facts), ...listTimeoutFindings(context, facts)] : []),
   ];
 }

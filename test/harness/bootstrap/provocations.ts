@@ -263,6 +263,9 @@ export const ofPrograms = ['AUTOMATIC_UPDATES'] as const;
 /** Findings about a region that is a site of a pair: provoked in test/suites/sites/region/cases.ts. */
 export const ofSites = ['REGION_FOLLOWS_SITE'] as const;
 
+/** Findings about the role of a node: provoked in test/suites/life/roles/cases.ts. */
+export const ofNodeRoles = ['READER_REFUSED'] as const;
+
 /** Findings about a server with TLS: provoked in test/suites/access/tls.ts. */
 export const ofTls = ['ACCESS_CLEAR_TEXT'] as const;
 

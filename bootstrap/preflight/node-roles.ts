@@ -1,0 +1,34 @@
+// Findings about nodes that cannot become readers now.
+import { getOwn } from '../../lib/own-property.ts';
+import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
+import { attributes } from '../../meta/attributes.ts';
+import type { RegionContext } from '../context.ts';
+import { findClusterFacts, type Facts } from '../look/facts.ts';
+import type { Message } from '../messages/messages.ts';
+
+export function listNodeRoleFindings(context: RegionContext, facts: Facts, isBuilt: boolean): Message[] {
+  const readers = context.spec.nodes.filter(({ role }) => role === 'reader').map(({ name }) => name);
+  const cluster = findClusterFacts(facts);
+  const dataStatus = attributes.dataStatus.name(context.spec.cluster.resources.postgresql);
+  const isSite = cluster?.configuration.constraints.some(({ ticket }) => ticket === 'cfha-site') === true;
+  const isNew = !isBuilt && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
+  return readers.flatMap((host): Message[] => {
+    const obstacles: readonly (readonly [holds: boolean, because: string, remedy: string])[] = [
+      [context.adoption !== undefined, 'the pgsql agent has no roles', 'Set roles only while cfha manages the region.'],
+      [isSite, 'the region is a site of a pair', 'Remove the role from the region file.'],
+      [
+        isNew && host === context.layout.first.name,
+        'a new region starts with the data of its first node',
+        'List another node first.',
+      ],
+      [
+        getOwn(findValueForNode(cluster?.status.nodes, host)?.attributes.forever, dataStatus) === 'LATEST',
+        'it is the primary',
+        'Run cfha switchover, then this command again.',
+      ],
+    ];
+    return obstacles
+      .filter(([holds]) => holds)
+      .map(([, because, remedy]) => ({ code: 'READER_REFUSED', host, because, remedy }));
+  });
+}
