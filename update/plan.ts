@@ -27,6 +27,7 @@ import { expectStreaming, listRollingSteps, type RollingOptions } from './rollin
 import { runUpgradeScript } from './upgrade-data.ts';
 import { findUnloggedLossOnHost } from '../lib/postgres/server/unlogged.ts';
 import { expectRepositoryUpgradable } from './repository.ts';
+import { isReader } from '../lib/pacemaker/node-roles.ts';
 
 /** What `cfha backup restore-region` contributes to a procedure. */
 export type Restore = {
@@ -163,7 +164,8 @@ async function chooseUpdateKind(
     !(version >= present),
     `postgres.version is ${version}, but the region runs ${present}. PostgreSQL cannot be downgraded`,
   );
-  const common = { successor: listNodes(region).find((node) => node !== primary) ?? '', target: [] };
+  const successor = listNodes(region).find((node) => node !== primary && !isReader(findNode(view, node)));
+  const common = { successor: successor ?? '', target: [] };
   return version === present
     ? { ...common, kind: 'rolling update', to: from }
     : { ...common, kind: 'major upgrade', to: await findInstallation(region, version) };
