@@ -20,7 +20,6 @@ import { listCibUpdateCommands } from '../../plan/goals/configuration.ts';
 import { listNodeNames } from '../../plan/goals/nodes.ts';
 import { copyClusterFileCommand } from '../../plan/goals/replacement.ts';
 import type { StepContext } from './step.ts';
-import { findRoleDifferences } from '../../plan/cib/role-differences.ts';
 
 export function requireConfiguration(
   { all }: StepContext,
@@ -46,7 +45,6 @@ export function buildFenceableGoal(step: StepContext): Goal {
     title: `Pacemaker knows how to fence ${step.node}`,
     ...requireConfiguration(step, (found) => [
       ...findCibDifferences(wanted, found).filter(({ restarts }) => restarts === undefined),
-      ...findRoleDifferences(spec, found),
       // With the short wait of two nodes, the first two of three would fence the third at each start.
       ...(found.properties['dc-deadtime'] === '3s' && spec.nodes.length > 2
         ? findNvpairDifferences('property', [{ 'dc-deadtime': '' }, found.properties], (pcs, pairs) =>
