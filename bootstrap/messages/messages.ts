@@ -82,9 +82,9 @@ export const preflightErrors = {
     `PostgreSQL reads ${r.config}, but a region needs its settings in ${r.wanted}`,
     `On each node, copy postgresql.conf, pg_hba.conf and pg_ident.conf to the data directory, and remove data_directory, hba_file and ident_file from the copy. Then run pcs resource update ${r.resource} config=${r.wanted}, which restarts PostgreSQL.`,
   ],
-  READER_REFUSED: (r: HostDetails & { because: string; remedy: string }): MessageText => [
+  READER_REFUSED: (r: HostDetails & { because: string }): MessageText => [
     `the node cannot be a reader, because ${r.because}`,
-    r.remedy,
+    'If the node is the primary, run cfha switchover. In a new region, list another node first. Otherwise remove the role.',
   ],
   REGION_FOLLOWS_SITE: (_: object): MessageText => [
     'the region is the standby site of a pair of sites, and streams from the other site: it has no primary on which bootstrap could apply the region file',

@@ -13,22 +13,15 @@ export function listNodeRoleFindings(context: RegionContext, facts: Facts, isBui
   const isSite = cluster?.configuration.constraints.some(({ ticket }) => ticket === 'cfha-site') === true;
   const isNew = !isBuilt && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
   return readers.flatMap((host): Message[] => {
-    const obstacles: readonly (readonly [holds: boolean, because: string, remedy: string])[] = [
-      [context.adoption !== undefined, 'the pgsql agent has no roles', 'Set roles only while cfha manages the region.'],
-      [isSite, 'the region is a site of a pair', 'Remove the role from the region file.'],
-      [
-        isNew && host === context.layout.first.name,
-        'a new region starts with the data of its first node',
-        'List another node first.',
-      ],
+    const obstacles: readonly (readonly [holds: boolean, because: string])[] = [
+      [context.adoption !== undefined, 'the pgsql agent has no roles'],
+      [isSite, 'the region is a site of a pair'],
+      [isNew && host === context.layout.first.name, 'a new region starts with the data of its first node'],
       [
         getOwn(findValueForNode(cluster?.status.nodes, host)?.attributes.forever, dataStatus) === 'LATEST',
         'it is the primary',
-        'Run cfha switchover, then this command again.',
       ],
     ];
-    return obstacles
-      .filter(([holds]) => holds)
-      .map(([, because, remedy]) => ({ code: 'READER_REFUSED', host, because, remedy }));
+    return obstacles.filter(([holds]) => holds).map(([, because]) => ({ code: 'READER_REFUSED', host, because }));
   });
 }
