@@ -49,7 +49,7 @@ async function findEachDrop(stage: Stage): Promise<void> {
   await take(stage, primary);
   const times = new Map<string, string>();
   for (const [table, script] of Object.entries(histories)) times.set(table, await commit(primary, script));
-  assert.equal((await openTableCommand(stage, primary).restore('prepared')).rows, 1);
+  assert.equal((await openTableCommand(stage, primary).restore('prepared', '--as=back')).rows, 1);
   await failOver(primary, standby);
   await commit(standby, distractions);
   const { findDrop, refuse } = openTableCommand(stage, standby);
