@@ -5,7 +5,7 @@ import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, getAttribute, isPrimary, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
 import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
-import { isReader } from '../../lib/pacemaker/node-roles.ts';
+import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 import { deleteStopRecordArgv, isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { attributes } from '../../meta/attributes.ts';
 import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
@@ -123,6 +123,7 @@ async function startPrimary(region: ReachedRegion, { proven, forced }: Choice): 
     for (const one of region.present) await runOn(region, on, acceptLossArgv(view, one, undefined));
   }
   await runOn(region, on, deleteStopRecordArgv(view));
+  region.report('  the region has a primary again');
 }
 
 function acceptLossArgv({ resource }: View, node: string, value: string | undefined): Argv {
@@ -161,21 +162,28 @@ async function describeProgress(
   return (await Promise.all(awaited.map(describe))).filter(Boolean).join('; ') || false;
 }
 
+/** Returns undefined until the standby is back. One with a replay delay streams only when its own WAL has run out. */
+function describeStandby(view: View, name: string): string | undefined {
+  const node = findNode(view, name);
+  if (getReplayDelaySeconds(node) > 0 && node?.role !== undefined) return `${name} runs as a delayed reader.`;
+  return isStreaming(view, node) ? `${name} streams.` : undefined;
+}
+
 async function finishStart(region: ReachedRegion, addResult: AddResult): Promise<void> {
   await waitUntil(region, 'all standbys stream', async () => {
     const { view } = await surveyRegion(region);
     const primary = findServingNode(region, view);
     if (primary === undefined) return false;
     const standbys = listActiveNodes(region, view).filter((node) => node !== primary);
-    const awaited = standbys.filter((node) => !isStreaming(view, findNode(view, node)));
+    const awaited = standbys.filter((node) => describeStandby(view, node) === undefined);
     if (awaited.length > 0) return describeProgress(region, view, awaited);
     await expectCommit(region, locateServer(view, primary));
     addResult(
       `${primary} is the primary at ${view.vip?.address ?? 'its own address'}, and has completed a test commit.`,
     );
-    for (const node of standbys) addResult(`${node} streams.`);
+    for (const line of standbys.flatMap((node) => describeStandby(view, node) ?? [])) addResult(line);
     return true;
   });
   for (const node of region.silent.keys())
-    addResult(`${node} is missing. It rejoins as a standby when it boots; then see cfha status.`);
+    addResult(`${node} is missing, and rejoins as a standby when it boots; then see cfha status.`);
 }

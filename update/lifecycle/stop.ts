@@ -53,15 +53,20 @@ type Shutdown = { readonly server: Server; readonly steps: readonly Step[]; read
 /** Plans what remains of the stop of PostgreSQL and of the cluster. */
 export async function planShutdown(region: ReachedRegion, survey: Survey): Promise<Shutdown> {
   const { view } = survey;
-  const hasBegun = isStoppedByCommand(view);
-  if (!hasBegun) await expectStoppable(region, survey);
+  failIf(
+    [...region.silent.keys()].some((node) => findNode(view, node)?.online === true),
+    describeSilence(region),
+  );
+  const isRecorded = isStoppedByCommand(view);
+  if (!isRecorded) await expectStoppable(region, survey);
   const primary = findLastPrimary(view, listNodes(region));
   if (primary === undefined)
     throw new OperationalError('the cluster does not record exactly one node as the last primary. See cfha status');
   const server = locateServer(view, primary);
   const last: Step = { says: `stop the cluster on ${region.present.join(', ')}`, run: () => stopCluster(region) };
-  if (hasBegun && (!view.quorate || readStopRecord(view)?.length !== 0)) return { server, steps: [last], warnings: [] };
-  const losses = hasBegun
+  if (isRecorded && (!view.quorate || readStopRecord(view)?.length !== 0))
+    return { server, steps: [last], warnings: [] };
+  const losses = isRecorded
     ? []
     : await findUnloggedLossOnHost((command) => region.hosts.run(primary, command), { ...server, user: 'postgres' });
   const steps: readonly Step[] = [
@@ -99,10 +104,6 @@ async function expectStoppable(region: ReachedRegion, { view, isLive }: Survey):
     'the region is paused or unmanaged, so Pacemaker would stop nothing. See cfha status',
   );
   failIf(!view.quorate || view.nodes.some(awaitsFencing), 'a node is missing and may still run. See cfha status');
-  failIf(
-    [...region.silent.keys()].some((node) => findNode(view, node)?.online === true),
-    describeSilence(region),
-  );
   failIf(!view.nodes.some((node) => isPrimary(view, node)), 'the region has no working primary. See cfha status');
   for (const node of view.nodes)
     failIf(
@@ -139,12 +140,12 @@ async function recordShutdown(region: ReachedRegion, server: Server, addResult: 
   const { primary } = server;
   const isSamePrimary = findLastPrimary(view, listNodes(region)) === primary;
   const complete = isSamePrimary ? await listCompleteNodes(region, server) : [];
-  // Even after a crash the primary has all commits. With it in the record, the next run goes on to stop the cluster.
+  // Even after a crash the primary has all commits. With it in the record, the next run stops the cluster.
   await runOn(region, on, writeStopRecordArgv(view, isSamePrimary ? [...new Set([primary, ...complete])] : []));
   failIf(!isSamePrimary, `another node has replaced ${primary} as the primary meanwhile`);
   failIf(
     complete.length === 0,
-    `PostgreSQL on ${primary} has not shut down cleanly, so only that node certainly has all commits. It recovers at its next start; its log has the cause`,
+    `PostgreSQL on ${primary} has not shut down cleanly, so only that node certainly has all commits. The server recovers at its next start; its log has the cause`,
   );
   addResult(`The primary ${primary} has shut down cleanly.`);
   for (const node of listNodes(region).filter((one) => one !== primary))

@@ -79,7 +79,10 @@ export const listPrimitives = ({ cib }: Survey): readonly Primitive[] =>
 
 /** Like `surveyRegion`, and throws for a region that the three commands cannot handle. */
 export async function surveySupportedRegion(region: ReachedRegion): Promise<Survey> {
-  failIf((await readRemoval(region)) !== undefined, 'the removal of this region has begun. Finish it with cfha remove');
+  failIf(
+    (await readRemoval(region)) !== undefined,
+    'the removal of this region has started. Finish it with cfha remove',
+  );
   const survey = await surveyRegion(region);
   const { view } = survey;
   const [own, ...more] = listPrimitives(survey).filter(({ agent }) => isPostgresAgent(agent));

@@ -21,8 +21,8 @@ export async function planRemoval(region: ReachedRegion, confirm: string | undef
     region.silent.size > 0,
     `${describeSilence(region)}. The removal needs all nodes, because one that keeps its cluster could become a second primary`,
   );
-  const begun = await readRemoval(region);
-  if (begun !== undefined) return buildPlan(region, begun, { steps: [], warnings: [] });
+  const recorded = await readRemoval(region);
+  if (recorded !== undefined) return buildPlan(region, recorded, { steps: [], warnings: [] });
   if ((await findNewestCib(region)) === undefined)
     return { nothing: `there is no cluster on ${region.present.join(', ')}` };
   const survey = await surveySupportedRegion(region);
