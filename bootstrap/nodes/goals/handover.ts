@@ -88,9 +88,14 @@ function buildAsynchronousGoal(step: StepContext): Goal {
     commands: (facts) => {
       if (findClusterFacts(facts) === undefined) return [];
       const readers = formatReaders(new Map([[node.toLowerCase(), { delaySeconds: 0 }], ...findReaders(facts)]));
+      // Without --force, crm_resource would set the attribute on the clone.
       const setting = [`--set-parameter=${readersAttribute}`, `--parameter-value=${readers}`];
       return [
-        { on, summary: `make ${node} a reader`, run: ['crm_resource', `--resource=${resource}`, '--meta', ...setting] },
+        {
+          on,
+          summary: `make ${node} a reader`,
+          run: ['crm_resource', `--resource=${resource}`, '--meta', '--force', ...setting],
+        },
       ];
     },
   };

@@ -1,5 +1,5 @@
-// The goals with which a node joins a running region. The node has its data and can be fenced before it gets a vote. It is recorded as out
-// of date before the agent counts it, so only the primary can make it a candidate.
+// The goals with which a node joins a running region. The node has its data and can be fenced before it gets a vote. The node is
+// recorded as out before the agent counts it, so only the primary can make it a candidate.
 import { isLoopback } from '../../../lib/host/network/address.ts';
 import { setHostArgv } from '../../../lib/host/system-files/foreign-file.ts';
 import { getOwn } from '../../../lib/own-property.ts';

@@ -1,4 +1,4 @@
-// Takes a removed node out of service. Its data, its certificate and its firewall rules stay.
+// Takes a removed node out of service. The data, the certificate and the firewall rules stay.
 import type { RegionContext } from '../../context.ts';
 import { jobFilePaths } from '../../files/jobs.ts';
 import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/paths.ts';

@@ -36,7 +36,7 @@ export type Configuration = {
    * from the other site (`setUpstreamArgv`).
    */
   readonly followsSite?: true;
-  /** The nodes that `cfha bootstrap` has begun to add or remove; undefined if there are none. */
+  /** The nodes that `cfha bootstrap` has started to add or remove; undefined if there are none. */
   readonly changingNodes?: readonly string[];
 };
 
