@@ -18,7 +18,7 @@ import type { AddResult, ReachedRegion } from '../plan.ts';
 import { runOnAll } from '../survey.ts';
 
 // The routes stay, because the clients or the archive may need them. pcs ignores its own errors, so its result is checked.
-const removeClusterScript = `cd /etc/systemd/system
+const removeClusterScript = `cd /etc/systemd/system || exit
 systemctl stop 'cfha-*.timer' 'cfha-*.socket' 'cfha-*.path'
 if [ -e /etc/corosync/corosync.conf ] || [ -e /var/lib/pacemaker/cib/cib.xml ]; then pcs cluster destroy </dev/null; fi
 if systemctl --quiet is-active corosync pacemaker || [ -e /etc/corosync/corosync.conf ] || [ -e /var/lib/pacemaker/cib/cib.xml ]; then
