@@ -3,7 +3,7 @@
 // delayed reader often does not stream.
 import { readList, type Row } from '../client/row.ts';
 
-/** A custom setting with the seconds of the intended delay. It tells that delay from one that was configured by mistake. */
+/** A custom setting with the seconds of the intended delay, to tell that delay from one that was configured by mistake. */
 const intendedSetting = 'cfha.replay_delay';
 
 /** Returns no settings without a delay. With hot_standby_feedback, the primary would keep its dead rows for the whole delay. */
