@@ -47,6 +47,7 @@ import {
   type StepContext,
 } from './step.ts';
 import { buildRolesGoal } from './roles.ts';
+import { buildArchiveGoalsBeforeInstance } from '../../plan/goals/archive.ts';
 
 export function listJoinGoals(step: StepContext): Goal[] {
   const { node, all, others } = step;
@@ -86,6 +87,8 @@ function listGoalsOfOthers({ others, change }: StepContext): Goal[] {
   return [
     buildExecutableInstalledGoal(others),
     buildPasswordFilesInstalledGoal(others),
+    // The new node needs the stanza, which only a node with data can create.
+    ...(spec.backup?.repository === undefined ? [] : buildArchiveGoalsBeforeInstance(others)),
     buildFirewallConfiguredGoal(others),
     buildAccessWrittenGoal(others),
     buildPcsdRunningGoal(others),

@@ -5,6 +5,7 @@ import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/pat
 import { getHostFacts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { lackUnless, uninterruptedArgv } from './step.ts';
+import { repositoryFiles } from '../../repository/repository.ts';
 
 export const stopClusterScript = `for unit in pacemaker corosync-qdevice corosync; do
   ! systemctl cat "$unit.service" >/dev/null 2>&1 || systemctl disable --now "$unit.service"
@@ -17,7 +18,7 @@ const retireScript = `for kind in timer service; do
   done
 done
 ${stopClusterScript}
-rm -f -- "$@" /etc/cfha/fencing*password /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts
+rm -f -- "$@" /etc/cfha/fencing*password ${repositoryFiles.config} ${repositoryFiles.proof} /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts
 systemctl daemon-reload
 mkdir -p /etc/cfha
 date -u '+cfha bootstrap removed this node from its region at %F %T UTC.' >${removalMarkerPath}
