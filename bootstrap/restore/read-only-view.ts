@@ -22,7 +22,7 @@ work=$work unshare --mount --propagation=private sh -euc "$@"`;
 // The configuration of a repository, `config`, exists only in memory.
 const openPlaceFunction = `mount -n -t tmpfs -o mode=755 cfha "\${work:?}"
 config=''
-if [ "$is_repository" = yes ]; then
+if [ "\${is_repository:?}" = yes ]; then
   config=$work/pgbackrest.conf
   for file in "$config" "$work/ca.pem"; do
     read -r encoded
@@ -34,7 +34,7 @@ if [ "$is_repository" = yes ]; then
   [ ! -s "$work/ca.pem" ] || echo "repo1-storage-ca-file=$work/ca.pem" >>"$config"
 fi
 open_directory() {
-  opened=$directory
+  opened=\${directory:?}
   if [ -n "$from" ]; then
     mkdir "$work/archive"
     case $type in nfs*) options=$options,fg,retry=0 ;; esac

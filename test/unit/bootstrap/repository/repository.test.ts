@@ -89,3 +89,11 @@ test('releases are compared by all their numbers', () => {
     undefined,
   ]);
 });
+
+test('a restore from a repository without the stanza is refused', async () => {
+  const info = formatInfo('{"code":1,"message":"missing stanza path"}');
+  const stdout = `release pgBackRest 2.45\nrepository ${btoa(info)}\nend\n`;
+  const hosts = { run: () => Promise.resolve({ code: 0, stdout, stderr: '' }) };
+  const findings = await collectRepositoryFindings({ context, hosts }, await readBareFacts());
+  expect(findings).toMatchObject([{ code: 'BACKUP_MISSING' }]);
+});
