@@ -304,7 +304,7 @@ export const preflightErrors = {
   ],
   REPOSITORY_KEY_SHORT: (r: { least: number }): MessageText => [
     `backup.repository.key has fewer than ${String(r.least)} characters, so a reader of the repository can guess it`,
-    'Generate a key: (umask 077; openssl rand -base64 36 >backup.key)',
+    'Generate a key: (umask 077; openssl rand -base64 36 >backup.key).',
   ],
   PGBACKREST_TOO_OLD: (r: HostDetails & { found: string; needed: string; version: number }): MessageText => [
     `PostgreSQL ${String(r.version)} needs pgBackRest ${r.needed} or later, and the node has ${r.found}`,
