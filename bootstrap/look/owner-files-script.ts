@@ -26,8 +26,8 @@ done
 
 const hashFilesProgram = `for path; do
   [ -f "$path" ] || continue
-  hash=$(head -c ${maxFileBytes} <"$path" | sha256sum | cut -d " " -f 1)
-  printf "file %s %s %s\\n" "$hash" "$(stat -c "0%a %U" -- "$path")" "$path"
+  hash=$(head -c ${maxFileBytes} <"$path" | sha256sum)
+  printf "file %s %s %s\\n" "\${hash%% *}" "$(stat -c "0%a %U" -- "$path")" "$path"
 done`;
 
 /** Prints a line `file SHA256 MODE OWNER PATH` for each line of the shell variable `files`. Needs the functions of owner-script.ts. */
@@ -35,9 +35,14 @@ export const fileFactsScript = `
 (
   set -f; IFS='
 '
-  ours='' theirs=''
+  ours='' theirs='' trusted=$IFS
+  # The answer depends only on the directory, and costs two processes.
+  is_ours() {
+    case $trusted in *"$IFS\${1%/*}/$IFS"*) return 0 ;; esac
+    roots_alone "$1" && trusted=$trusted\${1%/*}/$IFS
+  }
   for path in $files; do
-    if roots_alone "$path"; then ours=$ours$IFS$path; else theirs=$theirs$IFS$path; fi
+    if is_ours "$path"; then ours=$ours$IFS$path; else theirs=$theirs$IFS$path; fi
   done
   # shellcheck disable=SC2086
   sh -c "$hashing" hashing $ours
