@@ -4,12 +4,22 @@ import { placementCase } from './placement/region.ts';
 import { runSuite } from '../../harness/suite/suite.ts';
 import { endCases } from './ends/cases.ts';
 import { firstRegion } from './init/first-region.ts';
+import { journey } from './journey/cases.ts';
 import { nodeCases } from './nodes/cases.ts';
 import { pageDuringFailover } from './page/failover.ts';
 import { roleCases } from './roles/cases.ts';
 import { offSiteCase } from './off-site/case.ts';
 
 await runSuite({
-  cases: [firstRegion, ...nodeCases, ...roleCases, placementCase, pageDuringFailover, offSiteCase, ...endCases],
+  cases: [
+    journey,
+    firstRegion,
+    ...nodeCases,
+    ...roleCases,
+    placementCase,
+    pageDuringFailover,
+    offSiteCase,
+    ...endCases,
+  ],
   play: onTestbed({ name: 'test-sync', mode: 'sync' }),
 });
