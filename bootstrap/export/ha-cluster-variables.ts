@@ -4,11 +4,13 @@
 import { isSecretName } from '../../lib/host/secrets/names.ts';
 import type { Values } from '../../lib/pacemaker/cib/element.ts';
 import type { Dialect } from '../../lib/pacemaker/dialect.ts';
+import { buildReaderConstraintId, formatReaders, readersAttribute } from '../../lib/pacemaker/node-roles.ts';
 import type { ResourceOperation } from '../../lib/pacemaker/pcs.ts';
 import type { LocationRule } from '../../lib/pacemaker/placement/readers-vip.ts';
 import { listCorosyncTimeouts, listLinkTimers } from '../inventory/corosync-timeouts.ts';
 import type { NodeLayout } from '../inventory/node-layout.ts';
 import { buildDesiredConfiguration, type DesiredResource } from '../plan/cib/desired-configuration.ts';
+import { listReaders } from '../plan/cib/role-differences.ts';
 import type { Node, RegionSpec } from '../region-file/schema.ts';
 
 /**
@@ -42,14 +44,16 @@ export function listHaClusterVariables({ spec, layout, dialect }: HaClusterInput
     ...buildQuorumVariables(spec),
     ha_cluster_cluster_properties: [{ attrs: toNameValueList(renamed) }],
     ha_cluster_resource_defaults: { meta_attrs: [{ attrs: toNameValueList(defaults) }] },
-    ha_cluster_resource_primitives: resources.map((resource) => buildResourceVariables(resource, dialect)),
+    ha_cluster_resource_primitives: resources.map((resource) =>
+      buildResourceVariables(addReaders(resource, spec), dialect),
+    ),
     ha_cluster_resource_clones: [
       { resource_id: clone.of, id: clone.id, promotable: true, meta_attrs: [{ attrs: cloneMeta }] },
     ],
     ha_cluster_stonith_levels: levels.map(({ index, target, devices }) => {
       return { level: Number(index), target, resource_ids: devices.split(',') };
     }),
-    ha_cluster_constraints_location: locations.map(buildRuleVariables),
+    ha_cluster_constraints_location: [...locations.map(buildRuleVariables), ...listReaderConstraints(spec)],
     ha_cluster_constraints_colocation: constraints.filter(isColocation).map(buildColocationVariables),
     ha_cluster_constraints_order: constraints.filter((one) => !isColocation(one)).map(buildOrderVariables),
   };
@@ -133,6 +137,25 @@ function buildColocationVariables({
 function buildRuleVariables({ id, rsc, score, tests }: LocationRule): Variables {
   const rule = tests.map((test) => test.join(' ')).join(' and ');
   return { resource: { id: rsc }, id, rule, options: toNameValueList({ score }) };
+}
+
+function addReaders(resource: DesiredResource, spec: RegionSpec): DesiredResource {
+  const readers = formatReaders(new Map(listReaders(spec)));
+  if (readers === '' || resource.id !== spec.cluster.resources.postgresql) return resource;
+  return { ...resource, meta: { ...resource.meta, [readersAttribute]: readers } };
+}
+
+/** The Ansible role limits a location constraint to the promotion only if the constraint has a rule. */
+function listReaderConstraints({ nodes, cluster }: RegionSpec): readonly Variables[] {
+  const { clone } = cluster.resources;
+  return nodes
+    .filter(({ role }) => role === 'reader')
+    .map(({ name }) => ({
+      resource: { id: clone, role: 'promoted' },
+      id: buildReaderConstraintId(clone, name),
+      rule: `#uname eq ${name}`,
+      options: toNameValueList({ score: '-INFINITY' }),
+    }));
 }
 
 function buildOrderVariables(constraint: Values): Variables {

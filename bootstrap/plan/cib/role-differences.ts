@@ -32,7 +32,7 @@ export function findNodeRoleDifferences(spec: RegionSpec, found: Configuration):
   return [...(descriptions.length === 0 ? [] : [list]), ...findConstraintDifferences(spec, wanted, found)];
 }
 
-function listReaders({ nodes }: RegionSpec): [string, Reader][] {
+export function listReaders({ nodes }: RegionSpec): [string, Reader][] {
   return nodes
     .filter(({ role }) => role === 'reader')
     .map(({ name, replay_delay: delaySeconds = 0 }) => [name.toLowerCase(), { delaySeconds }]);

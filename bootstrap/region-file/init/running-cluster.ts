@@ -5,6 +5,7 @@ import { isReadersVip } from '../../../lib/pacemaker/placement/readers-vip.ts';
 import { getOwn } from '../../../lib/own-property.ts';
 import type { Configuration } from '../../../lib/pacemaker/cib/configuration.ts';
 import { listColocatedWithPrimary } from '../../../lib/pacemaker/cib/region-vip.ts';
+import { parseReaders } from '../../../lib/pacemaker/node-roles.ts';
 import { parameters } from '../../../meta/parameters.ts';
 import { parseScore, parseDurationSeconds } from '../../../lib/pacemaker/cib/values.ts';
 import { defaultTimeoutSeconds, settableParameterNames, operationsWithTimeoutKey } from '../schema/agent.ts';
@@ -14,7 +15,7 @@ import { deriveNodeKeys, deriveQuorumKey, listQuorumNotes } from './running-coro
 import { findCibPasswords, replicationPasswordFile, type PasswordFile } from './present-passwords.ts';
 import { selectSettingsToPreserve } from './present-settings.ts';
 import type { NamedResource, RunningCluster } from './cluster-facts.ts';
-import { isPostgresAgent } from '../../../meta/agent-names.ts';
+import { isOwnAgent, isPostgresAgent } from '../../../meta/agent-names.ts';
 
 type DerivedFile = {
   readonly file: object;
@@ -35,7 +36,7 @@ export function deriveRegionFile(running: RunningCluster): DerivedFile | { probl
   return {
     file: {
       region: running.corosync.name,
-      nodes: deriveNodeKeys(running),
+      nodes: deriveNodeKeys(running, parseReaders(database.meta)),
       ...deriveQuorumKey(running),
       vip: { ...deriveVipKeys(parts.vip), ...deriveReadersKey(running.configuration) },
       cluster: deriveClusterKeys(parts, running),
@@ -81,6 +82,11 @@ function listNotes(
     'To let cfha manage the running cluster, run cfha adopt with this file.',
     ...(vip === undefined ? ['No IPaddr2 resource follows the primary. Set vip.address.'] : []),
     ...(fences.length === 0 ? ['The cluster has no fence device, so its data are not safe. Set fencing.'] : []),
+    ...(isOwnAgent(database.agent)
+      ? [
+          'If the region has the keys backup, postgres.archive, postgres.memory or postgres.wal, add them: they are not derived.',
+        ]
+      : []),
     ...listFencingNotes(fences),
     ...listQuorumNotes(running),
     ...listDatabaseNotes(running.server?.databases ?? []),

@@ -1,13 +1,20 @@
 // Derives the region-file keys `nodes` and `quorum` from the corosync.conf of a running cluster.
 import { findAddressFamily } from '../../../lib/host/network/address.ts';
+import type { Reader, Readers } from '../../../lib/pacemaker/node-roles.ts';
 import type { RunningCluster } from './cluster-facts.ts';
 
-export function deriveNodeKeys({ corosync }: RunningCluster): readonly object[] {
+export function deriveNodeKeys({ corosync }: RunningCluster, readers: Readers): readonly object[] {
   return corosync.nodes.map(({ name, address, second }) => ({
     name,
     address,
     ...(second === undefined ? {} : { second_address: second }),
+    ...deriveRoleKeys(readers.get(name.toLowerCase())),
   }));
+}
+
+function deriveRoleKeys(reader: Reader | undefined): object {
+  if (reader === undefined) return {};
+  return reader.delaySeconds === 0 ? { role: 'reader' } : { role: 'reader', replay_delay: reader.delaySeconds };
 }
 
 /** Returns the key `quorum`. Returns {} without a quorum device, or unless both the name and the address of its host are known. */

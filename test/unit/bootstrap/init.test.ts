@@ -158,6 +158,18 @@ describe('a region file of a running cluster', () => {
     expect(made).toMatchObject({ notes: expect.arrayContaining([expect.stringContaining('option secret_key of the fence device vc')]) });
   }); // prettier-ignore
 
+  it.each([
+    ['db2', { role: 'reader' }],
+    ['db2:3600', { role: 'reader', replay_delay: 3600 }],
+  ])('keeps the role of the reader %s', (value, keys) => {
+    const meta = `<meta_attributes><nvpair name="cfha-readers" value="${value}"/></meta_attributes>`;
+    const configuration = parseCibConfiguration(cib.replace(/<primitive [^>]*"pgsql"[^>]*>/, `$&${meta}`));
+    expect(deriveRegionFile(running({ configuration }))).toHaveProperty('file.nodes', [
+      { name: 'db1', address: '10.77.0.11' },
+      { name: 'db2', address: '10.77.0.12', ...keys },
+    ]);
+  });
+
   it('has TLS if the standbys verify the primary', () => {
     const text = cib.replace('password=geheim', 'sslmode=verify-full sslrootcert=/var/lib/postgresql/.cfha/ca.pem');
     const made = deriveRegionFile(running({ configuration: parseCibConfiguration(text) }));

@@ -54,6 +54,15 @@ describe('cfha export --ha-cluster', () => {
     expect(build(cibCommands(read(print(spec))))).toEqual(build(pushed.map((argv) => argv.slice(3))));
   });
 
+  it('keeps a reader from being promoted, and keeps its delay', () => {
+    const reader = { name: 'DB3', address: '10.77.0.13', role: 'reader', replay_delay: '1h' };
+    const text = print(aSpec({ nodes: [...aFile.nodes, reader] }));
+    expect(text).toContain('{ name: "cfha-readers", value: "db3:3600" }');
+    expect(read(text)).toMatchObject({
+      ha_cluster_constraints_location: [{ resource: { role: 'promoted' }, rule: '#uname eq DB3' }],
+    });
+  });
+
   it('describes the nodes of Corosync, with the second ring', () => {
     const given = read(print(regions['two rings, more virtual IPs and a quorum device']));
     const timers = 'ping_interval=200 ping_timeout=1500 pong_count=1';
