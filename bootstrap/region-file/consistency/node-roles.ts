@@ -30,8 +30,8 @@ function findTooManyReaders(nodes: readonly UntypedMapping[], replication: Untyp
 function findDelayNeed({ role }: UntypedMapping, top: UntypedMapping): string | undefined {
   if (role !== 'reader') return 'nothing, or role: reader as well';
   const postgres = toMapping(top['postgres']);
-  if (postgres['archive'] === undefined)
-    return 'nothing, or postgres.archive as well, from which a delayed reader continues after an interruption';
+  if ((postgres['archive'] ?? toMapping(top['backup'])['repository']) === undefined)
+    return 'nothing, or backup.repository or postgres.archive as well, from which a delayed reader continues after an interruption';
   const parameters = { ...toMapping(postgres['parameters']), ...toMapping(toMapping(top['agent'])['parameters']) };
   const hasSlots =
     toMapping(postgres['replication'])['logical_slots'] === 'synchronised' ||

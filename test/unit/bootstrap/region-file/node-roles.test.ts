@@ -17,6 +17,10 @@ it.each([
   expect(findNodeRoleProblems({ nodes, postgres })).toMatchObject([{ expected: expect.stringContaining(text) }]);
 });
 
+it('lets a delayed reader continue from the repository', () => {
+  expect(findNodeRoleProblems({ nodes: [{}, {}, delayed], backup: { repository: {} } })).toEqual([]);
+});
+
 const { postgresql, clone } = aSpec().cluster.resources;
 const stale = [`db3 is a reader, not a standby`, `the constraint ${clone}-reader-db3 belongs to no reader`];
 
