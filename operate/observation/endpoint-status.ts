@@ -41,11 +41,12 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
   const records = [...writers, ...primaries, ...answers].flatMap(({ region }) => region ?? []);
   const base = records[0] ?? buildStatusWithoutCluster(answers, writers[0]);
   const outage = base.code !== 4 && writers.length === 0 ? detectOutage(base, answers, silent) : {};
+  const readers = answers.filter((one) => isFromReader(one, base));
   const problems = removeRepeatedProblems([
     ...findSeveralPrimaries(writers),
     ...(outage.problems ?? []),
     ...[base, ...records].flatMap((record) => record.problems),
-    ...answers.flatMap(findServerProblem),
+    ...answers.filter((one) => !readers.includes(one)).flatMap(findServerProblem),
     ...answers.flatMap(findClusterProblem),
   ]);
   const warnings = removeRepeatedProblems([
@@ -57,6 +58,7 @@ export function combineStatus(answers: readonly NodeStatus[], silent: readonly F
     ),
     ...(silent.length === 0 ? findUnqueriedNodes(base, answers) : []),
     ...answers.flatMap(({ server, region }) => [...server.warnings, ...(region?.warnings ?? [])]),
+    ...readers.flatMap((one) => findReaderWarning(one, base)),
   ]);
   const status = { ...base, ...outage, problems, warnings, failover_ready: problems.length === 0 };
   // The sentences of one node's record stay only if all endpoints answer, and report the same problems.
@@ -137,6 +139,17 @@ function findServerProblem({ node, server, region, cluster_problem: cluster }: N
   return isDisconnected
     ? [createProblem('STANDBY_DISCONNECTED', node, [`${node} does not stream from a primary`, command])]
     : [];
+}
+
+function isFromReader({ node }: NodeStatus, { nodes }: StatusObject): boolean {
+  return nodes.some(({ name, reader, role }) => reader === true && role !== 'primary' && isSameNode(name, node));
+}
+
+/** No failover needs a reader's server. A delayed reader that replays on time need not stream. */
+function findReaderWarning(answer: NodeStatus, { nodes }: StatusObject): readonly ReportedProblem[] {
+  const isOnTime = nodes.some((one) => one.replay_on_time === true && isSameNode(one.name, answer.node));
+  if (isOnTime && answer.server.failure === null) return [];
+  return findServerProblem(answer).map((problem) => ({ ...problem, code: 'READER_UNFIT' }));
 }
 
 function findClusterProblem({ node, cluster_problem: problem }: NodeStatus): readonly ReportedProblem[] {

@@ -35,6 +35,21 @@ describe('the status from endpoints', () => {
     expect(combineStatus([{ ...answer(standby, 1), region }], [{ host: 'db1', problem }]).code).toBe(code);
   });
 
+  it.each([
+    ['is stopped', { failure: 'refused' }, true, ['READER_UNFIT']],
+    ['does not stream', { lag_bytes: null }, false, ['READER_UNFIT']],
+    ['waits for its delay', { lag_bytes: null }, true, []],
+  ])('promises a failover although a reader %s', (...[, fault, isOnTime, codes]) => {
+    const healthy = [primary, standby, standby].map(answer);
+    const record = combineStatus(healthy, []);
+    const nodes = record.nodes.map((one, n) => (n < 2 ? one : { ...one, reader: true, replay_on_time: isOnTime }));
+    const answers = healthy.map((one, n) =>
+      n < 2 ? { ...one, region: { ...record, nodes } } : { ...one, server: { ...one.server, ...fault } },
+    );
+    const { problems, warnings } = combineStatus(answers, []);
+    expect([problems, warnings.map(({ code }) => code)]).toEqual([[], codes]);
+  });
+
   it('does not repeat the "yes" of an outdated record', () => {
     const region = { ...combineStatus([primary, standby].map(answer), []), write: 'yes', failover: ['yes'] };
     expect(JSON.stringify(combineStatus([{ ...answer(hung, 0), region }], []))).not.toContain('"yes"');
