@@ -12,6 +12,7 @@ import { expectOnlineAndUnpaused } from './cluster-steps.ts';
 import { expectMovableConfiguration, findOuterConfig } from './configuration.ts';
 import { describeLogicalReplicationLosses } from './feeds/positions.ts';
 import { describeUpgradeRollback, listMajorUpgradeSteps } from './major.ts';
+import { expectNoNodeChange, expectRollbackNodes, expectSameNodes } from './membership.ts';
 import { listRemainingSteps, readProcedure, type Procedure, type Step } from './procedure.ts';
 import { listNodes, readView, runAsPostgres, type Installation, type ConnectedRegion } from './region.ts';
 import {
@@ -95,7 +96,16 @@ export async function planProcedure(
     !hasSameTarget(recorded, request),
     `a restore with ${target.join(' ')} is unfinished. Continue it, or end it with --accept or --back`,
   );
+  if (kind !== 'rolling update') await readViewOfListedNodes(region);
   return planForward(region, recorded, request);
+}
+
+/** Throws unless the cluster has exactly the nodes of the region file. */
+async function readViewOfListedNodes(region: ConnectedRegion): Promise<View> {
+  const view = await readView(region);
+  expectNoNodeChange(view);
+  expectSameNodes(view, listNodes(region));
+  return view;
 }
 
 async function planNewProcedure(
@@ -103,7 +113,7 @@ async function planNewProcedure(
   { restore }: ProcedureRequest,
   startMs: number,
 ): Promise<Procedure> {
-  const view = await readView(region);
+  const view = await readViewOfListedNodes(region);
   expectOnlineAndUnpaused(view);
   const { pgdata: data, pgctl, config, rejoin } = readAgentParameters(view);
   const from = { data, bindir: dirname(pgctl) };
@@ -280,7 +290,9 @@ async function planRollback(
     procedure.finished.includes('accept'),
     'the removal of the former data has started. Continue it with --accept',
   );
-  if (recorded.rolledBack === undefined) await expectRollbackPossible(region, procedure, await readView(region));
+  const view = await readViewOfListedNodes(region);
+  expectRollbackNodes(view, procedure);
+  if (recorded.rolledBack === undefined) await expectRollbackPossible(region, procedure, view);
   const steps = listRollbackSteps(
     region,
     procedure,

@@ -120,7 +120,14 @@ export async function expectRollbackPossible(region: ConnectedRegion, procedure:
       throw new OperationalError(
         `the former data cannot start with this archive, which has the restored timeline. Save a copy of ${locateFormerData(procedure)}, use --accept, then restore with --to latest --timeline ${timeline}`,
       );
-  }
+  } else await expectFormerData(region, procedure);
+}
+
+/** A machine that has replaced the former primary has only a clone of the new data. */
+async function expectFormerData(region: ConnectedRegion, procedure: Procedure): Promise<void> {
+  const former = locateFormerData(procedure);
+  if ((await runAsPostgres(region, procedure.primary, scriptArgv('[ -d "$1" ] || echo missing', former))) !== '')
+    throw new OperationalError(`${procedure.primary} no longer has ${former}, so there is no way back. Use --accept`);
 }
 
 /** Returns true once the procedure has stopped the region and passed its last check. Any later step may have changed the data. */

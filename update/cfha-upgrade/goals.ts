@@ -73,10 +73,13 @@ function buildNoOutdatedServiceGoal(context: RegionContext, node: string): Goal 
  */
 export function listUpgradeObstacles(context: RegionContext, facts: Facts): string[] {
   const cluster = findClusterFacts(facts);
-  const failed = Object.values(cluster?.status.nodes ?? {}).filter(
+  const members = Object.values(cluster?.status.nodes ?? {});
+  const unlisted = members.filter(({ name }) => !listNodeNames(context).some((other) => isSameNode(name, other)));
+  const failed = members.filter(
     ({ attributes }) => sumFailCounts(attributes.reboot, context.spec.cluster.resources.postgresql) > 0,
   );
   return [
+    ...unlisted.map(({ name }) => `${name}: the region file lacks this node of the cluster`),
     ...failed.map(({ name }) => `${name}: Pacemaker has recorded a failure of PostgreSQL`),
     ...listNodeNames(context)
       .filter((name) => cluster?.unmonitored?.some((other) => isSameNode(name, other)) === true)

@@ -26,12 +26,12 @@ WAL block size: 8192`;
 const outputs = [
   ['/pg_controldata', controlData],
   ['--plan', JSON.stringify({ backup: 'B', bytes: 1, tablespaces: [] })],
-  ['cibadmin', cib],
 ] as const;
 
 /** A running region whose nodes have these records. */
-function aRegion(files: Record<string, string>) {
+function aRegion(files: Record<string, string>, cluster = cib) {
   const answer = (node: string, argv: readonly string[]): string => {
+    if (argv.includes('cibadmin')) return cluster;
     if (argv.includes(procedureFileScripts.read)) return files[node] ?? '';
     if (argv.includes(procedureFileScripts.write)) files[node] = argv.at(-1) ?? '';
     if (argv.includes(procedureFileScripts.remove)) files[node] = '';
@@ -235,4 +235,37 @@ it('an interrupted restore to a relative time continues to the time of its first
   expect((await plan(typedTarget)).procedure.target).toEqual(target);
   await expect(plan(['--to=5 minutes ago'])).rejects.toThrow('10:05:00+00 is unfinished');
   await expect(plan(typedTarget, true)).rejects.toThrow('10:05:00+00 is unfinished');
+});
+
+describe('after a change of the nodes', () => {
+  const awaiting = (keys: object = {}) => ({ db2: JSON.stringify({ ...starts.major, done: texts(major), ...keys }) });
+  const clone = /<clone id="([^"]+)"/.exec(cib)?.[1] ?? '';
+  const ban = `<rsc_location id="cfha-node-change-db2" rsc="${clone}" node="db2" score="-INFINITY"/>`;
+  const third = cib.replace('</nodes>', '<node id="3" uname="db3"/>$&').replace('"db1 db2"', '"db1 db2 db3"');
+
+  it.each([
+    ['db1, db2, db3, but the region file has db1, db2', third],
+    ['has not finished adding or removing db2', cib.replace('</constraints>', `${ban}$&`)],
+  ])('no procedure starts, continues or goes back: %s', async (text, cluster) => {
+    await expect(planProcedure(aRegion({}, cluster), requests.restore)).rejects.toThrow(text);
+    await expect(planProcedure(aRegion(awaiting({ done: [] }), cluster), {})).rejects.toThrow(text);
+    await expect(planProcedure(aRegion(awaiting(), cluster), { back: true })).rejects.toThrow(text);
+  });
+
+  it('--back needs the former data, which a new machine lacks', async () => {
+    const region = aRegion(awaiting());
+    const run: Connections['run'] = (node, command) =>
+      command.argv.includes('/pg/15/main.cfha-former')
+        ? Promise.resolve({ code: 0, stdout: 'missing\n', stderr: '' })
+        : region.hosts.run(node, command);
+    const planned = planProcedure({ ...region, hosts: { ...region.hosts, run } }, { back: true });
+    await expect(planned).rejects.toThrow('db1 no longer has /pg/15/main.cfha-former');
+  });
+
+  it('--back needs the former primary as a node that may be promoted', async () => {
+    await expect(planProcedure(aRegion(awaiting({ primary: 'db0' })), { back: true })).rejects.toThrow('needs db0');
+    const meta = '<meta_attributes id="roles"><nvpair name="cfha-readers" value="db1"/></meta_attributes>';
+    const cluster = cib.replace(/<primitive [^>]*pgsql"[^>]*>/, `$&${meta}`);
+    await expect(planProcedure(aRegion(awaiting(), cluster), { back: true })).rejects.toThrow('is a reader now');
+  });
 });

@@ -81,6 +81,13 @@ describe('an upgrade', () => {
     ]);
   });
 
+  it('refuses a region file from before a node was added', async () => {
+    const { facts } = await buildRegion();
+    expect(listUpgradeObstacles(aContext(aSpec()), facts)).toContain(
+      'db3: the region file lacks this node of the cluster',
+    );
+  });
+
   it('needs the monitors of all nodes of the region', async () => {
     const { facts } = await buildRegion();
     const paused = withCluster(facts, (cluster) => ({ ...cluster, unmonitored: ['db1', 'removed'] }));
