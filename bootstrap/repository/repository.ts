@@ -37,3 +37,12 @@ export function listRepositoryCommands(repository: Repository): { archive: strin
     restore: `/bin/sh ${repositoryFiles.fetcher} %f %p`,
   };
 }
+
+// The copy of a former configuration may have the last key of the former backups, so it loses only its access to S3.
+const withdrawAccessScript = `rm -f -- "$1"
+for former in "$1".until-*; do [ ! -f "$former" ] || sed -i '/^repo1-s3-key-secret=/d' "$former"; done`;
+
+/** Returns the command after which a former node can neither read nor delete the region's backups in S3. */
+export function withdrawAccessArgv(config: string = repositoryFiles.config): Argv {
+  return ['sh', '-euc', withdrawAccessScript, 'withdraw-access', config];
+}

@@ -9,6 +9,7 @@ import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.
 import { deleteStopRecordArgv, isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
 import { attributes } from '../../meta/attributes.ts';
 import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
+import { expectNoNodeChange } from '../membership.ts';
 import { describeReplay, runOn, scriptArgv, waitUntil } from '../region.ts';
 import { planWithoutAbsentNodes, type Confirmation } from './absent-nodes.ts';
 import { choosePrimary, type Choice } from './choice.ts';
@@ -174,6 +175,8 @@ async function finishStart(region: ReachedRegion, addResult: AddResult): Promise
     const { view } = await surveyRegion(region);
     const primary = findServingNode(region, view);
     if (primary === undefined) return false;
+    // No earlier, because bootstrap needs a primary to finish the change.
+    expectNoNodeChange(view);
     const standbys = listActiveNodes(region, view).filter((node) => node !== primary);
     const awaited = standbys.filter((node) => describeStandby(view, node) === undefined);
     if (awaited.length > 0) return describeProgress(region, view, awaited);

@@ -14,6 +14,7 @@ import {
 } from '../../lib/pacemaker/stop-record.ts';
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
 import { awaitsFencing } from '../../operate/status/fencing/failed-fencing.ts';
+import { expectNoNodeChange } from '../membership.ts';
 import { listNodes, runOn, scriptArgv, waitUntil } from '../region.ts';
 import { failIf, type AddResult, type Planner, type ReachedRegion, type Step } from './plan.ts';
 import { listCompleteNodes, locateServer, type Server } from './server.ts';
@@ -90,6 +91,7 @@ async function listNodesWith(region: ReachedRegion, runningUnit: string): Promis
 
 async function expectStoppable(region: ReachedRegion, { view, isLive }: Survey): Promise<void> {
   failIf(!isLive, 'the cluster does not run, so cfha cannot tell how PostgreSQL has ended. First run cfha start');
+  expectNoNodeChange(view);
   const unfinished = await findUnfinishedProcedure(
     region.hosts,
     { administrator: '', replaced: undefined },

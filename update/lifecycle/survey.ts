@@ -6,18 +6,13 @@ import { findLastLine, type Hosts } from '../../lib/host/hosts.ts';
 import { OperationalError, type Argv } from '../../lib/host/processes/exec.ts';
 import { parseJson } from '../../lib/json.ts';
 import { descendants } from '../../lib/pacemaker/cib/element.ts';
-import {
-  buildRegionView,
-  findNode,
-  getAttribute,
-  getNodeName,
-  type View,
-} from '../../lib/pacemaker/cib/region-view.ts';
+import { buildRegionView, findNode, getAttribute, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { parseCib, readPrimitive, type Cib, type Primitive } from '../../lib/pacemaker/cib/sections.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
 import { readSavedCibArgv } from '../../lib/pacemaker/stop-record.ts';
 import { isOwnAgent, isPostgresAgent } from '../../meta/agent-names.ts';
 import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
+import { expectSameNodes } from '../membership.ts';
 import { listNodes, runOn, scriptArgv } from '../region.ts';
 import { failIf, type ReachedRegion } from './plan.ts';
 
@@ -86,11 +81,7 @@ export async function surveySupportedRegion(region: ReachedRegion): Promise<Surv
   const survey = await surveyRegion(region);
   const { view } = survey;
   const [own, ...more] = listPrimitives(survey).filter(({ agent }) => isPostgresAgent(agent));
-  failIf(
-    view.nodes.length !== region.spec.nodes.length ||
-      listNodes(region).some((node) => findNode(view, node) === undefined),
-    `the cluster has the nodes ${view.nodes.map(getNodeName).join(', ')}, but the region file has ${listNodes(region).join(', ')}`,
-  );
+  expectSameNodes(view, listNodes(region));
   failIf(
     view.siteRole !== undefined,
     'the region is a site of a pair, whose services decide where the primary runs. See docs/sites-region.md',

@@ -1,10 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import type { View } from '../../../lib/pacemaker/cib/region-view.ts';
+import { parseCib } from '../../../lib/pacemaker/cib/sections.ts';
 import { isStoppedByCommand, writeStopRecordArgv } from '../../../lib/pacemaker/stop-record.ts';
 import { choosePrimary } from '../../../update/lifecycle/choice.ts';
 import { callsCfha } from '../../../update/lifecycle/removal/settings.ts';
 import { listUnitFiles } from '../../../update/lifecycle/removal/units.ts';
+import { planShutdown } from '../../../update/lifecycle/stop.ts';
+import { aSpec } from '../bootstrap/pretend-hosts.ts';
 import { aNodeView, aView } from '../operate/pretend-view.ts';
 
 /** db1 was the primary, and the standbys db2, db3, … had these states. */
@@ -29,6 +32,15 @@ const choose = (view: View, ...promotable: readonly string[]) =>
 
 const two = afterPowerLoss('STREAMING|SYNC');
 const three = afterPowerLoss('STREAMING|QUORUM', 'STREAMING|QUORUM');
+
+it('stops no region in the middle of a change of its nodes', async () => {
+  const present = ['db1', 'db2'];
+  const hosts = { names: present, run: () => Promise.resolve({ code: 0, stdout: '', stderr: '' }) };
+  const region = { spec: aSpec(), hosts, report: () => undefined, present, silent: new Map<string, string>() };
+  const view = aView({ bans: [{ id: 'cfha-node-change-db2', node: 'db2', avoids: true, bans: true }] });
+  const cib = parseCib('<cib><configuration/></cib>');
+  await expect(planShutdown(region, { on: 'db1', cib, isLive: true, view })).rejects.toThrow('adding or removing db2');
+});
 
 describe('cfha start', () => {
   it('promotes the former primary, or else a standby that had all WAL', () => {
@@ -90,7 +102,11 @@ describe('cfha remove', () => {
       slots: [],
       addresses,
     };
-    const [address, dropIn] = listUnitFiles(removal);
+    const [address, dropIn] = listUnitFiles(removal, {
+      wal: { kind: 'link', path: '/wal/pg_wal' },
+      tablespaces: [{ oid: '16400', location: '/fast' }],
+    });
+    expect(dropIn?.content).toMatch(/^RequiresMountsFor=.* \/wal\/pg_wal \/fast$/m);
     expect(address?.content).toContain('ip address replace fd00::100/64 dev eth0 nodad');
     expect(dropIn?.path).toBe(`/etc/systemd/system/${unit}.d/data.conf`);
     expect(dropIn?.content).toContain(String.raw`Environment='PGDATA=/srv/it\'s 1%%'`);

@@ -9,6 +9,7 @@ import {
   routesUnitPath,
 } from '../../../bootstrap/inventory/paths.ts';
 import { removalFile, type Removal } from '../../../bootstrap/procedure/removal-record.ts';
+import { withdrawAccessArgv } from '../../../bootstrap/repository/repository.ts';
 import { jobSettingsFile } from '../../../lib/jobs/settings.ts';
 import { monitoringFile, statusStateDirectory } from '../../../lib/pacemaker/status-record.ts';
 import { poolersFile } from '../../../lib/postgres/client/pooler.ts';
@@ -66,6 +67,7 @@ export async function removeCfha(region: ReachedRegion, removal: Removal, addRes
   await runAsPostgres(region, primary, ['rm', '-f', '--', ...passwords]);
   // A standby's certificate is valid for the clients' address too.
   for (const node of standbys) await runAsPostgres(region, node, ['rm', '-f', '--', ...passwords, `${own}/server.pem`]);
+  for (const node of standbys) await runOn(region, node, withdrawAccessArgv());
   addResult(`PostgreSQL cannot start on ${standbys.join(', ')}: the last line of ${config} prevents it.`);
   const kept = [
     data,

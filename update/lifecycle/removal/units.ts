@@ -4,9 +4,10 @@ import { writeFileArgv } from '../../../lib/host/files/transfer.ts';
 import { findLastLine } from '../../../lib/host/hosts.ts';
 import { unitFilePath } from '../../../lib/host/processes/systemd.ts';
 import { formatUnit, startAtBoot } from '../../../lib/host/system-files/unit-text.ts';
+import type { Storage } from '../../../lib/postgres/data/layout.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import { quoteConfigValue } from '../../../lib/postgres/settings/config-text.ts';
-import { runOn, scriptArgv, type ConnectedRegion } from '../../region.ts';
+import { readNodeLayout, runOn, scriptArgv, type ConnectedRegion } from '../../region.ts';
 import { failIf } from '../plan.ts';
 import { readSetting } from './settings.ts';
 
@@ -41,10 +42,15 @@ function formatAddressUnit({ addresses }: Removal): string {
   });
 }
 
-export function listUnitFiles(removal: Removal): readonly File[] {
+/** The boot does not wait for a disk with the option nofail, which that of `postgres.wal` has. */
+export function listUnitFiles(
+  removal: Removal,
+  { wal, tablespaces }: Pick<Storage, 'wal' | 'tablespaces'>,
+): readonly File[] {
+  const directories = [removal.data, wal.path, ...tablespaces.map(({ location }) => location)];
   const dropIn = formatUnit({
     comment,
-    Unit: { After: `${addressUnit} remote-fs.target`, RequiresMountsFor: [removal.data] },
+    Unit: { After: `${addressUnit} remote-fs.target`, RequiresMountsFor: directories },
     ...(removal.instance === undefined && { Service: { Environment: [`PGDATA=${removal.data}`] } }),
   });
   return [
@@ -80,8 +86,9 @@ if [ $# = 1 ] && [ -e "$1" ]; then systemctl --quiet enable --now postgresql.ser
 sync -f /etc`;
 
 export async function startPlainServer(region: ConnectedRegion, removal: Removal): Promise<void> {
-  const { primary } = removal;
-  for (const { path, owner, content } of [...listUnitFiles(removal), ...(await listDebianFiles(region, removal))]) {
+  const { primary, config } = removal;
+  const units = listUnitFiles(removal, await readNodeLayout(region, primary, { from: removal, config }));
+  for (const { path, owner, content } of [...units, ...(await listDebianFiles(region, removal))]) {
     const argv = writeFileArgv({ path, owner, mode: '0644', bytes: Buffer.byteLength(content) });
     const { code, stderr, failure } = await region.hosts.run(primary, { argv, input: content, timeoutMs: 660_000 });
     failIf(code !== 0, `${primary}: ${path} cannot be written: ${failure ?? findLastLine(stderr) ?? ''}`);
