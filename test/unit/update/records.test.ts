@@ -30,12 +30,12 @@ const outputs = [
 
 /** A running region whose nodes have these records. */
 function aRegion(files: Record<string, string>, cluster = cib) {
+  const answers = [...outputs, ['cibadmin', cluster]] as const;
   const answer = (node: string, argv: readonly string[]): string => {
-    if (argv.includes('cibadmin')) return cluster;
     if (argv.includes(procedureFileScripts.read)) return files[node] ?? '';
     if (argv.includes(procedureFileScripts.write)) files[node] = argv.at(-1) ?? '';
     if (argv.includes(procedureFileScripts.remove)) files[node] = '';
-    return outputs.find(([word]) => argv.some((one) => one.endsWith(word)))?.[1] ?? '';
+    return answers.find(([word]) => argv.some((one) => one.endsWith(word)))?.[1] ?? '';
   };
   const locks = new Set<string>();
   const hosts: Connections = {
