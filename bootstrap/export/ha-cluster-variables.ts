@@ -151,7 +151,7 @@ function listReaderConstraints({ nodes, cluster }: RegionSpec): readonly Variabl
   return nodes
     .filter(({ role }) => role === 'reader')
     .map(({ name }) => ({
-      resource: { id: clone, role: 'promoted' },
+      resource: { id: clone, role: 'Promoted' },
       id: buildReaderConstraintId(clone, name),
       rule: `#uname eq ${name}`,
       options: toNameValueList({ score: '-INFINITY' }),

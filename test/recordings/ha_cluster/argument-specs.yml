@@ -102,6 +102,14 @@ options:
       resource_sets: { type: list, elements: dict }
       id: { type: str }
       options: *pairs
+  ha_cluster_constraints_location:
+    type: list
+    elements: dict
+    options:
+      resource: *located
+      rule: { type: str }
+      id: { type: str }
+      options: *pairs
   ha_cluster_constraints_order:
     type: list
     elements: dict

@@ -57,9 +57,10 @@ describe('cfha export --ha-cluster', () => {
   it('keeps a reader from being promoted, and keeps its delay', () => {
     const reader = { name: 'DB3', address: '10.77.0.13', role: 'reader', replay_delay: '1h' };
     const text = print(aSpec({ nodes: [...aFile.nodes, reader] }));
+    expect(findRefusedVariables(read(text))).toEqual([]);
     expect(text).toContain('{ name: "cfha-readers", value: "db3:3600" }');
     expect(read(text)).toMatchObject({
-      ha_cluster_constraints_location: [{ resource: { role: 'promoted' }, rule: '#uname eq DB3' }],
+      ha_cluster_constraints_location: [{ resource: { role: 'Promoted' }, rule: '#uname eq DB3' }],
     });
   });
 
