@@ -406,7 +406,7 @@ export const preflightErrors = {
 export const preflightWarnings = {
   FORMER_ADDRESS_USED: (r: HostDetails & { address: string }): MessageText => [
     `this node still connects from its former address ${r.address}, whose access bootstrap would withdraw`,
-    'Remove that address from the node, and run the same command again.',
+    'Remove that address from the node as docs/nodes.md describes, and run the same command again.',
   ],
   SYSTEM_UNKNOWN: (r: HostDetails & { system: string }): MessageText => [
     `the distribution is ${r.system || 'unknown'}, which is in neither the Debian nor the Red Hat family`,

@@ -18,13 +18,17 @@ export async function discoverNodeChange(run: BootstrapRunContext, facts: Facts)
     .filter((one, _, all) => findByName(all, one.name) === one);
   const visitAll = async (region?: RunningRegion): Promise<Visit[]> =>
     (await Promise.all(removals.map((one) => visit(run, one, region)))).flat();
-  const region =
-    findRunningRegion(spec, facts) ??
+  const findRegion = ({ hosts }: Facts, visits: readonly Visit[]): RunningRegion | undefined =>
     findRunningRegion(spec, {
-      hosts: Object.fromEntries((await visitAll()).map(({ node, host }) => [node.name, host])),
+      hosts: { ...hosts, ...Object.fromEntries(visits.map(({ node, host }) => [node.name, host])) },
     });
-  if (region === undefined) return undefined;
-  const leavers = (await visitAll(region)).filter((one) => belongsToRegion(one, region)).map(({ node }) => node);
+  const earlier = findRegion(facts, []) ?? findRegion(facts, await visitAll());
+  if (earlier === undefined) return undefined;
+  const visits = (await visitAll(earlier)).filter((one) => belongsToRegion(one, earlier));
+  // A visit waits for the last command of a killed run, such as a switchover, so the cluster may have changed meanwhile.
+  const seen = visits.length === 0 ? { facts } : await run.sideEffects.collectFacts();
+  const region = ('facts' in seen ? findRegion(seen.facts, visits) : undefined) ?? earlier;
+  const leavers = visits.map(({ node }) => node);
   return { wanted: spec, region, steps: listNodeSteps(spec, region), leavers };
 }
 

@@ -5,6 +5,7 @@ import { firewallUnit, removalMarkerPath, routesUnit } from '../../inventory/pat
 import { getHostFacts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { lackUnless, uninterruptedArgv } from './step.ts';
+import { archiveFilePaths } from '../../files/wal-archive.ts';
 import { repositoryFiles } from '../../repository/repository.ts';
 
 export const stopClusterScript = `for unit in pacemaker corosync-qdevice corosync; do
@@ -18,14 +19,14 @@ const retireScript = `for kind in timer service; do
   done
 done
 ${stopClusterScript}
-rm -f -- "$@" /etc/cfha/fencing*password ${repositoryFiles.config} ${repositoryFiles.proof} /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts
+rm -f -- "$@" /etc/cfha/fencing*password /etc/corosync/authkey /etc/pacemaker/authkey /var/lib/pcsd/known-hosts
 systemctl daemon-reload
 mkdir -p /etc/cfha
 date -u '+cfha bootstrap removed this node from its region at %F %T UTC.' >${removalMarkerPath}
 rm -f /etc/corosync/corosync.conf`;
 
-export function buildRetiredGoal({ layout, archiveFiles }: RegionContext, node: string): Goal {
-  const files = [layout.passfile, ...jobFilePaths, ...archiveFiles.map(({ path }) => path)];
+export function buildRetiredGoal({ layout }: RegionContext, node: string): Goal {
+  const files = [layout.passfile, ...jobFilePaths, ...archiveFilePaths, ...Object.values(repositoryFiles)];
   const run = uninterruptedArgv('sh', '-euc', retireScript, 'retire', ...files);
   return {
     id: 'retired',

@@ -8,6 +8,7 @@ import { offerPackages } from '../../../harness/testbed/disks/packages.ts';
 import { addressOf, prefixLength } from '../../../harness/testbed/layout.ts';
 import { expect, waitUntil } from '../../../harness/waiting.ts';
 import { expectChange, expectForgotten, expectRefusal, expectRetired, expectVotes, selectMembers } from './members.ts';
+import { must } from '../../../harness/testbed/processes.ts';
 
 const removing = (...nodes: readonly string[]): string[] => nodes.flatMap((node) => ['--remove', node]);
 
@@ -63,6 +64,14 @@ function changeAddress(stage: Stage, node: string, change: string): Promise<stri
 async function readdress(all: Stage): Promise<void> {
   const stage = selectMembers(all, ['db1', 'db2'], findNewAddress);
   for (const node of stage.nodes) {
+    // A node cannot write to its /proc/sys.
+    await must('ip', [
+      'netns',
+      'exec',
+      all.testbed.layout.netns(node),
+      'sysctl',
+      'net.ipv4.conf.all.promote_secondaries=1',
+    ]);
     await changeAddress(stage, node, `add ${findNewAddress(node)}`);
     const key = await stage.must(node, ['cat', '/etc/ssh/ssh_host_ed25519_key.pub']);
     await stage.must('admin', ['tee', '-a', '/root/.ssh/known_hosts'], { input: `${findNewAddress(node)} ${key}` });
