@@ -48,6 +48,7 @@ import {
 } from './step.ts';
 import { buildRolesGoal } from './roles.ts';
 import { buildArchiveGoalsBeforeInstance } from '../../plan/goals/archive.ts';
+import { listPurgeCommands } from './purge.ts';
 
 export function listJoinGoals(step: StepContext): Goal[] {
   const { node, all, others } = step;
@@ -149,6 +150,7 @@ function buildMemberGoal(step: StepContext): Goal {
       summary: 'remove the traces of an earlier membership',
       run: ['rm', '-f', '/etc/corosync/corosync.conf', removalMarkerPath],
     },
+    ...listPurgeCommands(step),
     ...listFencePasswordCopies(step),
     setHaclusterPasswordCommand(all, node),
     { on, summary: `authenticate ${node}`, run: hostAuthArgv(nodes), input: `${all.hacluster}\n` },

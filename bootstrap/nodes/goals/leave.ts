@@ -16,6 +16,7 @@ import { buildNodeListGoal, readNodeList } from './node-list.ts';
 import { buildRetiredGoal, stopClusterScript } from './retirement.ts';
 import { buildBannedGoal, lackUnless, readDataStatus, uninterruptedArgv, type StepContext } from './step.ts';
 import { findSlotName, listHandoverGoals, mayBeAwaited } from './handover.ts';
+import { listPurgeCommands } from './purge.ts';
 
 export function listLeaveGoals(step: StepContext): Goal[] {
   const { node, all, others, change } = step;
@@ -141,6 +142,7 @@ function buildForgottenGoal(step: StepContext): Goal {
         `the configuration names ${node}`,
       ),
     commands: (facts) => [
+      ...listPurgeCommands(step),
       ...listDeviceRemovals(step, (findClusterFacts(facts) ?? change.region).configuration),
       {
         on,

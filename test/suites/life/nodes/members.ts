@@ -81,6 +81,7 @@ export async function expectForgotten(stage: Stage, removed: string): Promise<vo
   const traces = [
     await stage.must(primary, ['cibadmin', '--query', '--scope=configuration']),
     await stage.must(primary, ['cat', '/etc/corosync/corosync.conf', `${stage.paths.data}/pg_hba.conf`]),
+    await stage.must(primary, ['crm_node', '--list']),
     await sql(stage, primary, 'select slot_name from pg_replication_slots'),
   ]
     .flatMap((text) => text.split('\n'))
