@@ -7,6 +7,7 @@ import { runProgram } from '../../lib/jobs/programs.ts';
 import { parseWalName } from '../../lib/postgres/wal/wal-names.ts';
 import { findSegmentStart, isInHistory, type ArchivedWal } from '../rules/coverage.ts';
 import { expectReserve, openPipe, removeTree, writePrivateFile } from '../work-directory.ts';
+import { createFormerNames, type FormerNames } from './former-names.ts';
 import { confinedData, locateRestoredData, type RecoveryPlan } from './plan.ts';
 
 const requestMark = 'cfha: the server asks for ';
@@ -25,7 +26,7 @@ export type WalFeed = {
   readonly restoreCommand: string;
   /** Answers the request in a line of the server's log, and returns true; false for any other line. */
   readonly answer: (line: string) => boolean;
-  /** Waits for the running answer, and closes the pipe. Throws the error that has kept a file from the server. */
+  /** Cleans up after the server has stopped. Throws the error that has kept a file from the server. */
   readonly close: () => Promise<void>;
 };
 
@@ -45,6 +46,7 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
   await removeTree(file);
   await runProgram(job, ['mkfifo', '--mode=600', file]);
   const pipe = await openPipe(file);
+  const formerNames = createFormerNames(source.plan, source.wal.segmentBytes);
   const failures: unknown[] = [];
   let answered: Promise<unknown> = Promise.resolve();
   let printedMs = monotonicMs();
@@ -54,7 +56,7 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
       job.progress(`  replaying ${name}`);
     }
     try {
-      return await pipe.write((await deliver(name, source)) ? 'delivered\n' : 'missing\n');
+      return await pipe.write((await deliver(name, source, formerNames)) ? 'delivered\n' : 'missing\n');
     } catch (error) {
       failures.push(error);
       return pipe.write('failed\n');
@@ -71,17 +73,22 @@ export async function openWalFeed(job: Job, source: FeedSource, folder: string):
     },
     close: async () => {
       await answered.finally(() => pipe.close());
+      formerNames.discard();
       if (failures.length > 0) throw failures[0];
     },
   };
 }
 
 /** Puts a file at the place where restore_command takes it. Returns false if there is no such file. */
-async function deliver(name: string, source: FeedSource): Promise<boolean> {
+async function deliver(name: string, source: FeedSource, formerNames: FormerNames): Promise<boolean> {
   const { tool, lineage } = source.plan.store;
   const [wal, path] = [parseWalName(name), join(locateRestoredData(source.plan), deliveredName)];
   await removeTree(path);
-  if (wal?.kind === 'segment') return deliverSegment({ ...wal, name, path }, source);
+  if (wal?.kind === 'segment') {
+    const isDelivered = await deliverSegment({ ...wal, name, path }, source);
+    if (isDelivered) formerNames.provide(name, path);
+    return isDelivered;
+  }
   if (wal === undefined || wal.timeline <= lineage.timeline) return tool.fetchWal(name, path, lineage);
   // At its promotion, the server takes the first number without a history file. That number must be higher than all used ones.
   const isUsed = wal.timeline <= source.highestTimeline;

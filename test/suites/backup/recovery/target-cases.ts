@@ -1,9 +1,12 @@
 // A restore reaches exactly its target, or says that it has not.
-import { existsSync, rmSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  addServer,
   archiveAll,
   expectJob,
+  failOver,
   readValue,
   startPrimary,
   startStandby,
@@ -71,6 +74,23 @@ async function refuseTimelineOfTestCopy(world: World): Promise<void> {
   await expectRestore(world, primary, { to: 'latest --timeline 1', rows });
 }
 
+async function restorePreparedTransaction(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off\nmax_prepared_transactions = 1');
+  const standby = await startStandby(world, primary);
+  await take(world, primary);
+  await sql(primary, "begin; insert into rows values (7); prepare transaction 'open'");
+  const { to } = await addRow(primary);
+  await addRow(primary);
+  const segment = await readValue(primary, 'pg_walfile_name(pg_current_wal_lsn())');
+  await failOver(primary, standby);
+  const { data } = addServer(world);
+  await expectJob(world, standby, { run: `backup restore --to ${to} --into ${data}` });
+  assert.equal(readdirSync(join(data, 'pg_twophase')).length, 1);
+  assert(existsSync(join(world.archive, `00000002${segment.slice(8)}`)), 'the failover is in a later segment');
+  for (const file of [segment, `archive_status/${segment}.ready`])
+    assert(!existsSync(join(data, 'pg_wal', file)), `${file} is left, and a region would archive it`);
+}
+
 export const targetCases: readonly Case<World>[] = [
   {
     level: 'sampled',
@@ -91,5 +111,10 @@ export const targetCases: readonly Case<World>[] = [
     level: 'full',
     name: 'without a server, the timeline of a promoted test copy is not taken for the region’s',
     play: refuseTimelineOfTestCopy,
+  },
+  {
+    level: 'full',
+    name: 'a restore to just before a failover keeps a prepared transaction',
+    play: restorePreparedTransaction,
   },
 ];
