@@ -50,6 +50,13 @@ const tableSettings = `select level, format('a setting of %s', rel), format('alt
  unnest(array[${formatOptionsSql('c.reloptions')}, ${formatOptionsSql('toast.reloptions', 'toast.')},
   'replica identity ' || case c.relreplident when 'f' then 'full' when 'n' then 'nothing' end]) setting`;
 
+/** The definition of a key lacks the options of its index. */
+const indexSettings = `select level, format('a setting of the index %I', relname), format('alter index %s ', c.oid::regclass) || setting
+ from tree join pg_index on indrelid = rel and indisvalid join pg_class c on c.oid = indexrelid, lateral (
+  select ${formatOptionsSql('reloptions')} from pg_constraint where conindid = c.oid and contype in ('p', 'u')
+  union all select format('alter %s set statistics %s', attnum, attstattarget) from pg_attribute
+   where attrelid = c.oid and attstattarget >= 0 and indkey[attnum - 1] = 0) settings (setting)`;
+
 /** PostgreSQL 13 lacks attcompression. */
 const columnSettings = `select level, format('a setting of %s.%I', rel, attname), format('alter table only %s alter %I ', rel, attname) || setting
  from ${columns} join pg_type t on t.oid = atttypid, unnest(array[${formatOptionsSql('attoptions')}, 'set statistics ' || nullif(attstattarget, -1),
@@ -105,6 +112,7 @@ export async function readAdditions(source: Session, tablespaces: readonly strin
     defaults,
     checks,
     indexes,
+    indexSettings,
     tableSettings,
     columnSettings,
     policies,

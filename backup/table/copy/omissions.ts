@@ -13,6 +13,7 @@ union select regexp_replace(pg_describe_object(classid, objid, 0), '^rule _RETUR
   and (classid, objid) not in (select p.tableoid, p.oid from pg_policy p join tree on polrelid = rel)
 union select concat_ws(' ', 'the link to the parent table', inhparent::regclass, pg_get_expr(relpartbound, rel))
  from tree join pg_inherits on inhrelid = rel join pg_class c on c.oid = rel where level = 0
+union select format('the link to the type %s', reloftype::regtype) from tree join pg_class c on c.oid = rel where reloftype <> 0
 union select format('the child table %s, and its rows', inhrelid::regclass)
  from tree join pg_inherits on inhparent = rel where inhrelid not in (select rel from tree)
 union select format('the rows of the unlogged partition %s', rel)

@@ -57,6 +57,25 @@ async function restoreDefinition(stage: Stage): Promise<void> {
   assert.equal(await dump(primary), before);
 }
 
+const tunedTable = `create role app; revoke all on database postgres from public;
+  create type booking as (id int, during tsrange, lasts interval, share float8, note xml, origin regclass);
+  create table tree of booking (primary key (id) with (fillfactor = 60), exclude using gist (during with &&) with (fillfactor = 50));
+  create index by_half on tree (id, (share / 2)); alter index by_half alter 2 set statistics 500;
+  insert into tree values (1, '[2020-02-01, 2020-03-01)', '-1 day -2 hours', 1 / 3::float8, 'a <b/>', 'rows');
+  alter table tree add check (id > 1) no inherit not valid, owner to app;`;
+
+async function restoreTunedTable(stage: Stage): Promise<void> {
+  const primary = await startPrimary(stage);
+  await take(stage, primary);
+  await runScript(primary, tunedTable, 'postgres');
+  const before = await dump(primary);
+  await sql(primary, 'drop table tree');
+  const { omitted } = await openTableCommand(stage, primary).restore('tree', '--as=tree');
+  await sql(primary, 'alter table tree of booking');
+  assert.equal(await dump(primary), before);
+  assert.deepEqual(omitted, ['the link to the type public.booking']);
+}
+
 async function restoreProductionTables(stage: Stage): Promise<void> {
   const primary = await startProduction(stage, { with: ['tablespaces', 'encodings', 'awkward names'] });
   await takeBackup(stage, primary);
@@ -151,6 +170,7 @@ async function restoreAsOwner(stage: Stage): Promise<void> {
 
 export const tableCopyCases: readonly ProductionCase[] = [
   { name: 'restore-table: pg_dump finds no difference in a partitioned table', level: 'full', play: restoreDefinition },
+  { name: 'restore-table: a typed table keeps the settings of its indexes', level: 'full', play: restoreTunedTable },
   {
     name: 'restore-table: tablespaces, encodings and awkward names are kept',
     level: 'full',
