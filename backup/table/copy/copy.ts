@@ -17,6 +17,7 @@ import { requireRoom, type Room } from './room.ts';
 import { measureSourceRows, RowsDifferError, transferRows, type Servers, type Transfer } from './rows.ts';
 import { describeLosses, formatCreation, listShapes } from './shapes.ts';
 import {
+  expectWholeFiles,
   isGarbled,
   listLeaves,
   moveToSchema,
@@ -38,6 +39,7 @@ export async function copyTable(servers: Servers, table: SourceTable, names: Tab
   const schema = `cfha_restoring_${randomBytes(6).toString('hex')}`;
   await expectFittingDatabase(live, table);
   await surveyTable(source, table);
+  await expectWholeFiles(source);
   const omissions = await listOmissions(source);
   await moveToSchema(source, schema);
   await live.query('begin');

@@ -8,7 +8,7 @@ const getType = ({ types }: Column): string => types[0]?.sql ?? 'text';
 
 /**
  * Returns the structures to try, the most faithful first. The second is one table of ordinary columns. The third also has only PostgreSQL's
- * own types, and so takes any rows.
+ * own types.
  */
 export async function listShapes(owner: OwnerSession, original: Structure): Promise<readonly Structure[]> {
   const faithful = { ...original, columns: await dropMissingTypes(owner, original.columns) };

@@ -1,6 +1,7 @@
 // Reads a table's structure from the restored server. That server is thrown away afterwards, so these functions change it freely.
 import * as z from 'zod';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
+import { findLossesAmong } from '../../../lib/jobs/lost-files/relations.ts';
 import { readText } from '../../../lib/postgres/client/row.ts';
 import type { Session } from '../../../lib/postgres/client/session.ts';
 import { quoteLiteral } from '../../../lib/postgres/sql/quoting.ts';
@@ -32,6 +33,15 @@ export async function surveyTable(source: Session, { oid }: SourceTable): Promis
  union select objid::regclass, rel, level from tree join pg_depend on refobjid = rel join pg_sequence on seqrelid = objid
   where classid = 'pg_class'::regclass and refclassid = classid;
  analyze tree, parts`);
+}
+
+/** The comparison of the rows cannot show a short file, because the original lacks the same rows as the copy. */
+export async function expectWholeFiles(source: Session): Promise<void> {
+  const losses = await findLossesAmong(source, 'select rel::oid from tree');
+  if (losses.length > 0)
+    throw new OperationalError(
+      `the restore is incomplete: ${losses.join('; ')}. Name an earlier backup with --from, or read the remaining rows with cfha backup restore --temporary`,
+    );
 }
 
 /**

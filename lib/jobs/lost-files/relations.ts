@@ -13,11 +13,11 @@ import type { Session } from '../../postgres/client/session.ts';
  *
  * Unlogged and temporary relations lose their files or their content in every recovery.
  */
-const lossesSql = `with recursive sizes as materialized (
+const formatLossesSql = (condition: string): string => `with recursive sizes as materialized (
  select database_block_size::int8 as page, database_block_size::int8 * blocks_per_segment as segment from pg_control_init()
 ), segments as (
  select oid, relam, relpages, path, 0 as n, path as file, (pg_stat_file(path, true)).size as bytes
- from pg_class, pg_relation_filepath(oid) path where relpersistence = 'p' and path is not null
+ from pg_class, pg_relation_filepath(oid) path where relpersistence = 'p' and path is not null and ${condition}
  union all
  select oid, relam, relpages, path, n + 1, file_after, coalesce((pg_stat_file(file_after, true)).size, 0)
  from segments, sizes, concat(path, '.', n + 1) file_after where bytes = segment
@@ -35,5 +35,10 @@ order by oid limit 5`;
 
 /** Returns a sentence for each of the first losses in a database. Locks no table, so a concurrent DROP or TRUNCATE can look like a loss. */
 export async function findLostRelations(session: Session): Promise<readonly string[]> {
-  return (await session.query(lossesSql)).map((row) => readText(row, 'says'));
+  return (await session.query(formatLossesSql('true'))).map((row) => readText(row, 'says'));
+}
+
+/** Like `findLostRelations`, for the relations whose OIDs a query returns. */
+export async function findLossesAmong(session: Session, oidsSql: string): Promise<readonly string[]> {
+  return (await session.query(formatLossesSql(`oid in (${oidsSql})`))).map((row) => readText(row, 'says'));
 }

@@ -1,6 +1,6 @@
 // cfha backup restore-table with each backup tool, its refusals and its interruptions. The suite production has the kinds of tables.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { onReleases, type ToolName } from '../../../harness/backup/releases.ts';
 import {
@@ -86,6 +86,21 @@ async function refuseWithoutRoom(world: World): Promise<void> {
   await openTableCommand(world, primary).refuse(/small has .* free, but the copy needs/, 'wide', '--to=latest');
 }
 
+/** PostgreSQL reads a short file without an error. An index is built again, so its loss does not matter. */
+async function refuseLostPages(world: World): Promise<void> {
+  const primary = await startPrimary(world, 'autovacuum = off');
+  await sql(primary, 'create table short as select generate_series(1, 1000)');
+  await sql(primary, 'insert into rows values (1); create index by_n on rows (n)');
+  await sql(primary, 'checkpoint');
+  for (const [name, bytes] of Object.entries({ short: 12_288, by_n: 0 }))
+    truncateSync(join(primary.data, await readValue(primary, `pg_relation_filepath('${name}')`)), bytes);
+  await expectJob(world, primary, { run: 'backup take', code: 1, says: /is kept, but this server has lost data/ });
+  await sql(primary, 'drop table short, rows');
+  const { refuse, restore } = openTableCommand(world, primary);
+  await refuse(/public.short has lost pages.*--from/, 'short');
+  assert.equal((await restore('rows')).rows, 1);
+}
+
 const formatGateSql = (body: string): string =>
   `create or replace function gate() returns bool language plpgsql as 'begin ${body} return true; end'`;
 
@@ -126,6 +141,7 @@ export const tableCases: readonly Case<World>[] = [
   },
   { name: 'restore-table: a call that cannot succeed is refused with its cause', level: 'full', play: refuseBadCalls },
   { name: 'restore-table: a table that would fill its volume is refused', level: 'full', play: refuseWithoutRoom },
+  { name: 'restore-table: a table that has lost pages is refused', level: 'full', play: refuseLostPages },
   {
     name: 'restore-table: Ctrl-C and SIGKILL leave no table, and the next run succeeds',
     level: 'full',
