@@ -49,12 +49,12 @@ async function findEachDrop(stage: Stage): Promise<void> {
   await take(stage, primary);
   const times = new Map<string, string>();
   for (const [table, script] of Object.entries(histories)) times.set(table, await commit(primary, script));
-  assert.equal((await openTableCommand(stage, primary).restore('prepared', '--as=back')).rows, 1);
   await failOver(primary, standby);
   await commit(standby, distractions);
-  const { findDrop, refuse } = openTableCommand(stage, standby);
+  const { findDrop, refuse, restore } = openTableCommand(stage, standby);
   for (const [table, time] of times) await expectSameTime(standby, await findDrop(table), time);
   await refuse(/has no DROP of public.alive/, 'alive');
+  assert.equal((await restore('prepared')).rows, 1);
 }
 
 async function passOverLookalikes(stage: Stage): Promise<void> {
