@@ -6,7 +6,7 @@ import { getHostFacts } from '../../look/facts.ts';
 import type { Goal } from '../../plan/goal.ts';
 import { lackUnless, uninterruptedArgv } from './step.ts';
 import { archiveFilePaths } from '../../files/wal-archive.ts';
-import { repositoryFiles } from '../../repository/repository.ts';
+import { repositoryFiles, withdrawAccessArgv } from '../../repository/repository.ts';
 
 export const stopClusterScript = `for unit in pacemaker corosync-qdevice corosync; do
   ! systemctl cat "$unit.service" >/dev/null 2>&1 || systemctl disable --now "$unit.service"
@@ -38,6 +38,9 @@ export function buildRetiredGoal({ layout }: RegionContext, node: string): Goal 
         ...lackUnless(server.state === 'stopped', `${node}: PostgreSQL runs`),
       ];
     },
-    commands: () => [{ on: node, summary: 'disable the cluster and the jobs, and remove their passwords', run }],
+    commands: () => [
+      { on: node, summary: 'end the access to any backup repository', run: withdrawAccessArgv() },
+      { on: node, summary: 'disable the cluster and the jobs, and remove their passwords', run },
+    ],
   };
 }
