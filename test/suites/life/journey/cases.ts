@@ -21,8 +21,10 @@ async function readTimeline(stage: Stage): Promise<number> {
 
 /** Returns the gap of a plain switchover of this region, on this machine. */
 async function measureSwitchover(stage: Stage): Promise<number> {
+  const [first, second] = stage.nodes;
+  const to = (await findPrimary(stage)) === first ? second : first;
   const report = await underClient(stage, 'a plain switchover', async () => {
-    await cfha(stage, 'switchover --yes');
+    await cfha(stage, `switchover --to ${to} --yes`);
     return untilWhole(stage);
   });
   return report.longestGap;
