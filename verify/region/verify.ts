@@ -1,7 +1,7 @@
 // Verifies a region: read-only (static) checks, then the drills (deliberate failures), then a comparison of the state before and after the
 // drills.
 import { findUnloggedLossOnHost } from '../../lib/postgres/server/unlogged.ts';
-import { withDrillMark } from './drill-mark.ts';
+import { withDrillMark } from './return-hold.ts';
 import type { DrillPlan } from '../drills/terminal.ts';
 import { runScript } from '../../lib/host/hosts.ts';
 import { createDrillSchema, dropDrillSchema } from '../client/writer.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import type { Hosts } from '../../../../lib/host/hosts.ts';
-import { withDrillMark } from '../../../../verify/region/drill-mark.ts';
+import { withDrillMark } from '../../../../verify/region/return-hold.ts';
 import { aView } from '../pretend-view.ts';
 
 const preferring = { 'cfha-preferred-primary': 'db1' };
