@@ -189,7 +189,7 @@ function hasFinishedPromotion(view: View, name: string): boolean {
   return primary?.name === name && getAttribute(view, primary, 'recovery') === undefined;
 }
 
-function acceptedLossArgv(view: View, node: string, value: string | undefined): Argv {
+export function acceptedLossArgv(view: View, node: string, value: string | undefined): Argv {
   const { name, lifetime } = attributes.acceptLoss;
   return writeAttributeArgv({ node, name: name(view.resource), lifetime, value });
 }

@@ -4,7 +4,7 @@ import { OperationalError, type Argv } from '../lib/host/processes/exec.ts';
 import { getOwn } from '../lib/own-property.ts';
 import { writeAttributeArgv } from '../lib/pacemaker/attributes.ts';
 import { findNode, isPrimary, findPrimaryNode, getAttribute, type View } from '../lib/pacemaker/cib/region-view.ts';
-import { cloneResourceArgv } from '../lib/pacemaker/clone-resource.ts';
+import { cloneResourceArgv, disableCloneArgv, enableCloneArgv } from '../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../meta/attributes.ts';
 import { readAgentParameters } from '../operate/status/agent-parameters.ts';
 import { formatRejoinProgress, listRejoins } from '../operate/status/rejoin-progress.ts';
@@ -40,11 +40,7 @@ export function createRegionStopStep(region: ConnectedRegion, on: string): Step 
   return createStep('stop-region', 'stop PostgreSQL on all nodes: clients are disconnected', async () => {
     const view = await readView(region);
     expectOnlineAndUnpaused(view);
-    await runOn(
-      region,
-      on,
-      cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
-    );
+    await runOn(region, on, disableCloneArgv(view));
     await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => isRegionStopped(await readView(region)));
   });
 }
@@ -70,7 +66,7 @@ export function createStepWhileStopped(
 
 export function createRegionStartStep(region: ConnectedRegion, on: string): Step {
   return createStep('start-region', 'start PostgreSQL: clients can connect again', async () => {
-    await runOn(region, on, cloneResourceArgv(await readView(region), '--meta', '--delete-parameter=target-role'));
+    await runOn(region, on, enableCloneArgv(await readView(region)));
     await waitUntil(region, 'a node is the primary and clients can connect', async () => {
       const view = await readView(region);
       const isServing = isPrimary(view, findPrimaryNode(view)) && (view.vip === undefined || view.vip.on !== undefined);

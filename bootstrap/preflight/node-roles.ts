@@ -1,5 +1,6 @@
 // Findings about nodes that cannot become readers now.
 import { getOwn } from '../../lib/own-property.ts';
+import { siteTicket } from '../../lib/pacemaker/cib/site-role.ts';
 import { findValueForNode } from '../../lib/pacemaker/node-name.ts';
 import { attributes } from '../../meta/attributes.ts';
 import type { RegionContext } from '../context.ts';
@@ -10,7 +11,7 @@ export function listNodeRoleFindings(context: RegionContext, facts: Facts, isBui
   const readers = context.spec.nodes.filter(({ role }) => role === 'reader').map(({ name }) => name);
   const cluster = findClusterFacts(facts);
   const dataStatus = attributes.dataStatus.name(context.spec.cluster.resources.postgresql);
-  const isSite = cluster?.configuration.constraints.some(({ ticket }) => ticket === 'cfha-site') === true;
+  const isSite = cluster?.configuration.constraints.some(({ ticket }) => ticket === siteTicket) === true;
   const isNew = !isBuilt && Object.values(facts.hosts).every(({ data }) => data.state !== 'ours');
   return readers.flatMap((host): Message[] => {
     const obstacles: readonly (readonly [holds: boolean, because: string])[] = [

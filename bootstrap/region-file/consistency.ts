@@ -5,7 +5,7 @@ import { findPlacementKeyProblems } from '../placement/consistency.ts';
 import { isSameAddress } from '../../lib/host/network/address.ts';
 import { externalTools } from '../../lib/jobs/external-tools.ts';
 import { getOwn } from '../../lib/own-property.ts';
-import { isSameNode } from '../../lib/pacemaker/node-name.ts';
+import { formatNodeSlotName, isSameNode } from '../../lib/pacemaker/node-name.ts';
 import { findAgentProblems } from './consistency/agent.ts';
 import { findAccessProblems } from './consistency/access.ts';
 import { findAddressProblems } from './consistency/addresses.ts';
@@ -160,7 +160,7 @@ function findSlotNameProblems(top: UntypedMapping, nodes: readonly UnvalidatedNo
   const start = toText(parameters['replication_slot_name']) ?? (isSynchronised ? 'cfha' : '');
   if (start === '') return [];
   const most = 62 - start.length;
-  const slots = nodes.map(({ name = '' }) => name.toLowerCase().replaceAll(/[.-]/g, '_'));
+  const slots = nodes.map(({ name = '' }) => formatNodeSlotName(start, name));
   return nodes.flatMap(({ name = '', index }): Problem[] => {
     const problem = (expected: string) => [{ path: `nodes[${String(index)}].name`, given: `"${name}"`, expected }];
     if (name.length > most && name.length <= 63)

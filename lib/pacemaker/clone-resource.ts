@@ -8,3 +8,9 @@ export const cloneResourceArgv = ({ clone }: View, ...options: readonly string[]
   `--resource=${clone}`,
   ...options,
 ];
+
+export const disableCloneArgv = (view: View): Argv =>
+  cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped');
+
+export const enableCloneArgv = (view: View): Argv =>
+  cloneResourceArgv(view, '--meta', '--delete-parameter=target-role');

@@ -10,3 +10,8 @@ export function findValueForNode<T>(all: Readonly<Record<string, T>> | undefined
   const found = Object.entries(all ?? {}).find(([name]) => isSameNode(name, node));
   return found?.[1];
 }
+
+/** Returns the name of a node's replication slot, as both agents build it. `prefix`: the parameter replication_slot_name. */
+export function formatNodeSlotName(prefix: string, node: string): string {
+  return `${prefix}_${node.toLowerCase().replaceAll(/[.-]/g, '_')}`;
+}

@@ -11,7 +11,7 @@ import {
   switchoverAttribute,
 } from '../../lib/pacemaker/cib/site-role.ts';
 import { queryCibArgv } from '../../lib/pacemaker/cib/state.ts';
-import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
+import { disableCloneArgv, enableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { attributes, type AttributeKey } from '../../meta/attributes.ts';
 import { findOwnHost, type Site } from '../config/site.ts';
 import type { RegionFacts } from '../rules/facts.ts';
@@ -85,10 +85,7 @@ export function expectUnpaused({ maintenance }: View): void {
 export async function stopRegion(site: RegionSite): Promise<void> {
   const view = await readRegionView(site);
   expectUnpaused(view);
-  await runClusterProgram(
-    site,
-    cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
-  );
+  await runClusterProgram(site, disableCloneArgv(view));
   const isStopped = async () =>
     (await readRegionView(site)).nodes.every(
       ({ online, lost, role, pendingOperation }) => !lost && (!online || (role ?? pendingOperation) === undefined),
@@ -102,10 +99,7 @@ export async function stopRegion(site: RegionSite): Promise<void> {
 
 /** Lets Pacemaker start PostgreSQL on all nodes, and returns without waiting. */
 export async function startRegion(site: RegionSite): Promise<void> {
-  await runClusterProgram(
-    site,
-    cloneResourceArgv(await readRegionView(site), '--meta', '--delete-parameter=target-role'),
-  );
+  await runClusterProgram(site, enableCloneArgv(await readRegionView(site)));
 }
 
 /**

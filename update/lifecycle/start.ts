@@ -1,13 +1,11 @@
 // cfha start: starts a region after `cfha stop` or a loss of power.
 import { timeOfDayMs } from '../../lib/host/clock.ts';
-import type { Argv } from '../../lib/host/processes/exec.ts';
-import { writeAttributeArgv } from '../../lib/pacemaker/attributes.ts';
 import { findNode, getAttribute, isPrimary, isStreaming, type View } from '../../lib/pacemaker/cib/region-view.ts';
 import { createBanArgv, deleteConstraintArgv } from '../../lib/pacemaker/cib/temporary-ban.ts';
-import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
+import { enableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
 import { getReplayDelaySeconds, isReader } from '../../lib/pacemaker/node-roles.ts';
 import { deleteStopRecordArgv, isDisabled, isStoppedByCommand } from '../../lib/pacemaker/stop-record.ts';
-import { attributes } from '../../meta/attributes.ts';
+import { acceptedLossArgv } from '../../operate/failover.ts';
 import { readAgentParameters } from '../../operate/status/agent-parameters.ts';
 import { expectNoNodeChange } from '../membership.ts';
 import { describeReplay, runOn, scriptArgv, waitUntil } from '../region.ts';
@@ -109,9 +107,8 @@ async function startPrimary(region: ReachedRegion, { proven, forced }: Choice): 
       }),
     );
   try {
-    for (const one of forced) await runOn(region, on, acceptLossArgv(view, one, 'all'));
-    if (isStoppedByCommand(view))
-      await runOn(region, on, cloneResourceArgv(view, '--meta', '--delete-parameter=target-role'));
+    for (const one of forced) await runOn(region, on, acceptedLossArgv(view, one, 'all'));
+    if (isStoppedByCommand(view)) await runOn(region, on, enableCloneArgv(view));
     await waitUntil(region, 'a node is the primary, and has the virtual IP', async () => {
       const now = (await surveyRegion(region)).view;
       return (
@@ -121,15 +118,10 @@ async function startPrimary(region: ReachedRegion, { proven, forced }: Choice): 
     });
   } finally {
     await runOn(region, on, deleteConstraintArgv(banId));
-    for (const one of region.present) await runOn(region, on, acceptLossArgv(view, one, undefined));
+    for (const one of region.present) await runOn(region, on, acceptedLossArgv(view, one, undefined));
   }
   await runOn(region, on, deleteStopRecordArgv(view));
   region.report('  the region has a primary again');
-}
-
-function acceptLossArgv({ resource }: View, node: string, value: string | undefined): Argv {
-  const { name, lifetime } = attributes.acceptLoss;
-  return writeAttributeArgv({ node, name: name(resource), lifetime, value });
 }
 
 function findServingNode({ present }: ReachedRegion, view: View): string | undefined {

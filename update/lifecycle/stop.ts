@@ -3,7 +3,7 @@ import { findUnfinishedProcedure } from '../../bootstrap/procedure/guard.ts';
 import { OperationalError } from '../../lib/host/processes/exec.ts';
 import { findNode, getAttribute, isPrimary, type NodeView } from '../../lib/pacemaker/cib/region-view.ts';
 import { isTrue } from '../../lib/pacemaker/cib/values.ts';
-import { cloneResourceArgv } from '../../lib/pacemaker/clone-resource.ts';
+import { disableCloneArgv } from '../../lib/pacemaker/clone-resource.ts';
 import {
   isSavedAsStopped,
   isStoppedByCommand,
@@ -126,11 +126,7 @@ const isIdle = ({ online, role, pendingOperation }: NodeView): boolean =>
 async function stopServers(region: ReachedRegion): Promise<void> {
   const { view, on } = await surveyRegion(region);
   await runOn(region, on, writeStopRecordArgv(view, []));
-  await runOn(
-    region,
-    on,
-    cloneResourceArgv(view, '--meta', '--set-parameter=target-role', '--parameter-value=Stopped'),
-  );
+  await runOn(region, on, disableCloneArgv(view));
   await waitUntil(region, 'PostgreSQL is stopped on all nodes', async () => {
     const { quorate, nodes } = (await surveyRegion(region)).view;
     return quorate && nodes.every(isIdle) && !nodes.some(awaitsFencing);

@@ -1,4 +1,5 @@
 // Builds the connection parameters of a standby to its primary: as text for recovery.conf, and as options for a service file.
+import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';
 import { requireAuthByMethod, firstVersionWithRequireAuth } from '../../../lib/postgres/client/authentication.ts';
 import {
   quoteConninfoValue,
@@ -60,5 +61,5 @@ export function buildPrimaryConnection(call: AgentCall): Conninfo {
 
 /** Returns the name of the replication slot for a node, as the pgsql agent builds it. */
 export function buildSlotName(node: string, call: AgentCall): string {
-  return `${call.parameters.replication_slot_name}_${node.toLowerCase().replace(/[.-]/g, '_')}`;
+  return formatNodeSlotName(call.parameters.replication_slot_name, node);
 }

@@ -1,6 +1,6 @@
 // The goals with which a running node hands its duties to the nodes that stay, so that clients do not notice its stop.
 import { getOwn } from '../../../lib/own-property.ts';
-import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
+import { formatNodeSlotName, isSameNode } from '../../../lib/pacemaker/node-name.ts';
 import { formatReaders, parseReaders, readersAttribute } from '../../../lib/pacemaker/node-roles.ts';
 import { isSynchronousStatus } from '../../../meta/attributes.ts';
 import { executablePath } from '../../inventory/paths.ts';
@@ -60,7 +60,7 @@ function buildStandbyGoal({ node, all }: StepContext, successors: readonly strin
 export function findSlotName({ node, all, change }: StepContext): string | undefined {
   const resource = getOwn(change.region.configuration.resources, all.spec.cluster.resources.postgresql);
   const prefix = resource?.attributes['replication_slot_name'] ?? '';
-  return prefix === '' ? undefined : `${prefix}_${node.toLowerCase().replaceAll(/[.-]/g, '_')}`;
+  return prefix === '' ? undefined : formatNodeSlotName(prefix, node);
 }
 
 /** Whether commits or logical replication may wait for the node. */

@@ -15,7 +15,7 @@ import { isTrue } from './values.ts';
  */
 export type SiteRole = 'leading' | 'waiting' | 'following';
 
-const ticket = 'cfha-site';
+export const siteTicket = 'cfha-site';
 const constraintId = 'cfha-site-ticket';
 const upstreamId = 'cfha-site-upstream';
 
@@ -34,16 +34,16 @@ export const streamsFromOtherSite = (resources: Element | undefined): boolean =>
 export function readSiteRole({ constraints, resources, status }: Cib): SiteRole | undefined {
   if (!children(constraints, 'rsc_ticket').some(hasId(constraintId))) return undefined;
   if (streamsFromOtherSite(resources)) return 'following';
-  const state = descendants(status, 'ticket_state').find(hasId(ticket));
+  const state = descendants(status, 'ticket_state').find(hasId(siteTicket));
   return isTrue(state?.attributes['granted']) ? 'leading' : 'waiting';
 }
 
-export const grantTicketArgv: Argv = ['crm_ticket', `--ticket=${ticket}`, '--grant', '--force'];
-export const revokeTicketArgv: Argv = ['crm_ticket', `--ticket=${ticket}`, '--revoke', '--force'];
+export const grantTicketArgv: Argv = ['crm_ticket', `--ticket=${siteTicket}`, '--grant', '--force'];
+export const revokeTicketArgv: Argv = ['crm_ticket', `--ticket=${siteTicket}`, '--revoke', '--force'];
 
 /** Returns the command that forbids a promotion without the ticket. `role`: the name of the promoted role in this release of Pacemaker. */
 export function requireTicketArgv(clone: string, role: string): Argv {
-  const xml = `<rsc_ticket id="${constraintId}" rsc="${escapeXml(clone)}" rsc-role="${role}" ticket="${ticket}" loss-policy="demote"/>`;
+  const xml = `<rsc_ticket id="${constraintId}" rsc="${escapeXml(clone)}" rsc-role="${role}" ticket="${siteTicket}" loss-policy="demote"/>`;
   return ['cibadmin', '--create', '--scope=constraints', `--xml-text=${xml}`];
 }
 

@@ -1,6 +1,6 @@
 // Finds why a node does not run PostgreSQL or cannot be promoted, and the remedy.
 import { isSameNode } from '../../../lib/pacemaker/node-name.ts';
-import { parseScore, parseRole, parseDurationSeconds, isTrue } from '../../../lib/pacemaker/cib/values.ts';
+import { parseScore, parseDurationSeconds, isTrue } from '../../../lib/pacemaker/cib/values.ts';
 import { describeDivergedWal } from './refused-start.ts';
 import { parseExitReason, type ExitReason } from '../exit-reason.ts';
 import { readPromotionObstacle } from './standby-obstacle.ts';
@@ -17,7 +17,7 @@ import type { Problem } from '../../../meta/status-problems.ts';
 import { diagnoseDisconnectedStandby } from './disconnected-standby.ts';
 import { adviseOnStep, type StepFacts } from './wait.ts';
 import { adviseOnAbsentNode, adviseOnOperation, adviseOnOwnConstraint } from './step-advice.ts';
-import { isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
+import { isDisabled, isStoppedByCommand, stoppedRegion } from '../../../lib/pacemaker/stop-record.ts';
 import { describeRecovery } from '../../recovery/steps.ts';
 import { listPromotableNodes, isFollowing } from '../../../lib/pacemaker/standbys.ts';
 
@@ -185,7 +185,7 @@ function diagnoseStopWithoutFailure(view: View, { name }: NodeView, facts: StepF
   const says = `no: PostgreSQL does not run on ${name}`;
   const ban = view.bans.find(({ node, bans }) => bans && isSameNode(node ?? '', name));
   if (isStoppedByCommand(view)) return { code, says: `${says}: ${stoppedRegion.says}`, todo: stoppedRegion.todo };
-  if (parseRole(view.meta['target-role']) === 'Stopped')
+  if (isDisabled(view))
     return { code, says: `${says}: the resource is disabled`, todo: `pcs resource enable ${view.clone}` };
   if (!isTrue(view.meta['is-managed'], true))
     return { code, says: `${says}: Pacemaker does not manage the resource`, todo: `pcs resource manage ${view.clone}` };

@@ -2,6 +2,7 @@
 import type { Removal } from '../../../bootstrap/procedure/removal-record.ts';
 import { OperationalError } from '../../../lib/host/processes/exec.ts';
 import type { Primitive } from '../../../lib/pacemaker/cib/sections.ts';
+import { formatNodeSlotName } from '../../../lib/pacemaker/node-name.ts';
 import { findPackaging } from '../../../lib/postgres/packagings.ts';
 import { readAgentParameters } from '../../../operate/status/agent-parameters.ts';
 import { runAsPostgres, runOn, scriptArgv } from '../../region.ts';
@@ -33,7 +34,7 @@ export async function describeRemoval(region: ReachedRegion, survey: Survey, ser
     port: pgport,
     agentFolder: tmpdir,
     instance: await chooseInstance(region, { ...server, version, config }),
-    slots: slot === '' ? [] : region.present.map((node) => `${slot}_${node.toLowerCase().replaceAll(/[.-]/g, '_')}`),
+    slots: slot === '' ? [] : region.present.map((node) => formatNodeSlotName(slot, node)),
     addresses: await Promise.all(
       listPrimitives(survey)
         .filter(isAddress)
