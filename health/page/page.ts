@@ -9,7 +9,7 @@ import { drawHistory } from './history.ts';
 import { element as e, type Content } from './html.ts';
 import { drawNodes } from './nodes.ts';
 import { drawNote, drawTime } from './parts.ts';
-import { maxPageAgeMs, pageScript } from './script.ts';
+import { maxPageAgeMs, browserCode } from './script.ts';
 import { pageStyle } from './style.ts';
 import { summarize, type Summary } from './summary.ts';
 
@@ -18,7 +18,7 @@ const digest = (text: string): string => `sha256-${hash('sha256', text, 'base64'
 export const pageHeaders = {
   'content-security-policy': [
     "default-src 'none'",
-    `script-src '${digest(pageScript)}'`,
+    `script-src '${digest(browserCode)}'`,
     `style-src '${digest(pageStyle)}'`,
     "connect-src 'self'",
     "base-uri 'none'",
@@ -30,7 +30,7 @@ export const pageHeaders = {
 } as const;
 
 /** An open page reloads when this value changes, after an upgrade of cfha. */
-const edition = digest(pageScript + pageStyle);
+const edition = digest(browserCode + pageStyle);
 
 const staleNotice = e(
   'div',
@@ -68,7 +68,7 @@ export function formatPage(check: HealthCheckResult, origin: Origin): string {
 <html lang="en" data-edition="${edition}">
 <head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 ${title.markup}<style>${pageStyle}</style></head>
-<body>${staleNotice.markup}${main.markup}<script>${pageScript}</script></body>
+<body>${staleNotice.markup}${main.markup}<script>${browserCode}</script></body>
 </html>
 `;
 }
